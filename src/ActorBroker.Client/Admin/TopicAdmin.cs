@@ -10,6 +10,37 @@ namespace ActorBroker.Client;
 /// <summary>What <see cref="BrokerAdmin"/> does about topics.</summary>
 public static class TopicAdmin
 {
+    /// <summary>Creates a topic unless there is one of that name, and says how it is.</summary>
+    public static async Task<TopicDescription> EnsureTopicAsync(this BrokerAdmin admin, NewTopic topic, CancellationToken ct = default)
+    {
+        var (clock, began) = (admin.Options.Clock, admin.Options.Clock.GetTimestamp());
+        while (true)
+        {
+            if (await admin.FindTopicAsync(topic.Name, ct).ConfigureAwait(false) is { } found) return found;
+            try
+            {
+                await admin.CreateTopicAsync(topic, ct: ct).ConfigureAwait(false);
+            }
+            catch (TopicExistsException) when (clock.GetElapsedTime(began) < admin.Options.RequestTimeout)
+            {
+                await Task.Delay(admin.Options.Backoff.Min, clock, ct).ConfigureAwait(false);    // the node that was asked has not heard of it yet
+            }
+        }
+    }
+
+    /// <returns>Null: there is no such topic.</returns>
+    public static async Task<TopicDescription?> FindTopicAsync(this BrokerAdmin admin, string topic, CancellationToken ct = default)
+    {
+        try
+        {
+            return (await admin.DescribeTopicsAsync([topic], ct: ct).ConfigureAwait(false))[0];
+        }
+        catch (UnknownTopicOrPartitionException)
+        {
+            return null;
+        }
+    }
+
     /// <summary>Creates a topic, and waits until its partitions have leaders.</summary>
     /// <param name="isValidateOnly">Only say whether it could be done.</param>
     /// <exception cref="TopicExistsException">There is one of that name.</exception>

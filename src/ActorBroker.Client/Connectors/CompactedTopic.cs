@@ -1,0 +1,66 @@
+using ActorBroker.Messages;
+
+namespace ActorBroker.Client.Connectors;
+
+/// <summary>A small table of texts, kept in a compacted topic.</summary>
+/// <remarks>Any thread. Methods fail with <see cref="BrokerException"/>.</remarks>
+public sealed class CompactedTopic(BrokerClient client, string name, int partitions = 1)
+{
+    /// <summary>Small segments: the last one is not compacted, and readers go through all of it.</summary>
+    private static readonly Dictionary<string, string> Settings = new() { ["cleanup.policy"] = "compact", ["segment.bytes"] = "1048576" };
+
+    public string Name => name;
+
+    /// <summary>Creates it, unless it is there.</summary>
+    public Task EnsureAsync(CancellationToken ct) => client.Admin.EnsureTopicAsync(new NewTopic(name, partitions, Configs: Settings), ct);
+
+    /// <summary>The last committed record of each key that is not deleted; none where there is no such topic.</summary>
+    /// <param name="waitsForTransactions">False: ends before the first transaction that is open.</param>
+    public async Task<IReadOnlyDictionary<string, ConsumeResult<string, string>>> ReadAsync(bool waitsForTransactions, CancellationToken ct)
+    {
+        Dictionary<string, ConsumeResult<string, string>> last = [];
+        if (await client.Admin.FindTopicAsync(name, ct).ConfigureAwait(false) is not { } topic)
+        {
+            return last;
+        }
+
+        var latest = OffsetSpec.Latest with { IsolationLevel = waitsForTransactions ? IsolationLevel.ReadUncommitted : IsolationLevel.ReadCommitted };
+        var ends = await client.Admin.OffsetsAsync([.. topic.Partitions.Select(each => new TopicPartition(name, each.Number))], latest, ct: ct).ConfigureAwait(false);
+        var consumer = client.CreateConsumer<string, string>(new() { IsolationLevel = IsolationLevel.ReadCommitted, OffsetReset = OffsetReset.Earliest });
+        await using (((IAsyncDisposable)consumer).ConfigureAwait(false))
+        {
+            consumer.Assign(ends.Select(end => new TopicPartitionStart(end.Key, Start.Earliest) { End = end.Value.Offset }));
+            await foreach (var record in consumer.WithCancellation(ct).ConfigureAwait(false))
+            {
+                if (record.Value is null) last.Remove(record.Key ?? "");
+                else last[record.Key ?? ""] = record;
+            }
+        }
+
+        return last;
+    }
+
+    /// <param name="value">Null deletes the key.</param>
+    public async Task WriteAsync(string key, string? value, CancellationToken ct)
+    {
+        await EnsureAsync(ct).ConfigureAwait(false);
+        var producer = client.CreateProducer<string, string>();
+        await using (producer.ConfigureAwait(false))
+        {
+            await producer.SendAsync(new(name, key, value), ct).WaitAsync(ct).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Deletes the topic, if it is there.</summary>
+    public async Task DeleteAsync(CancellationToken ct)
+    {
+        try
+        {
+            await client.Admin.DeleteTopicAsync(name, ct: ct).ConfigureAwait(false);
+        }
+        catch (UnknownTopicOrPartitionException)
+        {
+            // As it is wanted.
+        }
+    }
+}
