@@ -9,6 +9,7 @@ public static class BannedCalls
     private const string Broker = "src/ActorBroker/";
     private const string Node = "src/ActorBroker.Node/";
     private const string Cli = "src/ActorBroker.Cli/";
+    private const string Connect = "src/ActorBroker.Connect/";
     private const string Streams = "src/ActorBroker.Streams/";
 
     /// <param name="Name">What the failure calls it.</param>
@@ -27,6 +28,7 @@ public static class BannedCalls
             new Allowance("src/ActorBroker.Log/", "records and segments are dated, and outlive the node"),
             new Allowance("src/ActorBroker.Client/Producing/", "records are dated"),
             new Allowance(Cli, "records are dated"),
+            new Allowance(Connect, "records, statuses and signatures are dated"),
             new Allowance(Broker + "Controller/Replication/", "records of the metadata are dated"),
             new Allowance(Broker + "Replication/ReplicatedLog.cs", "dates records of the group's own"),
             new Allowance(Broker + "Partitions/LeaderRole.cs", "dates records where the topic wants it"),
@@ -67,6 +69,7 @@ public static class BannedCalls
             new Allowance(Streams + "State/StateFolder.cs", "RocksDB has files of its own"),
             new Allowance(Broker + "Storage/OpenFileLimit.cs", "reads what the system allows the process"),
             new Allowance(Broker + "Storage/DataFolder.cs", "claims the data folder before there is a node that could own files"),
+            new Allowance(Connect, "files of others are what it connects to"),
             new Allowance(Node, "reads the configuration file that the operator names"),
             new Allowance(Broker + "Security/Tls/", "reads the certificates that the operator names"),
             new Allowance(Broker + "NodeSecurity.cs", "reads the keys that the operator names"),

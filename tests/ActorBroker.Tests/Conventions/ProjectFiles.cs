@@ -15,6 +15,7 @@ public static class ProjectFiles
         ["ActorBroker.Client"] = ["ActorBroker.Messages", "ActorBroker.Kafka", "ActorBroker.Log"],
         ["ActorBroker"] = ["ActorBroker.Messages", "ActorBroker.Kafka", "ActorBroker.Log", "ActorBroker.Raft"],
         ["ActorBroker.Streams"] = ["ActorBroker.Client"],
+        ["ActorBroker.Connect"] = ["ActorBroker.Client"],
         ["ActorBroker.Hosting"] = ["ActorBroker", "ActorBroker.Client"],
         ["ActorBroker.Samples.Shop"] = ["ActorBroker.Hosting"],
         ["ActorBroker.Samples"] = ["ActorBroker.Streams"],

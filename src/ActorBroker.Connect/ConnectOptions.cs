@@ -1,0 +1,37 @@
+using System.Collections.Immutable;
+using ActorBroker.Client.Connectors;
+
+namespace ActorBroker.Connect;
+
+/// <summary>What a worker is, and what its connectors may reach on its machine.</summary>
+public sealed record ConnectOptions
+{
+    /// <summary>Workers of one group share its connectors, and should have the same kinds, folders and secrets.</summary>
+    public string Group { get; init; } = ConnectorCatalog.DefaultGroup;
+
+    /// <summary>What people are shown as the place where a connector runs.</summary>
+    public string Worker { get; init; } = $"{Environment.MachineName}/{Environment.ProcessId}";
+
+    /// <summary>Connectors read and write files below these only; relative paths begin at the first.</summary>
+    public IReadOnlyList<string> Folders { get; init; } = ["connect"];
+
+    /// <summary>Where <c>{file:NAME}</c> is looked for.</summary>
+    public string SecretsFolder { get; init; } = "connect-secrets";
+
+    /// <summary>Between two measurements of a connector's lag.</summary>
+    public TimeSpan MeasureInterval { get; init; } = TimeSpan.FromSeconds(2);
+
+    /// <summary>Before a connector that has failed is started again; doubled each time, up to <see cref="BackoffMax"/>.</summary>
+    public TimeSpan BackoffMin { get; init; } = TimeSpan.FromMilliseconds(500);
+
+    public TimeSpan BackoffMax { get; init; } = TimeSpan.FromSeconds(20);
+
+    public TimeProvider Clock { get; init; } = TimeProvider.System;
+
+    internal ImmutableDictionary<string, Func<ConnectorContext, Connector>> Kinds { get; private init; } = new Dictionary<string, Func<ConnectorContext, Connector>>
+    {
+    }.ToImmutableDictionary();
+
+    /// <summary>With a kind of connector of one's own.</summary>
+    public ConnectOptions WithKind(string kind, Func<ConnectorContext, Connector> create) => this with { Kinds = Kinds.SetItem(kind, create) };
+}

@@ -1,0 +1,117 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Akka.Configuration.Hocon;
+
+namespace ActorBroker.Connect;
+
+/// <summary>Reads the settings of a connector, with the secrets that they name. One that nobody asks for is refused as unknown.</summary>
+/// <remarks>Every method throws a <see cref="ConnectorException"/> for what is missing or cannot be used.</remarks>
+public sealed partial class ConnectorSettings(IReadOnlyDictionary<string, string> given, ConnectOptions options)
+{
+    /// <summary>Whoever describes a connector could have any other variable of the worker sent to them.</summary>
+    private const string VariablePrefix = "CONNECT_";
+    private readonly SortedSet<string> _known = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _secrets = [];
+
+    public string? OptionalText(string name)
+    {
+        _known.Add(name);
+        return given.GetValueOrDefault(name) is { Length: > 0 } text ? SecretName().Replace(text, found => Conceal(ReadSecret(found.Groups[1].Value, found.Groups[2].Value))) : null;
+    }
+
+    /// <param name="meaning">Told when it is missing.</param>
+    public string Text(string name, string meaning) => OptionalText(name) ?? throw new ConnectorException($"the setting {name} is missing: {meaning}");
+
+    /// <summary>Texts with commas between them.</summary>
+    /// <param name="meaning">Told when it is missing; null: it may be.</param>
+    public IReadOnlyList<string> List(string name, string? meaning = null)
+    {
+        string[] items = [.. (OptionalText(name) ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).Distinct()];
+        return items.Length > 0 || meaning is null ? items : throw new ConnectorException($"the setting {name} is missing: {meaning}");
+    }
+
+    /// <summary>All settings <c>name.KEY</c>, by key.</summary>
+    public IReadOnlyDictionary<string, string> Section(string name)
+    {
+        _known.Add($"{name}.*");
+        return given.Keys.Where(key => key.StartsWith($"{name}.", StringComparison.Ordinal)).ToDictionary(key => key[(name.Length + 1)..], key => Text(key, "it has no value"));
+    }
+
+    /// <param name="choices">The first one holds where nothing is said.</param>
+    public string Choice(string name, params string[] choices) =>
+        (OptionalText(name) ?? choices[0]) is var text && choices.Contains(text) ? text : throw Wrong(name, $"is none of {string.Join(", ", choices)}");
+
+    public bool Flag(string name, bool byDefault = false) => OptionalText(name) is null ? byDefault : Choice(name, "on", "off", "true", "false") is "on" or "true";
+
+    public int Count(string name, int byDefault, int min, int max) =>
+        Bounded(name, byDefault, min, max, "a number", value => int.Parse(value.GetString(), CultureInfo.InvariantCulture));
+
+    public long Bytes(string name, long byDefault, long min, long max) => Bounded(name, byDefault, min, max, "a size, like 64MiB,", value => value.GetByteSize() ?? -1);
+
+    public TimeSpan Duration(string name, TimeSpan byDefault, TimeSpan min, TimeSpan max) => Bounded(name, byDefault, min, max, "a time, like 30s,", value => value.GetTimeSpan(false));
+
+    /// <summary>The full form of a path that lies in <see cref="ConnectOptions.Folders"/>. Links that the machine's owner has put there are followed.</summary>
+    public string AllowedPath(string path) => Below(options.Folders, path, "actorbroker.connect.folders");
+
+    /// <summary>The full form of a path that lies in <see cref="ConnectOptions.SecretsFolder"/>, for certificates and keys.</summary>
+    public string SecretPath(string path) => Below([options.SecretsFolder], path, "actorbroker.connect.secrets-folder");
+
+    /// <summary>Keeps a text out of all that is said of the connector.</summary>
+    /// <returns>The same text.</returns>
+    public string Conceal(string secret)
+    {
+        if (secret.Length > 0) _secrets.Add(secret);
+        return secret;
+    }
+
+    /// <summary>Shows the value as it was given: not for settings that may have a password in them.</summary>
+    public ConnectorException Wrong(string name, string what) => new($"the setting {name} = {given.GetValueOrDefault(name)} {what}");
+
+    internal string WithoutSecrets(string text) => _secrets.OrderByDescending(secret => secret.Length).Aggregate(text, (rest, secret) => rest.Replace(secret, "***", StringComparison.Ordinal));
+
+    internal void RefuseUnknown()
+    {
+        if (given.Keys.FirstOrDefault(name => !_known.Contains(name)) is { } unknown)
+        {
+            throw new ConnectorException($"the setting {unknown} is unknown: there are {string.Join(", ", _known)}");
+        }
+    }
+
+    private static string Below(IReadOnlyList<string> folders, string path, string setting)
+    {
+        string[] roots = [.. folders.Select(folder => Closed(Path.GetFullPath(folder)))];
+        return roots.Length > 0 && Path.GetFullPath(path, roots[0]) is var full && roots.Any(root => Closed(full).StartsWith(root, StringComparison.Ordinal))
+            ? full
+            : throw new ConnectorException($"{path} is outside of what connectors may use, [{string.Join(", ", roots)}]: see the worker's {setting}");
+
+        static string Closed(string folder) => Path.EndsInDirectorySeparator(folder) ? folder : folder + Path.DirectorySeparatorChar;
+    }
+
+    private string ReadSecret(string place, string name) => place switch
+    {
+        "file" => SecretPath(name) is var file && File.Exists(file) ? File.ReadAllText(file).TrimEnd('\r', '\n') : throw new ConnectorException($"the worker has no file {file}"),
+        _ when !name.StartsWith(VariablePrefix, StringComparison.Ordinal) => throw new ConnectorException($"{{env:{name}}}: connectors get only variables whose names begin with {VariablePrefix}"),
+        _ => Environment.GetEnvironmentVariable(name) ?? throw new ConnectorException($"the worker was started without the variable {name}"),
+    };
+
+    private T Bounded<T>(string name, T byDefault, T min, T max, string what, Func<HoconValue, T> read)
+        where T : IComparable<T>
+    {
+        if (OptionalText(name) is not { } text) return byDefault;
+        var literal = new HoconValue();
+        literal.AppendValue(new HoconLiteral { Value = text });
+        try
+        {
+            if (read(literal) is var value && value.CompareTo(min) >= 0 && value.CompareTo(max) <= 0) return value;
+        }
+        catch (Exception cause) when (cause is FormatException or OverflowException or ArgumentException)
+        {
+            // Told as one that is out of bounds.
+        }
+
+        throw Wrong(name, $"is not {what} from {min} to {max}");
+    }
+
+    [GeneratedRegex(@"\{(env|file):([^{}]+)\}")]
+    private static partial Regex SecretName();
+}

@@ -1,0 +1,41 @@
+namespace ActorBroker.Connect;
+
+/// <summary>An endless enumeration for which one can wait a while, do something else, and wait again.</summary>
+internal sealed class Feed<T> : IAsyncDisposable
+{
+    private readonly CancellationTokenSource _end;
+    private readonly IAsyncEnumerator<T> _items;
+    private readonly TimeProvider _clock;
+    private Task<bool>? _next;
+
+    public Feed(IAsyncEnumerable<T> items, TimeProvider clock, CancellationToken ct)
+    {
+        _end = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        (_items, _clock) = (items.GetAsyncEnumerator(_end.Token), clock);
+    }
+
+    /// <returns>Whether there is something to <see cref="Take"/>.</returns>
+    /// <exception cref="ConnectorException">The enumeration has ended.</exception>
+    public async ValueTask<bool> WaitAsync(TimeSpan patience)
+    {
+        _end.Token.ThrowIfCancellationRequested();
+        _next ??= _items.MoveNextAsync().AsTask();
+        if (!_next.IsCompleted && patience > TimeSpan.Zero) await Task.WhenAny(_next.WaitAsync(patience, _clock));
+        return _next.IsCompleted && (await _next ? true : throw new ConnectorException("the other side has ended the connection"));
+    }
+
+    /// <summary>The next item is not asked for before the next wait.</summary>
+    public T Take()
+    {
+        _next = null;
+        return _items.Current;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _end.CancelAsync();
+        if (_next is not null) await Task.WhenAny(_next);
+        await _items.DisposeAsync();
+        _end.Dispose();
+    }
+}

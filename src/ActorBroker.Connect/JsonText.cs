@@ -1,0 +1,36 @@
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.Unicode;
+
+namespace ActorBroker.Connect;
+
+/// <summary>JSON as connectors read and write it.</summary>
+internal static class JsonText
+{
+    /// <summary>Letters stay letters: none of this goes into a page.</summary>
+    public static readonly JsonSerializerOptions Options = new(JsonSerializerDefaults.Web) { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, MaxDepth = 128 };
+
+    /// <summary>Reads what anybody may have written. Nothing that is asked of the result fails later.</summary>
+    public static JsonObject? ObjectOf(ReadOnlySpan<byte> bytes, out string problem)
+    {
+        problem = "the value is no JSON object";
+        try
+        {
+            if (!Utf8.IsValid(bytes)) return null;
+            var read = JsonNode.Parse(bytes, documentOptions: new() { AllowDuplicateProperties = false }) as JsonObject;
+            if (bytes.IndexOf("\\u"u8) >= 0) _ = read?.ToJsonString(Options);    // finds half a surrogate pair
+            return read;
+        }
+        catch (Exception cause) when (cause is JsonException or InvalidOperationException)
+        {
+            problem = $"{problem}: {cause.Message}";
+            return null;
+        }
+    }
+
+    public static byte[] BytesOf(JsonNode? node) => JsonSerializer.SerializeToUtf8Bytes(node, Options);
+
+    /// <summary>A string without its quotes; all else as JSON.</summary>
+    public static string? TextOf(JsonNode? node) => node?.GetValueKind() == JsonValueKind.String ? node.GetValue<string>() : node?.ToJsonString(Options);
+}

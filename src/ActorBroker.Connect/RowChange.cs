@@ -1,0 +1,60 @@
+using System.Text;
+using System.Text.Json.Nodes;
+using System.Text.Unicode;
+using ActorBroker.Client;
+
+namespace ActorBroker.Connect;
+
+public enum RowAction
+{
+    Upsert,
+    Delete,
+
+    /// <summary>All rows that came by the record's partition are gone.</summary>
+    Truncate,
+}
+
+/// <summary>What a record means for a table. It may be a change in Debezium's form, any other JSON object, or a tombstone.</summary>
+/// <param name="Key">The record's key if that is a JSON object; else the field <c>_key</c>, with its text or, where there is none, the record's place.</param>
+/// <param name="Fields">Empty unless it is an upsert.</param>
+/// <param name="Unchanged">Fields that are left out because they stay as they are.</param>
+public sealed record RowChange(ConsumeResult<byte[], byte[]> Record, RowAction Action, JsonObject Key, JsonObject Fields, IReadOnlyList<string> Unchanged)
+{
+    /// <summary>The field of a row that lists <see cref="Unchanged"/>.</summary>
+    internal const string UnchangedField = "_unchanged";
+
+    internal static bool IsEnvelope(JsonObject value) => value["op"] is JsonValue && value["source"] is JsonObject && value.ContainsKey("after");
+
+    internal static RowChange? Read(ConsumeResult<byte[], byte[]> record, out string problem)
+    {
+        problem = "";
+        var key = KeyOf(record);
+        if (record.Value is null) return new(record, RowAction.Delete, key, [], []);
+        if (JsonText.ObjectOf(record.Value, out problem) is not { } row) return null;
+        if (IsEnvelope(row))
+        {
+            switch (row["op"]!.ToString())
+            {
+                case "d": return new(record, RowAction.Delete, key, [], []);
+                case "t": return new(record, RowAction.Truncate, key, [], []);
+                case "c" or "u" or "r" when row["after"] is JsonObject after:
+                    row = after;
+                    break;
+                default:
+                    problem = "it is a change, but its op is none of c, u, r, d and t, or it has no row as after";
+                    return null;
+            }
+        }
+
+        string[] unchanged = row[UnchangedField] is JsonArray names ? [.. names.Select(name => $"{name}")] : [];
+        row.Remove(UnchangedField);
+        return new(record, RowAction.Upsert, key, row, unchanged);
+    }
+
+    private static JsonObject KeyOf(ConsumeResult<byte[], byte[]> record) =>
+        record.Key is [(byte)'{', ..] && JsonText.ObjectOf(record.Key, out _) is { Count: > 0 } fields ? fields : new()
+        {
+            ["_key"] = record.Key is null ? $"{record.TopicPartition}@{record.Offset}"
+                : Utf8.IsValid(record.Key) && !record.Key.Contains((byte)0) ? Encoding.UTF8.GetString(record.Key) : $"\\x{Convert.ToHexStringLower(record.Key)}",
+        };
+}

@@ -1,0 +1,130 @@
+using System.Collections.Immutable;
+using ActorBroker.Client;
+using ActorBroker.Client.Connectors;
+using Akka.Actor;
+using Akka.Event;
+using Akka.Pattern;
+
+namespace ActorBroker.Connect.Running;
+
+/// <summary>One revision of one connector: has it run under supervision, measures it whether it runs or not, and tells its status.</summary>
+internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
+{
+    private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan StallTime = TimeSpan.FromMinutes(1);
+    private readonly WorkerSite _site;
+    private readonly ConnectorDescription _description;
+    private readonly ConnectorJobs _jobs;
+    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly CancellationTokenSource _end = new();
+    private readonly Producer<string, string> _producer;
+    private ImmutableDictionary<string, string>? _positions;
+    private ConnectorStatus _status;
+    private ConnectorStatus? _told;
+    private Task _run = Task.CompletedTask;
+    private long _toldAt;
+    private long _keptUpAt;
+    private long? _openedAt;
+    private bool _isMeasuring;
+
+    public ConnectorActor(WorkerSite site, ConnectorDescription description)
+    {
+        (_site, _description, _jobs) = (site, description, new ConnectorJobs(site, description));
+        _producer = site.Client.CreateProducer<string, string>(new() { CloseTimeout = TimeSpan.FromSeconds(1) });
+        _status = new ConnectorStatus(description.Revision, site.Options.Worker, description.Goal == ConnectorGoal.Pause ? ConnectorState.Paused : ConnectorState.Starting);
+        Receive<RunBegan>(m => _run = m.Run);
+        Receive<Progressed>(OnProgressed);
+        Receive<RunFailed>(OnFailed);
+        Receive<MeasureTick>(_ => OnTick());
+        Receive<Measured>(OnMeasured);
+        Receive<Status.Failure>(_ => _told = null);    // a status was not stored: told again with the next tick
+        Receive<Stop>(_ => OnStop());
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    private TimeProvider Clock => _site.Options.Clock;
+
+    public void Dispose() => _end.Dispose();
+
+    protected override void PreStart()
+    {
+        if (_description.Goal != ConnectorGoal.Delete) Timers.StartPeriodicTimer(nameof(MeasureTick), new MeasureTick(), TimeSpan.Zero, _site.Options.MeasureInterval);
+        if (_description.Goal == ConnectorGoal.Pause) return;
+        var (self, end) = (Self, _end.Token);
+        Context.ActorOf(BackoffSupervisor.Props(Backoff
+            .OnFailure(Props.Create(() => new RunActor(_jobs, self, end)), "run", _site.Options.BackoffMin, _site.Options.BackoffMax, randomFactor: 0.2, maxNrOfRetries: -1)
+            .WithAutoReset(_site.Options.BackoffMax)
+            .WithSupervisorStrategy(new OneForOneStrategy(-1, -1, Decider.From(Directive.Restart), loggingEnabled: false))));
+    }
+
+    protected override void PostStop()
+    {
+        _end.Cancel();
+        _producer.DisposeAsync().AsTask().PipeTo(ActorRefs.Nobody);
+    }
+
+    private void OnProgressed(Progressed progressed)
+    {
+        (_positions, _keptUpAt) = (progressed.Positions, Clock.GetTimestamp());
+        _openedAt ??= _keptUpAt;
+        _status = _status with { Records = _status.Records + progressed.Records, DeadLetters = _status.DeadLetters + progressed.DeadLetters };
+
+        // To have started again is not yet to be past what it has failed at.
+        if (_status.State != ConnectorState.Failing || progressed.Records + progressed.DeadLetters > 0) Enter(ConnectorState.Running);
+    }
+
+    private void OnFailed(RunFailed failed)
+    {
+        if (failed.Reason != _status.Error) _log.Warning("Connector {0} has failed, and is started again: {1}", _description.Name, failed.Reason);
+        (_status, _openedAt) = (_status with { State = ConnectorState.Failing, Error = failed.Reason, Failures = _status.Failures + 1 }, null);
+        TellStatus();
+    }
+
+    private void OnTick()
+    {
+        TellStatus();
+        if (_isMeasuring) return;
+        _isMeasuring = true;
+        _jobs.MeasureAsync(_positions, _end.Token).PipeTo(Self, failure: cause => new Measured(null, Trouble: cause.Message));
+    }
+
+    private void OnMeasured(Measured measured)
+    {
+        _isMeasuring = false;
+        _positions ??= measured.Positions;
+        if (measured.Lag?.Alarm is { } alarm && alarm != _status.Lag?.Alarm) _log.Warning("Connector {0}: {1}", _description.Name, alarm);
+        _status = _status with { Lag = measured.Lag };
+        if (measured is { Trouble: null, Lag: null or { Amount: 0 } }) _keptUpAt = Clock.GetTimestamp();
+        if (_openedAt is { } opened && (_status.State != ConnectorState.Failing || Clock.GetElapsedTime(opened, _keptUpAt) > _site.Options.MeasureInterval))
+        {
+            Enter(Clock.GetElapsedTime(_keptUpAt) > StallTime + measured.Linger ? ConnectorState.Stalled : ConnectorState.Running);
+        }
+
+        if (_status.State is not (ConnectorState.Failing or ConnectorState.Starting)) _status = _status with { Error = measured.Trouble };
+        TellStatus();
+    }
+
+    private void Enter(ConnectorState state)
+    {
+        if (state == _status.State) return;
+        _log.Info("Connector {0} is {1}", _description.Name, state.ToString().ToLowerInvariant());
+        _status = _status with { State = state, Error = null };
+        TellStatus();
+    }
+
+    private void TellStatus()
+    {
+        if (_status == _told && Clock.GetElapsedTime(_toldAt) < SilenceMax) return;
+        (_told, _toldAt) = (_status, Clock.GetTimestamp());
+        ((Task)_producer.SendAsync(_site.Catalog.RecordOf(_description.Name, _status with { Time = Clock.GetUtcNow() }))).PipeTo(Self);
+    }
+
+    private void OnStop()
+    {
+        Become(() => ReceiveAny(_ => { }));
+        Task.WhenAll(_end.CancelAsync(), _run).WaitAsync(Stop.Patience).PipeTo(Self, success: () => PoisonPill.Instance, failure: _ => PoisonPill.Instance);
+    }
+
+    private sealed record MeasureTick;
+}

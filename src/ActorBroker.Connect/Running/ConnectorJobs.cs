@@ -1,0 +1,77 @@
+using System.Collections.Immutable;
+using ActorBroker.Client.Connectors;
+using Akka.Event;
+
+namespace ActorBroker.Connect.Running;
+
+/// <summary>Event: a connector was measured.</summary>
+/// <param name="Linger">How long records may wait on purpose.</param>
+/// <param name="Trouble">Why that has failed; null: it has not.</param>
+internal sealed record Measured(ConnectorLag? Lag, ImmutableDictionary<string, string>? Positions = null, TimeSpan Linger = default, string? Trouble = null) : IDeadLetterSuppression;
+
+/// <summary>All that is done with a connector's code: each time with a new object, outside of any actor, and with no secret in what it throws.</summary>
+internal sealed class ConnectorJobs(WorkerSite site, ConnectorDescription description)
+{
+    private const int ReasonLettersMax = 2000;
+    private static readonly TimeSpan MeasureTimeout = TimeSpan.FromSeconds(30);
+
+    /// <summary>Works towards the description's goal.</summary>
+    public async Task RunAsync(Action<Progressed> tell, CancellationToken ct)
+    {
+        if (description.Goal == ConnectorGoal.Delete)
+        {
+            // One that has never stored a position has set up nothing, and may have settings that cannot be used.
+            if (!(await site.Catalog.ReadPositionsAsync(description, ct: ct)).IsEmpty)
+            {
+                await WithConnectorAsync((connector, _) => (connector as SourceConnector)?.RemoveAsync(ct) ?? Task.CompletedTask);
+            }
+
+            await site.Catalog.ForgetAsync(description, ct);
+            return;
+        }
+
+        await WithConnectorAsync(async (connector, common) =>
+        {
+            await using var log = new ConnectorLog(site, description, common, tell);
+            await log.TakeOverAsync(ct);
+            await (connector is SourceConnector source
+                ? SourceRun.RunAsync(source, common.Transforms, log, ct)
+                : new SinkRun(site, (SinkConnector)connector, common, log).RunAsync(ct));
+        });
+    }
+
+    /// <param name="positions">Null: not known yet.</param>
+    public async Task<Measured> MeasureAsync(ImmutableDictionary<string, string>? positions, CancellationToken ct)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        limit.CancelAfter(MeasureTimeout);
+        positions ??= await site.Catalog.ReadPositionsAsync(description, ct: limit.Token);
+        Measured measured = null!;
+        await WithConnectorAsync(async (connector, common) => measured = connector is SinkConnector sink
+            ? new(await SinkRun.MeasureAsync(site.Client.Admin, common, positions, limit.Token), positions, sink.Batching.Linger)
+            : new(await ((SourceConnector)connector).MeasureAsync(positions, limit.Token), positions));
+        return measured;
+    }
+
+    private async Task WithConnectorAsync(Func<Connector, CommonSettings, Task> work)
+    {
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        SynchronizationContext.SetSynchronizationContext(PoolContext.Instance);
+        var settings = new ConnectorSettings(description.Settings, site.Options);
+        try
+        {
+            var create = site.Options.Kinds.GetValueOrDefault(description.Kind)
+                ?? throw new ConnectorException($"there is no kind {description.Kind}: this worker has {string.Join(", ", site.Options.Kinds.Keys.Order())}");
+            await using var connector = create(new ConnectorContext(description.Name, description.Lineage, settings, site.Client, site.Options.Clock));
+            var common = new CommonSettings(settings, description.Name, connector is SinkConnector);
+            settings.RefuseUnknown();
+            await work(connector, common);
+        }
+        catch (Exception cause)
+        {
+            var root = cause.GetBaseException().Message;
+            var reason = settings.WithoutSecrets(cause is ConnectorException || cause.Message.Contains(root, StringComparison.Ordinal) ? cause.Message : $"{cause.Message}: {root}");
+            throw new ConnectorException(reason[..Math.Min(reason.Length, ReasonLettersMax)].ReplaceLineEndings(" "));
+        }
+    }
+}

@@ -1,0 +1,88 @@
+using System.Collections.Immutable;
+using System.Globalization;
+using System.Text;
+using ActorBroker.Client;
+using ActorBroker.Client.Connectors;
+
+namespace ActorBroker.Connect.Running;
+
+/// <summary>All that one run of a connector writes to the cluster: records, dead letters and positions, together or not at all.</summary>
+internal sealed class ConnectorLog(WorkerSite site, ConnectorDescription description, CommonSettings common, Action<Progressed> tell) : IAsyncDisposable
+{
+    /// <summary>Of topics that are created here: rows are larger than events.</summary>
+    private const int RecordBytesMax = 16 * ByteSizes.MiB;
+    private const int ExcerptMax = 2000;
+    private const string LimitSetting = "max.message.bytes";
+    private readonly CompactedTopic _positions = site.Catalog.PositionsOf(description);
+    private readonly Dictionary<string, (int Partitions, long BytesMax)> _topics = [];
+    private readonly Producer<byte[], byte[]> _producer = site.Client.CreateProducer<byte[], byte[]>(new()
+    {
+        TransactionalId = $"{site.Catalog.GroupId}.{description.Name}",
+        CloseTimeout = TimeSpan.FromSeconds(2),
+    });
+
+    public ImmutableDictionary<string, string> Positions { get; private set; } = [];
+
+    /// <summary>Shuts out whoever has run the connector before, and only then reads where they have come to.</summary>
+    public async Task TakeOverAsync(CancellationToken ct)
+    {
+        await _positions.EnsureAsync(ct);
+        await (await _producer.BeginTransactionAsync(ct)).AbortAsync(ct);
+        Positions = await site.Catalog.ReadPositionsAsync(description, waitsForTransactions: true, ct);
+    }
+
+    /// <summary>Creates a topic that is missing.</summary>
+    /// <param name="isFresh">Not as it was when this was asked first.</param>
+    public async ValueTask<(int Partitions, long BytesMax)> TopicAsync(string topic, bool isFresh, CancellationToken ct)
+    {
+        if (!isFresh && _topics.TryGetValue(topic, out var known)) return known;
+        if (topic.StartsWith("__", StringComparison.Ordinal)) throw new ConnectorException($"no connector writes to {topic}: names that begin with __ are the cluster's own");
+        var found = await site.Client.Admin.EnsureTopicAsync(
+            new NewTopic(topic, common.Partitions, Configs: new Dictionary<string, string> { [LimitSetting] = $"{RecordBytesMax}" }), ct);
+        var limit = (await site.Client.Admin.DescribeConfigsAsync(topic, ct: ct)).FirstOrDefault(entry => entry.Name == LimitSetting)?.Value;
+        return _topics[topic] = (found.Partitions.Length, limit is null ? ByteSizes.MiB : long.Parse(limit, CultureInfo.InvariantCulture));
+    }
+
+    /// <param name="done">Records that the connector is further by.</param>
+    /// <returns>Where each of the records is.</returns>
+    public async Task<RecordMetadata[]> CommitAsync(
+        IReadOnlyList<ProducerRecord<byte[], byte[]>> records, IReadOnlyList<Rejection> rejections, IDictionary<string, string?> positions, int done, CancellationToken ct)
+    {
+        List<ProducerRecord<byte[], byte[]>> all = [.. records];
+        foreach (var rejection in rejections) all.Add(await DeadLetterAsync(rejection, ct));
+        var after = Positions;
+        foreach (var (name, position) in positions.Where(each => Positions.GetValueOrDefault(each.Key) != each.Value))
+        {
+            all.Add(new(_positions.Name, Encoding.UTF8.GetBytes(name), position is null ? null : Encoding.UTF8.GetBytes(position)));
+            after = position is null ? after.Remove(name) : after.SetItem(name, position);
+        }
+
+        RecordMetadata[] written = [];
+        if (all.Count > 0)
+        {
+            await using var transaction = await _producer.BeginTransactionAsync(ct);
+            written = await Task.WhenAll(all.Select(record => _producer.SendAsync(record, ct))).WaitAsync(ct);
+            await transaction.CommitAsync(ct);
+        }
+
+        tell(new Progressed(Positions = after, done, rejections.Count));
+        return written;
+    }
+
+    public ValueTask DisposeAsync() => _producer.DisposeAsync();
+
+    private async Task<ProducerRecord<byte[], byte[]>> DeadLetterAsync(Rejection rejection, CancellationToken ct)
+    {
+        var (key, value, own, origin, reason) = rejection;
+        var topic = common.DeadLetterTopic ?? throw new ConnectorException($"{origin}: {reason}");
+        (origin, reason) = (common.WithoutSecrets(origin), common.WithoutSecrets(reason));
+        reason = reason[..Math.Min(reason.Length, ExcerptMax)];
+        var now = site.Options.Clock.GetUtcNow();
+        var headers = DeadLetter.Headers(own, reason, origin, now);
+        return SourceBatch.BytesOf(key, value, headers) <= (await TopicAsync(topic, isFresh: false, ct)).BytesMax
+            ? new(topic, key, value) { Headers = headers }
+            : new(topic, Excerpt(key), Excerpt(value)) { Headers = DeadLetter.Headers([], $"{reason} (this is only its beginning)", origin, now) };
+
+        static byte[]? Excerpt(byte[]? bytes) => bytes?[..Math.Min(bytes.Length, ExcerptMax)];
+    }
+}

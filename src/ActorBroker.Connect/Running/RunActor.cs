@@ -1,0 +1,24 @@
+using Akka.Actor;
+
+namespace ActorBroker.Connect.Running;
+
+/// <summary>One run of a connector. Fails when that does: its supervisor makes the next one.</summary>
+/// <param name="owner">The <see cref="ConnectorActor"/>.</param>
+internal sealed class RunActor(ConnectorJobs jobs, IActorRef owner, CancellationToken end) : UntypedActor
+{
+    protected override void PreStart()
+    {
+        var run = jobs.RunAsync(progressed => owner.Tell(progressed), end);
+        owner.Tell(new RunBegan(run));
+        run.PipeTo(Self, failure: cause => new RunFailed(cause.Message));
+    }
+
+    protected override void OnReceive(object message)
+    {
+        if (message is RunFailed failed && !end.IsCancellationRequested)
+        {
+            owner.Tell(failed);
+            throw new ConnectorException(failed.Reason);
+        }
+    }
+}

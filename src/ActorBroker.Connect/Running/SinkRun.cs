@@ -1,0 +1,161 @@
+using System.Globalization;
+using ActorBroker.Client;
+using ActorBroker.Client.Connectors;
+using ActorBroker.Log;
+using ActorBroker.Messages;
+using Record = ActorBroker.Client.ConsumeResult<byte[], byte[]>;
+
+namespace ActorBroker.Connect.Running;
+
+/// <summary>Takes the records of topics to a sink, batch by batch.</summary>
+/// <remarks>Its positions: <c>orders-3</c>, the next offset; <c>writing orders-3</c>, where a repeatable batch ends that is under way; <c>topic orders</c>,
+/// the id of the topic that these are about.</remarks>
+internal sealed class SinkRun(WorkerSite site, SinkConnector sink, CommonSettings common, ConnectorLog log)
+{
+    /// <summary>Without any wait, a batch would end with each answer of a node.</summary>
+    private static readonly TimeSpan LingerMin = TimeSpan.FromMilliseconds(20);
+    private static readonly OffsetSpec CommittedEnd = OffsetSpec.Latest with { IsolationLevel = IsolationLevel.ReadCommitted };
+    private readonly SinkBatching _batching = sink.Batching;
+    private readonly TimeProvider _clock = site.Options.Clock;
+
+    private const string WayBack = "`actorbroker connect positions NAME --reset` begins anew with what is there";
+
+    public static async Task<ConnectorLag> MeasureAsync(BrokerAdmin admin, CommonSettings common, IReadOnlyDictionary<string, string> positions, CancellationToken ct)
+    {
+        var topics = await TopicsAsync(admin, common, ct);
+        var alarm = common.Unmatched(topics.Select(topic => topic.Name)) is [_, ..] missing ? $"there is no topic {string.Join(", ", missing)} yet" : null;
+        var partitions = PartitionsOf(topics);
+        if (partitions.Length == 0) return new(0, "records", alarm);
+        var starts = await admin.OffsetsAsync(partitions, OffsetSpec.Earliest, ct: ct);
+        var ends = await admin.OffsetsAsync(partitions, CommittedEnd, ct: ct);
+        return new(partitions.Sum(each => Math.Max(0, ends[each].Offset - (OffsetOf(positions, $"{each}") ?? starts[each].Offset))), "records", alarm);
+    }
+
+    public async Task RunAsync(CancellationToken ct)
+    {
+        await sink.OpenAsync(ct);
+        await log.CommitAsync([], [], new Dictionary<string, string?>(), 0, ct);
+        try
+        {
+            while (true)
+            {
+                var partitions = await FindPartitionsAsync(ct);
+                await RepeatAsync(partitions, ct);
+                await (partitions.Length > 0 ? FollowAsync(partitions, ct) : Task.Delay(site.Options.MeasureInterval, _clock, ct));
+            }
+        }
+        catch (OffsetOutOfRangeException gone)
+        {
+            throw new ConnectorException($"records of {gone.Partition} from offset {gone.Offset} on were deleted before they were read: {WayBack}", gone);
+        }
+    }
+
+    private static async Task<TopicDescription[]> TopicsAsync(BrokerAdmin admin, CommonSettings common, CancellationToken ct) =>
+        [.. (await admin.ListTopicsAsync(ct: ct)).Where(topic => common.Reads(topic.Name))];
+
+    private static TopicPartition[] PartitionsOf(TopicDescription[] topics) =>
+        [.. topics.SelectMany(topic => topic.Partitions.Select(partition => new TopicPartition(topic.Name, partition.Number)))];
+
+    private static Offset? OffsetOf(IReadOnlyDictionary<string, string> positions, string name) =>
+        positions.TryGetValue(name, out var text) ? new Offset(long.Parse(text, CultureInfo.InvariantCulture)) : null;
+
+    private static string Writing(TopicPartition partition) => $"writing {partition}";
+
+    private async Task<TopicPartition[]> FindPartitionsAsync(CancellationToken ct)
+    {
+        var topics = await TopicsAsync(site.Client.Admin, common, ct);
+        Dictionary<string, string?> ids = [];
+        foreach (var (name, id) in topics.Select(topic => ($"topic {topic.Name}", $"{topic.Id}")))
+        {
+            if (!log.Positions.TryGetValue(name, out var known)) ids[name] = id;
+            else if (known != id) throw new ConnectorException($"{name} was deleted and created again, so that its offsets mean other records: {WayBack}");
+        }
+
+        if (ids.Count > 0) await log.CommitAsync([], [], ids, 0, ct);
+        return PartitionsOf(topics);
+    }
+
+    private Consumer<byte[], byte[]> Read(IEnumerable<TopicPartition> partitions)
+    {
+        var consumer = site.Client.CreateConsumer<byte[], byte[]>(new() { IsolationLevel = IsolationLevel.ReadCommitted, OffsetReset = OffsetReset.Error });
+        consumer.Assign(partitions.Select(each => new TopicPartitionStart(each, OffsetOf(log.Positions, $"{each}") is { } next ? Start.At(next) : Start.Earliest)
+        {
+            End = OffsetOf(log.Positions, Writing(each)),
+        }));
+        return consumer;
+    }
+
+    /// <summary>The batch that was under way when the run before ended.</summary>
+    private async Task RepeatAsync(TopicPartition[] partitions, CancellationToken ct)
+    {
+        var ends = partitions.Where(each => log.Positions.ContainsKey(Writing(each))).ToDictionary(each => each, each => OffsetOf(log.Positions, Writing(each))!.Value);
+        if (ends.Count == 0) return;
+        await using var consumer = Read(ends.Keys);
+        await DeliverAsync(await consumer.ToListAsync(ct), ends, ct);
+    }
+
+    /// <summary>Until there are other partitions to read.</summary>
+    private async Task FollowAsync(TopicPartition[] partitions, CancellationToken ct)
+    {
+        await using var consumer = Read(partitions);
+        await using var feed = new Feed<Record>(consumer, _clock, ct);
+        for (var lookedAt = _clock.GetTimestamp(); ;)
+        {
+            var records = await CollectAsync(feed);
+            if (_clock.GetElapsedTime(lookedAt) >= site.Options.MeasureInterval)
+            {
+                if (!partitions.ToHashSet().SetEquals(await FindPartitionsAsync(ct))) return;
+                lookedAt = _clock.GetTimestamp();
+            }
+
+            // The consumer is past the marks of transactions, too, and never past a record that was not taken yet.
+            var ends = partitions.Select(each => (each, Position: consumer.Position(each)))
+                .Where(at => at.Position > (OffsetOf(log.Positions, $"{at.each}") ?? Offset.Zero)).ToDictionary(at => at.each, at => at.Position!.Value);
+            foreach (var record in records.Where(record => ends.GetValueOrDefault(record.TopicPartition) <= record.Offset)) ends[record.TopicPartition] = record.Offset + 1;
+            if (ends.Count > 0) await DeliverAsync(records, ends, ct);
+        }
+    }
+
+    private async Task<List<Record>> CollectAsync(Feed<Record> feed)
+    {
+        List<Record> records = [];
+        if (!await feed.WaitAsync(site.Options.MeasureInterval)) return records;
+        var (began, bytes) = (_clock.GetTimestamp(), 0L);
+        do
+        {
+            var record = feed.Take();
+            records.Add(record);
+            bytes += SourceBatch.BytesOf(record.Key, record.Value, record.Headers);
+        }
+        while (records.Count < _batching.RecordsMax && bytes < _batching.BytesMax && await feed.WaitAsync(_batching.Linger + LingerMin - _clock.GetElapsedTime(began)));
+        return records;
+    }
+
+    private async Task DeliverAsync(List<Record> records, Dictionary<TopicPartition, Offset> ends, CancellationToken ct)
+    {
+        if (_batching.IsRepeatable && records.Count > 0)
+        {
+            await log.CommitAsync([], [], ends.ToDictionary(end => Writing(end.Key), string? (end) => $"{end.Value}"), 0, ct);
+        }
+
+        var changed = new List<Record>(records.Count);
+        var batch = new SinkBatch(changed, ends.Keys.ToDictionary(each => each, each => OffsetOf(log.Positions, $"{each}") ?? Offset.Zero))
+        {
+            Route = common.Transforms.Route,
+            StopsAtRejection = common.DeadLetterTopic is null,
+        };
+        foreach (var record in records)
+        {
+            byte[]? key = record.Key, value = record.Value;
+            if (common.Transforms.Apply(ref key, ref value) is { } problem) batch.Reject(record, problem);
+            else changed.Add(record with { Key = key!, Value = value! });
+        }
+
+        if (changed.Count > 0) await sink.WriteAsync(batch, ct);
+        Rejection[] rejections = [.. records.Where(record => batch.Rejected.ContainsKey((record.TopicPartition, record.Offset))).Select(record =>
+            new Rejection(record.Key, record.Value, record.Headers, $"{record.TopicPartition}@{record.Offset}", batch.Rejected[(record.TopicPartition, record.Offset)]))];
+        Dictionary<string, string?> positions = [];
+        foreach (var (partition, end) in ends) (positions[$"{partition}"], positions[Writing(partition)]) = ($"{end}", null);
+        await log.CommitAsync([], rejections, positions, records.Count - rejections.Length, ct);
+    }
+}

@@ -1,0 +1,172 @@
+using System.Collections.Immutable;
+using ActorBroker.Client;
+using ActorBroker.Client.Connectors;
+using ActorBroker.Messages;
+using Akka.Actor;
+using Akka.Event;
+
+namespace ActorBroker.Connect.Running;
+
+/// <summary>A member of the group that reads the descriptions: has a <see cref="ConnectorActor"/> for each one in its partitions.</summary>
+internal sealed class WorkerActor : ReceiveActor, IWithTimers, IDisposable
+{
+    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(2);
+    private readonly WorkerSite _site;
+    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly CancellationTokenSource _end = new();
+    private readonly Dictionary<string, (string Revision, IActorRef Actor)> _running = [];
+    private Dictionary<string, ConnectorDescription> _wanted = [];
+    private ImmutableHashSet<int> _owned = [];
+    private Task _membership = Task.CompletedTask;
+    private string? _lastTrouble;
+    private bool _isListing;
+    private bool _isOutdated;
+    private bool _isStopping;
+
+    public WorkerActor(WorkerSite site)
+    {
+        _site = site;
+        Receive<Join>(_ => OnJoin());
+        Receive<Assigned>(m => List(_owned.Union(m.Partitions.Select(each => each.Partition))));
+        Receive<PartitionsRevoked>(m => List(_owned.Except(m.Partitions.Select(each => each.Partition))));
+        Receive<Changed>(_ => List(_owned));
+        Receive<Listed>(OnListed);
+        Receive<Left>(OnLeft);
+        Receive<Terminated>(OnTerminated);
+        Receive<Stop>(_ => OnStop());
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    public void Dispose() => _end.Dispose();
+
+    protected override void PreStart() => OnJoin();
+
+    protected override void PostStop() => _end.Cancel();
+
+    /// <summary>A connector that has stopped is made anew, as long as it is wanted.</summary>
+    protected override SupervisorStrategy SupervisorStrategy() => Akka.Actor.SupervisorStrategy.StoppingStrategy;
+
+    /// <summary>A record is only the sign to read the catalog: it may be one of long ago.</summary>
+    private static async Task BeMemberAsync(WorkerSite site, IActorRef self, CancellationToken ct)
+    {
+        await site.Catalog.Descriptions.EnsureAsync(ct);
+        await site.Catalog.Statuses.EnsureAsync(ct);
+        await using var consumer = site.Client.CreateConsumer<byte[], byte[]>(new()
+        {
+            GroupId = site.Catalog.GroupId,
+            CommitMode = CommitMode.Manual,
+            OffsetReset = OffsetReset.Earliest,
+            OnAssigned = partitions => Tell(new Assigned(partitions)),
+            OnRevoked = Tell,
+        });
+        consumer.Subscribe(site.Catalog.Descriptions.Name);
+        await foreach (var _ in consumer.WithCancellation(ct))
+        {
+            self.Tell(new Changed());
+        }
+
+        Task Tell(object message)
+        {
+            self.Tell(message);
+            return Task.CompletedTask;
+        }
+    }
+
+    private void OnJoin()
+    {
+        _membership = BeMemberAsync(_site, Self, _end.Token);
+        _membership.PipeTo(Self, success: () => new Left("its consumer has ended"), failure: cause => new Left(cause.Message));
+    }
+
+    private void OnLeft(Left left)
+    {
+        Retry(new Join(), left.Reason);
+        List([]);
+    }
+
+    private void List(ImmutableHashSet<int> owned)
+    {
+        _owned = owned;
+        _isOutdated = _isListing;
+        if (owned.IsEmpty || _isStopping)
+        {
+            _wanted = [];
+            Reconcile();
+        }
+        else if (!_isListing)
+        {
+            _isListing = true;
+            _site.Catalog.ListAsync(owned.Contains, _end.Token).PipeTo(Self, success: all => new Listed(all, ""), failure: cause => new Listed(null, cause.Message));
+        }
+    }
+
+    private void OnListed(Listed listed)
+    {
+        _isListing = false;
+        if (_isOutdated)
+        {
+            List(_owned);
+        }
+        else if (listed.Connectors is null)
+        {
+            Retry(new Changed(), listed.Trouble);
+        }
+        else
+        {
+            (_wanted, _lastTrouble) = (listed.Connectors.ToDictionary(), null);
+            Reconcile();
+        }
+    }
+
+    private void Retry(object what, string trouble)
+    {
+        if (_isStopping) return;
+        if (trouble != _lastTrouble) _log.Warning("The descriptions of connectors cannot be read, which is tried again: {0}", trouble);
+        _lastTrouble = trouble;
+        Timers.StartSingleTimer(what, what, RetryPause);
+    }
+
+    private void OnTerminated(Terminated terminated)
+    {
+        _running.Remove(_running.Single(each => each.Value.Actor.Equals(terminated.ActorRef)).Key);
+        Reconcile();
+    }
+
+    private void OnStop()
+    {
+        _isStopping = true;
+        Timers.CancelAll();
+        List([]);
+    }
+
+    /// <summary>A new revision starts when the old one has stopped.</summary>
+    private void Reconcile()
+    {
+        foreach (var (name, (revision, actor)) in _running)
+        {
+            if (!_wanted.TryGetValue(name, out var wanted) || wanted.Revision != revision) actor.Tell(new Stop());
+        }
+
+        foreach (var connector in _wanted.Values.Where(connector => !_running.ContainsKey(connector.Name)))
+        {
+            _running[connector.Name] = (connector.Revision, Context.Watch(Context.ActorOf(Props.Create(() => new ConnectorActor(_site, connector)), connector.Name)));
+        }
+
+        if (_isStopping && _running.Count == 0 && !_end.IsCancellationRequested)
+        {
+            _end.Cancel();
+            _membership.WaitAsync(Stop.Patience).PipeTo(Self, success: () => PoisonPill.Instance, failure: _ => PoisonPill.Instance);
+        }
+    }
+
+    private sealed record Join;
+
+    private sealed record Changed : IDeadLetterSuppression;
+
+    private sealed record Assigned(ImmutableArray<TopicPartition> Partitions);
+
+    private sealed record Listed(IReadOnlyDictionary<string, ConnectorDescription>? Connectors, string Trouble) : IDeadLetterSuppression;
+
+    private sealed record Left(string Reason) : IDeadLetterSuppression;
+}

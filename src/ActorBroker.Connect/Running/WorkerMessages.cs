@@ -1,0 +1,25 @@
+using System.Collections.Immutable;
+using ActorBroker.Client;
+using ActorBroker.Client.Connectors;
+
+namespace ActorBroker.Connect.Running;
+
+/// <summary>What all connectors of a worker have in common.</summary>
+internal sealed record WorkerSite(BrokerClient Client, ConnectorCatalog Catalog, ConnectOptions Options);
+
+/// <summary>Command: end the work, then stop.</summary>
+internal sealed record Stop
+{
+    /// <summary>Work that takes longer to end is left behind: its successor fences it.</summary>
+    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+}
+
+/// <summary>Event: a connector was started.</summary>
+internal sealed record RunBegan(Task Run);
+
+/// <summary>Event: a batch is stored, or there was nothing to store.</summary>
+/// <param name="Positions">All, as they are now.</param>
+internal sealed record Progressed(ImmutableDictionary<string, string> Positions, int Records, int DeadLetters);
+
+/// <summary>Event: a run has failed.</summary>
+internal sealed record RunFailed(string Reason);

@@ -1,0 +1,47 @@
+using ActorBroker.Client;
+
+namespace ActorBroker.Connect;
+
+/// <summary>Records, and the positions behind them: stored in one transaction.</summary>
+public sealed class SourceBatch
+{
+    /// <summary>As the partition of a record: each partition of its topic gets it.</summary>
+    public const int AllPartitions = -1;
+
+    private const int RecordsEnough = 20_000;
+    private const int BytesEnough = 8 * ByteSizes.MiB;
+    private readonly List<ProducerRecord<byte[], byte[]>> _records = [];
+    private long _bytes;
+
+    public IReadOnlyList<ProducerRecord<byte[], byte[]>> Records => _records;
+
+    /// <summary>Those that change, in words of the connector's choice, which people get to see; null forgets one.</summary>
+    public IDictionary<string, string?> Positions { get; } = new Dictionary<string, string?>();
+
+    /// <summary>More would make it later, not cheaper.</summary>
+    public bool IsFull => _records.Count + Rejections.Count >= RecordsEnough || _bytes >= BytesEnough;
+
+    /// <summary>Once it is stored: where each of <see cref="Records"/> is; null for a dead letter.</summary>
+    public IReadOnlyList<RecordMetadata?> Written { get; internal set; } = [];
+
+    internal List<Rejection> Rejections { get; } = [];
+
+    /// <param name="record">Its topic is created where it is missing.</param>
+    public void Add(in ProducerRecord<byte[], byte[]> record)
+    {
+        _records.Add(record);
+        _bytes += BytesOf(record.Key, record.Value, record.Headers);
+    }
+
+    /// <summary>What cannot be made a record becomes a dead letter.</summary>
+    /// <param name="origin">Where a person finds it.</param>
+    public void Reject(byte[] content, string origin, string reason)
+    {
+        Rejections.Add(new Rejection(null, content, [], origin, reason));
+        _bytes += content.Length;
+    }
+
+    /// <summary>What a record takes at most in a batch of its own.</summary>
+    internal static long BytesOf(byte[]? key, byte[]? value, IReadOnlyList<Log.RecordHeader>? headers) =>
+        100L + (key?.Length ?? 0) + (value?.Length ?? 0) + (headers?.Sum(header => 10L + (3 * header.Key.Length) + (header.Value?.Length ?? 0)) ?? 0);
+}
