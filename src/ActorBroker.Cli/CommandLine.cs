@@ -3,6 +3,7 @@ using System.CommandLine.Invocation;
 using System.CommandLine.Parsing;
 using ActorBroker.Cli.Administration;
 using ActorBroker.Cli.Commands;
+using ActorBroker.Cli.Connectors;
 using ActorBroker.Client;
 
 namespace ActorBroker.Cli;
@@ -62,6 +63,7 @@ internal static class CommandLine
             },
             ProduceCommand.Create(io),
             ConsumeCommand.Create(io),
+            ConnectCommand.Create(io),
             BackupCommand.Create(io),
             RestoreCommand.Create(io),
             new Command("groups", "Look at consumer groups, say where they go on, delete them.")

@@ -78,10 +78,12 @@ public sealed class ConnectorCatalog
     public ProducerRecord<string, string> RecordOf(string name, ConnectorStatus status) =>
         new(Statuses.Name, name, JsonSerializer.Serialize(status, ConnectorJson.Default.ConnectorStatus));
 
+    /// <returns>Null: it can name a connector, or a group.</returns>
+    internal static string? ProblemWith(string name) => IsName(name) ? null : $"'{name}' cannot be a name: use 1 to {NameLettersMax} small letters, digits and hyphens";
+
     private static bool IsName(string name) => name.Length is > 0 and <= NameLettersMax && name.All(letter => letter is (>= 'a' and <= 'z') or (>= '0' and <= '9') or '-');
 
-    private static string Checked(string name) =>
-        IsName(name) ? name : throw new ArgumentException($"'{name}' cannot be a name: use 1 to {NameLettersMax} small letters, digits and hyphens");
+    private static string Checked(string name) => ProblemWith(name) is { } problem ? throw new ArgumentException(problem) : name;
 
     private static T? Parse<T>(string json)
         where T : class

@@ -1,0 +1,57 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using ActorBroker.Cli.Commands;
+using ActorBroker.Cli.Output;
+using ActorBroker.Client.Connectors;
+
+namespace ActorBroker.Cli.Connectors;
+
+/// <summary><c>connect status</c></summary>
+internal static class ConnectStatusCommand
+{
+    /// <summary>Workers speak every ten seconds.</summary>
+    private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(30);
+
+    public static Command Create(CliIo io)
+    {
+        var name = new Argument<string?>("NAME") { Description = "Only this connector.", Arity = ArgumentArity.ZeroOrOne };
+        return new Command("status", "Show connectors: where they run, how far they are behind, why they fail.") { name }.Does(io, async context =>
+        {
+            var desk = await ConnectorDesk.OpenAsync(context);
+            var connectors = context.Get(name) is { } one ? [await desk.FindAsync(one)] : (await desk.Catalog.ListAsync(ct: context.Cancellation)).Values;
+            var statuses = await desk.Catalog.ReadStatusesAsync(context.Cancellation);
+            var table = new TextTable("CONNECTOR", "KIND", "STATE", "WORKER", "LAG", "RECORDS", "DEAD LETTERS", "FAILURES");
+            List<JsonObject> all = [];
+            List<string> troubles = [];
+            foreach (var connector in connectors.OrderBy(connector => connector.Name, StringComparer.Ordinal))
+            {
+                var status = statuses.GetValueOrDefault(connector.Name) is { } said && said.Revision == connector.Revision && io.Clock.GetUtcNow() - said.Time < SilenceMax ? said : null;
+                var lag = status?.Lag is not { } behind ? "-" : behind.Unit == "bytes" ? Words.Size(behind.Amount) : $"{behind.Amount} {behind.Unit}";
+                table.Add(connector.Name, connector.Kind, StateOf(connector, status), status?.Worker, lag, status?.Records, status?.DeadLetters, status?.Failures);
+                all.Add(ToJson(connector, status));
+                troubles.AddRange(new[] { status?.Error, status?.Lag?.Alarm }.OfType<string>().Distinct().Select(trouble => $"{connector.Name}: {trouble}"));
+            }
+
+            context.List(table, all, json => json);
+            if (!context.IsJson) troubles.ForEach(trouble => context.Output.WriteLine(trouble));
+        });
+    }
+
+    public static string StateOf(ConnectorDescription connector, ConnectorStatus? status) =>
+        connector.Goal == ConnectorGoal.Delete ? "deleting" : status?.State.ToString().ToLowerInvariant() ?? "without a worker";
+
+    public static JsonObject ToJson(ConnectorDescription connector, ConnectorStatus? status) => new()
+    {
+        ["connector"] = connector.Name,
+        ["kind"] = connector.Kind,
+        ["state"] = StateOf(connector, status),
+        ["worker"] = status?.Worker,
+        ["lag"] = status?.Lag?.Amount,
+        ["lagUnit"] = status?.Lag?.Unit,
+        ["records"] = status?.Records,
+        ["deadLetters"] = status?.DeadLetters,
+        ["failures"] = status?.Failures,
+        ["error"] = status?.Error,
+        ["alarm"] = status?.Lag?.Alarm,
+    };
+}
