@@ -30,6 +30,9 @@ public sealed record ConnectOptions
 
     internal ImmutableDictionary<string, Func<ConnectorContext, Connector>> Kinds { get; private init; } = new Dictionary<string, Func<ConnectorContext, Connector>>
     {
+        ["postgres"] = context => new Postgres.PostgresSource(context),
+        ["sql"] = context => new Sql.SqlSink(context),
+        ["lake"] = context => new Lake.LakeSink(context),
     }.ToImmutableDictionary();
 
     /// <summary>With a kind of connector of one's own.</summary>

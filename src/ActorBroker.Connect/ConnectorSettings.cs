@@ -16,7 +16,7 @@ public sealed partial class ConnectorSettings(IReadOnlyDictionary<string, string
     public string? OptionalText(string name)
     {
         _known.Add(name);
-        return given.GetValueOrDefault(name) is { Length: > 0 } text ? SecretName().Replace(text, found => Conceal(ReadSecret(found.Groups[1].Value, found.Groups[2].Value))) : null;
+        return given.GetValueOrDefault(name) is { Length: > 0 } text ? Resolve(text) : null;
     }
 
     /// <param name="meaning">Told when it is missing.</param>
@@ -66,6 +66,11 @@ public sealed partial class ConnectorSettings(IReadOnlyDictionary<string, string
 
     /// <summary>Shows the value as it was given: not for settings that may have a password in them.</summary>
     public ConnectorException Wrong(string name, string what) => new($"the setting {name} = {given.GetValueOrDefault(name)} {what}");
+
+    /// <summary>A setting that is there, with the names of its secrets.</summary>
+    internal string Unresolved(string name) => given[name];
+
+    internal string Resolve(string text) => SecretName().Replace(text, found => Conceal(ReadSecret(found.Groups[1].Value, found.Groups[2].Value)));
 
     internal string WithoutSecrets(string text) => _secrets.OrderByDescending(secret => secret.Length).Aggregate(text, (rest, secret) => rest.Replace(secret, "***", StringComparison.Ordinal));
 

@@ -18,7 +18,7 @@ public static class ProjectFiles
         ["ActorBroker.Connect"] = ["ActorBroker.Client"],
         ["ActorBroker.Hosting"] = ["ActorBroker", "ActorBroker.Client"],
         ["ActorBroker.Samples.Shop"] = ["ActorBroker.Hosting"],
-        ["ActorBroker.Samples"] = ["ActorBroker.Streams"],
+        ["ActorBroker.Samples"] = ["ActorBroker.Streams", "ActorBroker.Connect"],
         ["ActorBroker.Node"] = ["ActorBroker"],
         ["ActorBroker.Cli"] = ["ActorBroker.Client", "ActorBroker.Kafka", "ActorBroker.Log"],
     };

@@ -1,0 +1,86 @@
+using System.Data.Common;
+using Npgsql;
+
+namespace ActorBroker.Connect.Postgres;
+
+/// <summary>One connection to PostgreSQL, opened when it is needed first.</summary>
+internal sealed class Database(string address) : IAsyncDisposable
+{
+    private NpgsqlConnection? _connection;
+
+    /// <summary>Reads a setting that is a connection string of Npgsql.</summary>
+    public static string AddressOf(ConnectorContext context, string setting)
+    {
+        const string Example = "Host=db;Database=shop;Username=me;Password={env:CONNECT_PASSWORD}";
+        var settings = context.Settings;
+        var address = new NpgsqlConnectionStringBuilder();
+        try
+        {
+            // Secrets are put in afterwards where they are parts: a password may have semicolons and quotes.
+            var text = settings.Text(setting, $"the database, like '{Example}'");
+            var given = settings.Unresolved(setting);
+            var parts = new DbConnectionStringBuilder { ConnectionString = given.StartsWith('{') ? text : given };
+            foreach (string key in parts.Keys) address[key] = settings.Resolve((string)parts[key]);
+            ArgumentException.ThrowIfNullOrEmpty(address.Host);
+        }
+        catch (Exception cause) when (cause is ArgumentException or FormatException or KeyNotFoundException)
+        {
+            throw new ConnectorException($"the setting {setting} is no connection string of Npgsql, like '{Example}'");
+        }
+
+        settings.Conceal(address.Password ?? "");
+        foreach (var key in (string[])["Passfile", "SSL Certificate", "SSL Key", "Root Certificate"])
+        {
+            if (address[key] is string { Length: > 0 } file) address[key] = settings.SecretPath(file);
+        }
+
+        if (string.IsNullOrEmpty(address.Password) && address.Passfile is null) address.Password = "-";    // or Npgsql sends those of the worker's account
+        if (!address.ShouldSerialize("GSS Encryption Mode")) address.GssEncryptionMode = GssEncryptionMode.Disable;
+        if (!address.ShouldSerialize("Command Timeout")) address.CommandTimeout = 600;
+        (address.Pooling, address.TcpKeepAliveTime) = (false, 30);
+        address.ApplicationName ??= $"actorbroker {context.Name}";
+        address.Options += " -c DateStyle=ISO -c TimeZone=UTC -c IntervalStyle=iso_8601 -c bytea_output=hex -c extra_float_digits=3";
+        return address.ConnectionString;
+    }
+
+    public static string Quote(string name) => $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
+
+    public static string Quote(IEnumerable<string> names) => string.Join(", ", names.Select(Quote));
+
+    public static string Literal(string text) => $"E'{text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("'", "''", StringComparison.Ordinal)}'";
+
+    public async Task<int> VersionAsync(CancellationToken ct) => (await OpenAsync(ct)).PostgreSqlVersion.Major;
+
+    /// <summary>A command whose results are text, as the server prints them. Arguments, <c>$1</c> and on, take the type that their place asks for.</summary>
+    public async Task<NpgsqlCommand> CommandAsync(string sql, CancellationToken ct, params string[] arguments)
+    {
+        var command = new NpgsqlCommand(sql, await OpenAsync(ct)) { AllResultTypesAreUnknown = true };
+        foreach (var argument in arguments) command.Parameters.Add(new NpgsqlParameter { Value = argument, NpgsqlDbType = NpgsqlTypes.NpgsqlDbType.Unknown });
+        return command;
+    }
+
+    /// <inheritdoc cref="CommandAsync"/>
+    public async Task<List<string?[]>> QueryAsync(string sql, CancellationToken ct, params string[] arguments)
+    {
+        await using var command = await CommandAsync(sql, ct, arguments);
+        await using var reader = await command.ExecuteReaderAsync(ct);
+        List<string?[]> rows = [];
+        while (await reader.ReadAsync(ct)) rows.Add(ValuesOf(reader));
+        return rows;
+    }
+
+    public static string?[] ValuesOf(DbDataReader reader)
+    {
+        var values = new string?[reader.FieldCount];
+        for (var i = 0; i < values.Length; i++) values[i] = reader.IsDBNull(i) ? null : reader.GetString(i);
+        return values;
+    }
+
+    public ValueTask DisposeAsync() => _connection?.DisposeAsync() ?? ValueTask.CompletedTask;
+
+    private async Task<NpgsqlConnection> OpenAsync(CancellationToken ct)
+    {
+        if (_connection is null) await (_connection = new NpgsqlConnection(address)).OpenAsync(ct);
+        return _connection;
+    }
+}

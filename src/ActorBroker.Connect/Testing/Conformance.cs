@@ -1,0 +1,88 @@
+using ActorBroker.Client;
+using ActorBroker.Log;
+using ActorBroker.Messages;
+
+namespace ActorBroker.Connect.Testing;
+
+/// <summary>Holds a connector to what the frame counts on. For any test framework: what is wrong is a <see cref="ConnectorException"/>.</summary>
+public static class Conformance
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+
+    /// <summary>A source that is ended after each batch and started from its positions gives the same as one that runs through, and is not behind then.</summary>
+    /// <param name="create">Makes it anew, on a source that stays as it is.</param>
+    /// <param name="recordCount">How many the source has: enough for several batches.</param>
+    public static async Task CheckSourceAsync(Func<SourceConnector> create, int recordCount)
+    {
+        using var limit = new CancellationTokenSource(Patience);
+        List<string> whole = [], pieces = [];
+        Dictionary<string, string> positions = [];
+        await ReadAsync(create, [], whole, recordCount, limit.Token);
+        var runs = 0;
+        for (; pieces.Count < recordCount; runs++) await ReadAsync(create, positions, pieces, pieces.Count + 1, limit.Token);
+        Require(runs > 1, "all records came in one batch, which shows nothing: give the source more");
+        Require(whole.SequenceEqual(pieces), $"started again from its positions, it gives other records from number {whole.Zip(pieces).TakeWhile(pair => pair.First == pair.Second).Count()} on");
+        await using var source = create();
+        Require(await source.MeasureAsync(new Dictionary<string, string>(), limit.Token) is null or { Amount: > 0 }, "it has no lag before anything is read");
+        Require(await source.MeasureAsync(positions, limit.Token) is null or { Amount: 0 }, "it has a lag when all is read");
+    }
+
+    /// <summary>A sink takes rows, a tombstone and a record that is no JSON, of the topic <c>conformance</c>; when they come again, nothing changes.</summary>
+    /// <param name="create">Makes it anew, for the same target.</param>
+    /// <param name="look">All that the target has, as text.</param>
+    public static async Task CheckSinkAsync(Func<SinkConnector> create, Func<Task<string>> look)
+    {
+        using var limit = new CancellationTokenSource(Patience);
+        var partition = new TopicPartition("conformance", 0);
+        byte[]?[] values = [[.. """{"n":1}"""u8], [.. """{"n":2}"""u8], [0xff], [.. """{"n":3,"more":"text"}"""u8], null, [.. """{"n":4}"""u8]];
+        var records = values.Select((value, offset) => new ConsumeResult<byte[], byte[]>(partition, new Offset(offset), 0, [(byte)('a' + (offset % 3))], value!, [], default)).ToArray();
+        string? before = null;
+        foreach (var part in records.Chunk(3))
+        {
+            var first = await WriteAsync(part);
+            Require(first.Target != before, $"the target has not changed when the batch at {part[0].Offset} is said to be written");
+            Require(await WriteAsync(part) == first, $"the batch at {part[0].Offset} came again and changed the target, or other records were rejected");
+            before = first.Target;
+        }
+
+        async Task<(string Target, string Rejected)> WriteAsync(ConsumeResult<byte[], byte[]>[] part)
+        {
+            await using var sink = create();
+            var batch = new SinkBatch(part, new Dictionary<TopicPartition, Offset> { [partition] = part[0].Offset });
+            await sink.OpenAsync(limit.Token);
+            await sink.WriteAsync(batch, limit.Token);
+            return (await look(), string.Join(' ', batch.Rejected.Keys.Select(key => key.Offset.Value).Order()));
+        }
+    }
+
+    private static async Task ReadAsync(Func<SourceConnector> create, Dictionary<string, string> positions, List<string> records, int until, CancellationToken ct)
+    {
+        await using var source = create();
+        try
+        {
+            await foreach (var batch in source.ReadAsync(positions.ToDictionary(), ct))
+            {
+                batch.Written = [.. batch.Records.Select((record, place) => new RecordMetadata(new(record.Topic, 0), new Offset(records.Count + place), 0))];
+                records.AddRange(batch.Records.Select(record => $"{record.Topic} {Convert.ToHexString(record.Key ?? [])} {Convert.ToHexString(record.Value ?? [])}"));
+                foreach (var (name, position) in batch.Positions)
+                {
+                    if (position is null) positions.Remove(name);
+                    else positions[name] = position;
+                }
+
+                if (records.Count >= until) return;
+            }
+        }
+        catch (OperationCanceledException) when (ct.IsCancellationRequested)
+        {
+            // Told below.
+        }
+
+        Require(false, $"only {records.Count} records have come");
+    }
+
+    private static void Require(bool holds, string otherwise)
+    {
+        if (!holds) throw new ConnectorException(otherwise);
+    }
+}
