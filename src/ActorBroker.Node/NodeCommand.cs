@@ -44,6 +44,7 @@ internal static class NodeCommand
         };
         root.SetAction((parsed, cancellation) => StartAsync(Options(parsed), output, errors));
         root.Add(RescueCommand.Create(Options, output, errors));
+        root.Add(ConnectCommand.Create(Options, output, errors));
         var parsed = root.Parse(args);
         if (parsed.Action is ParseErrorAction)
         {

@@ -102,6 +102,7 @@ public sealed class BrokerNode : IAsyncDisposable
         try
         {
             settings = BrokerSettings.Read(config);
+            options.ReadMore?.Invoke(config);
             if (settings.DataDir.Length == 0 && !options.IsEmbedded)
             {
                 throw new SettingsException("broker.data-dir", "broker.data-dir is empty. Name a folder.");
@@ -195,6 +196,27 @@ public sealed class BrokerNode : IAsyncDisposable
 
     /// <summary>Where a consumer group will go on reading a partition; null: it has committed nothing there.</summary>
     public Task<long?> CommittedAsync(string group, string topic, int partition = 0) => _held.CommittedAsync(group, new TopicPartition(topic, partition));
+
+    /// <summary>Ends when there is such a topic.</summary>
+    internal async Task AwaitTopicAsync(string topic, CancellationToken ct)
+    {
+        var found = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _views.Image.Published += Look;
+        try
+        {
+            Look();
+            await found.Task.WaitAsync(ct).ConfigureAwait(false);
+        }
+        finally
+        {
+            _views.Image.Published -= Look;
+        }
+
+        void Look()
+        {
+            if (_views.Image.Current.Topic(topic) is not null) found.TrySetResult();
+        }
+    }
 
     /// <summary>The node's state in a few numbers, for the health endpoint.</summary>
     public NodeHealth Health()

@@ -37,6 +37,9 @@ public sealed record BrokerNodeOptions
     /// <summary>Called once the settings are known, before anything else is done: what it throws ends the start.</summary>
     public Func<BrokerSettings, Task>? Prepare { get; init; }
 
+    /// <summary>Reads the settings of the program around the node; those that it cannot use end the start as the node's own do.</summary>
+    internal Action<Akka.Configuration.Config>? ReadMore { get; init; }
+
     /// <summary>The disk; null: the real one.</summary>
     public ILogFiles? Files { get; init; }
 

@@ -83,7 +83,9 @@ public sealed class ConnectorCatalog
 
     private static bool IsName(string name) => name.Length is > 0 and <= NameLettersMax && name.All(letter => letter is (>= 'a' and <= 'z') or (>= '0' and <= '9') or '-');
 
-    private static string Checked(string name) => ProblemWith(name) is { } problem ? throw new ArgumentException(problem) : name;
+    /// <summary>The name of a connector, or of a group.</summary>
+    /// <exception cref="ArgumentException">It is none.</exception>
+    public static string Checked(string name) => ProblemWith(name) is { } problem ? throw new ArgumentException(problem) : name;
 
     private static T? Parse<T>(string json)
         where T : class

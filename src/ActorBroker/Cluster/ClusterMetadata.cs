@@ -23,6 +23,9 @@ internal sealed class PublishedImage
     private int _leader = NodeId.None.Value;
     private IActorRef? _substitute;
 
+    /// <summary>There is a new image. Told on the controller's thread: who listens does next to nothing there.</summary>
+    public event Action? Published;
+
     public ClusterImage Current => Volatile.Read(ref _current);
 
     public NodeId Leader
@@ -43,6 +46,7 @@ internal sealed class PublishedImage
     {
         Check.That(image.Version >= Current.Version);
         Volatile.Write(ref _current, image);
+        Published?.Invoke();
     }
 }
 

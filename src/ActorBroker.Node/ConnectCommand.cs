@@ -1,0 +1,47 @@
+using System.CommandLine;
+using ActorBroker.Configuration;
+using ActorBroker.Connect;
+using Akka.Configuration;
+
+namespace ActorBroker.Node;
+
+/// <summary><c>connect --bootstrap HOST:PORT</c>: a worker for connectors without a broker, beside any cluster.</summary>
+internal static class ConnectCommand
+{
+    /// <param name="options">Where the settings are.</param>
+    public static Command Create(Func<ParseResult, BrokerNodeOptions> options, TextWriter output, TextWriter errors)
+    {
+        var bootstrap = new Option<string>("--bootstrap") { Description = "Brokers of the cluster, with commas between them.", HelpName = "HOST:PORT", Required = true };
+        var command = new Command("connect", "Runs connectors for any Kafka-compatible cluster, and no broker, until SIGTERM or Ctrl-C (actorbroker.connect, actorbroker.client).") { bootstrap };
+        command.SetAction(async (parsed, _) =>
+        {
+            try
+            {
+                await RunAsync(options(parsed), parsed.GetRequiredValue(bootstrap), output).ConfigureAwait(false);
+                return 0;
+            }
+            catch (Exception cause) when (cause is NodeStartException or SettingsException or ConfigurationException)
+            {
+                var told = cause is SettingsException setting ? NodeConfig.Unusable(setting, options(parsed)) : cause;
+                await errors.WriteLineAsync($"actorbroker-node: {told.Message}").ConfigureAwait(false);
+                return 1;
+            }
+        });
+        return command;
+    }
+
+    private static async Task RunAsync(BrokerNodeOptions options, string bootstrap, TextWriter output)
+    {
+        using var end = new EndSignal();
+        var config = NodeConfig.Build(options with { Set = [.. options.Set, OwnClient.ContactPoints(bootstrap)] });
+        var connect = ConnectSettings.Read(config).ToOptions();
+        await using (var client = new OwnClient(config, bootstrap, "connect"))
+        await using (ConnectWorker.Start(client.System, connect))
+        {
+            await NodeHost.SayAsync(output, $"ready worker={connect.Worker} group={connect.Group} bootstrap={bootstrap}").ConfigureAwait(false);
+            await end.Given.ConfigureAwait(false);
+        }
+
+        await NodeHost.SayAsync(output, $"stopped worker={connect.Worker}").ConfigureAwait(false);
+    }
+}

@@ -1,0 +1,66 @@
+using ActorBroker.Client;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Configuration.Hocon;
+
+namespace ActorBroker.Node;
+
+/// <summary>The program as a client of a cluster, in a small actor system of its own that is made when it is first needed.</summary>
+/// <remarks>Any thread.</remarks>
+/// <param name="config">The program's: <c>actorbroker.client</c> and the level of the log are taken from it.</param>
+/// <param name="bootstrap">Contact points with commas between them, for settings that name none.</param>
+/// <param name="name">Of the actor system, and so of the client.</param>
+internal sealed class OwnClient(Config config, string bootstrap, string name) : IAsyncDisposable
+{
+    private const string Small = """
+        akka {
+          stdout-logger-class = "ActorBroker.Observability.NodeLogLines, ActorBroker"
+          log-dead-letters = off
+          log-dead-letters-during-shutdown = off
+          scheduler.tick-duration = 25ms
+          actor.internal-dispatcher.executor = default-executor
+          coordinated-shutdown { run-by-actor-system-terminate = off, terminate-actor-system = off, run-by-clr-shutdown-hook = off }
+        }
+        """;
+
+    private readonly Lock _lock = new();
+    private ActorSystem? _system;
+    private bool _hasEnded;
+
+    /// <exception cref="ObjectDisposedException">The program ends.</exception>
+    public ActorSystem System
+    {
+        get
+        {
+            lock (_lock)
+            {
+                ObjectDisposedException.ThrowIf(_hasEnded, this);
+                return _system ??= ActorSystem.Create(name, Settings());
+            }
+        }
+    }
+
+    /// <exception cref="ConfigurationException">A setting of the client cannot be used.</exception>
+    public BrokerClient Client => BrokerClient.Get(System);
+
+    /// <summary><c>a:1,b:2</c> as a setting.</summary>
+    public static string ContactPoints(string bootstrap) =>
+        $"{ClientSettings.Path}.contact-points = [{string.Join(", ", bootstrap.Split(',', StringSplitOptions.TrimEntries).Select(point => $"\"{point}\""))}]";
+
+    public ValueTask DisposeAsync()
+    {
+        lock (_lock)
+        {
+            _hasEnded = true;
+            return new(_system?.Terminate() ?? Task.CompletedTask);
+        }
+    }
+
+    private Config Settings()
+    {
+        var defaults = ConfigurationFactory.ParseString($"{Small}\nakka.loglevel = {config.GetString("akka.loglevel")}\n{ContactPoints(bootstrap)}");
+        return config.Root.GetChildObject("actorbroker") is { } given
+            ? new Config(new HoconRoot(new HoconValue([new HoconObject { Items = { ["actorbroker"] = given } }], adoptedFromFallback: false))).WithFallback(defaults)
+            : defaults;
+    }
+}
