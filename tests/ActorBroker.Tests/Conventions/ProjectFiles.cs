@@ -19,7 +19,7 @@ public static class ProjectFiles
         ["ActorBroker.Hosting"] = ["ActorBroker", "ActorBroker.Client"],
         ["ActorBroker.Samples.Shop"] = ["ActorBroker.Hosting"],
         ["ActorBroker.Samples"] = ["ActorBroker.Streams", "ActorBroker.Connect"],
-        ["ActorBroker.Node"] = ["ActorBroker"],
+        ["ActorBroker.Node"] = ["ActorBroker", "ActorBroker.Connect"],
         ["ActorBroker.Cli"] = ["ActorBroker.Client", "ActorBroker.Kafka", "ActorBroker.Log"],
     };
 
