@@ -20,7 +20,7 @@ internal sealed class NodeWorker : IAsyncDisposable
     {
         await _end.CancelAsync().ConfigureAwait(false);
         await _started.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await (_worker?.DisposeAsync() ?? ValueTask.CompletedTask).ConfigureAwait(false);
+        if (_worker is not null) await _worker.DisposeAsync().ConfigureAwait(false);
         _end.Dispose();
     }
 
