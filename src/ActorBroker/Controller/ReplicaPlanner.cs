@@ -1,5 +1,6 @@
 using ActorBroker.Cluster;
 using ActorBroker.Messages;
+using ActorBroker.Security.Access;
 
 namespace ActorBroker.Controller;
 
@@ -34,7 +35,7 @@ internal sealed class ReplicaPlanner(
         {
             if (partition.Move is { } move)
             {
-                HasTooFew |= topic.IsInternal && move.From == NodeId.None;
+                HasTooFew |= IsOwn(topic) && move.From == NodeId.None;
                 if (partition.HasMajority(image.IsOnline))
                 {
                     free--;    // others wait for nodes that are away, for as long as that takes
@@ -101,8 +102,10 @@ internal sealed class ReplicaPlanner(
         }
     }
 
+    private static bool IsOwn(TopicImage topic) => topic.IsInternal || ReservedNames.Has(ResourceKind.Topic, topic.Name);
+
     /// <summary>Nobody has made a topic of the broker itself, and so nobody thinks of it when one node becomes three.</summary>
-    private bool IsTooFew(TopicImage topic, PartitionImage partition) => topic.IsInternal && partition.Placed is null && partition.Replicas.Length < ownReplicas
+    private bool IsTooFew(TopicImage topic, PartitionImage partition) => IsOwn(topic) && partition.Placed is null && partition.Replicas.Length < ownReplicas
         && (mayBegin || partition.Replicas.Length > 1);
 
     private void Add(PartitionImage partition, TopicPartition name)

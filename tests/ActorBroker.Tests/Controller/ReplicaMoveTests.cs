@@ -189,11 +189,14 @@ public sealed class ReplicaMoveTests
         Assert.NotNull(_leadership.Partition("payments", 0).Move);
     }
 
-    [Fact]
-    public void The_brokers_own_topics_get_more_replicas_when_nodes_have_come_and_all_is_quiet()
+    [Theory]
+    [InlineData("__consumer_offsets", true)]
+    [InlineData("__connect.main.descriptions", false)]
+    [InlineData("__schemas", false)]
+    public void The_brokers_own_topics_get_more_replicas_when_nodes_have_come_and_all_is_quiet(string topic, bool isInternal)
     {
         _leadership.Have([.. Enumerable.Range(2, 4).Select(node => new NodeRemoved(node))]);
-        _leadership.Have(new TopicCreated(Guid.NewGuid(), "__consumer_offsets", IsInternal: true, [.. Enumerable.Repeat<int[]>([1], 6)], []));
+        _leadership.Have(new TopicCreated(Guid.NewGuid(), topic, isInternal, [.. Enumerable.Repeat<int[]>([1], 6)], []));
         _leadership.HaveReplicated("orders", 1, 1);
         QuietFor(TimeSpan.FromMinutes(2));
         Assert.Equal(7, Held(1));
@@ -202,7 +205,7 @@ public sealed class ReplicaMoveTests
         Tick();
         Assert.Empty(_leadership.Proposed);
         QuietFor(TimeSpan.FromMinutes(2));
-        Assert.All(_leadership.Committed.Topics["__consumer_offsets"].Partitions, partition => Assert.Equal(3, partition.Replicas.Length));
+        Assert.All(_leadership.Committed.Topics[topic].Partitions, partition => Assert.Equal(3, partition.Replicas.Length));
         Assert.Single(_leadership.Partition("orders", 0).Replicas);
     }
 

@@ -28,6 +28,11 @@ public sealed class AccessBook
     /// <param name="host">The address that they come from.</param>
     public bool Allows(string principal, string host, AccessOperation operation, ResourceKind resource, string name)
     {
+        if (ReservedNames.Has(resource, name) && !Allows(principal, host, AccessOperation.Alter, ResourceKind.Cluster, AccessRule.ClusterName))
+        {
+            return false;
+        }
+
         var isAllowed = false;
         foreach (var rule in About(resource, name))
         {

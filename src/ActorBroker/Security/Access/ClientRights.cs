@@ -66,6 +66,11 @@ internal sealed class ClientRights(AccessSettings settings, Func<AccessBook> boo
         return answer;
     }
 
+    /// <summary>For what the same right on the cluster allows as well, such as creating a topic.</summary>
+    public bool AllowsOrOnCluster(AccessOperation operation, ResourceKind resource, string name) =>
+        Allows(operation, resource, name) || (Allows(operation, ResourceKind.Cluster, AccessRule.ClusterName)
+            && (!ReservedNames.Has(resource, name) || Allows(AccessOperation.Alter, ResourceKind.Cluster, AccessRule.ClusterName)));
+
     /// <inheritdoc cref="AccessBook.AllowsSome"/>
     public bool AllowsSome(AccessOperation operation, ResourceKind resource) => !_isBound || book().AllowsSome(Principal, host, operation, resource);
 

@@ -127,7 +127,7 @@ internal sealed class DoorActor : ReceiveActor, IWithTimers
 
     private void Create(DoorCall call)
     {
-        var mayCreate = _isOwn || _rights.Allows(AccessOperation.Create, ResourceKind.Topic, call.Topic) || _rights.Allows(AccessOperation.Create, ResourceKind.Cluster, AccessRule.ClusterName);
+        var mayCreate = _isOwn || _rights.AllowsOrOnCluster(AccessOperation.Create, ResourceKind.Topic, call.Topic);
         if (!(_node.AutoCreate || _isOwn) || call.Message is not Produce || !mayCreate)
         {
             call.Fail("there is no such topic", isRetriable: false, Self);

@@ -20,7 +20,8 @@ internal readonly record struct Need(AccessOperation Operation, ResourceKind Res
     };
 
     public bool IsMet(ClientRights rights) =>
-        rights.Allows(Operation, Resource, Name) || (OrOnCluster && rights.Allows(Operation, ResourceKind.Cluster, AccessRule.ClusterName));
+        OrOnCluster ? rights.AllowsOrOnCluster(Operation, Resource, Name) : rights.Allows(Operation, Resource, Name);
 
-    public override string ToString() => Resource == ResourceKind.Cluster ? $"{Operation} Cluster" : $"{Operation} {Resource} {Name}{(OrOnCluster ? " or Cluster" : "")}";
+    public override string ToString() => Resource == ResourceKind.Cluster ? $"{Operation} Cluster"
+        : $"{Operation} {Resource} {Name}{(OrOnCluster ? " or Cluster" : "")}{(ReservedNames.Has(Resource, Name) ? ", and Alter Cluster" : "")}";
 }
