@@ -11,11 +11,15 @@ internal sealed class ClosedCluster(string folder, IReadOnlyList<string> hosts, 
     private const int PasswordBytes = 18, KafkaPort = 9092, AkkaPort = 2551, HttpPort = 9644;
     private const UnixFileMode Private = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
+    /// <summary>As whom nodes are clients of their own cluster.</summary>
+    private const string NodesUser = "actorbroker-node";
+    private readonly string _nodesPassword = NewPassword();
+
     public string ClientFile => Path.Combine(folder, "client.properties");
 
     public string AuthorityFile => Path.Combine(folder, "authority.crt");
 
-    public string Password { get; } = Convert.ToBase64String(RandomNumberGenerator.GetBytes(PasswordBytes)).Replace('+', '-').Replace('/', '_');
+    public string Password { get; } = NewPassword();
 
     /// <summary>Where clients begin.</summary>
     public string Bootstrap => string.Join(',', hosts.Select((host, i) => Address(host, KafkaPort + Before(i))));
@@ -30,11 +34,16 @@ internal sealed class ClosedCluster(string folder, IReadOnlyList<string> hosts, 
             throw new CliException($"{folder} is not empty: an authority that is written over takes all its certificates with it. Name a new folder");
         }
 
+        if (administrator == NodesUser)
+        {
+            throw new CliException($"{administrator} is the user of the nodes themselves. Give the administrator another name");
+        }
+
         using var authority = PrivateAuthority.Create("ActorBroker authority", now);
         Directory.CreateDirectory(folder);
         File.WriteAllText(AuthorityFile, authority.CertificatePem);
         WriteSecret(Path.Combine(folder, "authority.key"), authority.KeyPem);
-        var kept = Scram.Keep(ScramMechanism.Sha256, Password, RandomNumberGenerator.GetBytes(Scram.SaltBytes));
+        var (kept, keptOfNodes) = (Keep(Password), Keep(_nodesPassword));
         for (var i = 0; i < hosts.Count; i++)
         {
             var place = Path.GetDirectoryName(NodeFile(i + 1))!;
@@ -43,7 +52,7 @@ internal sealed class ClosedCluster(string folder, IReadOnlyList<string> hosts, 
             File.WriteAllText(Path.Combine(place, "node.crt"), certificate);
             WriteSecret(Path.Combine(place, "node.key"), key);
             File.WriteAllText(Path.Combine(place, "authority.crt"), authority.CertificatePem);
-            WriteSecret(NodeFile(i + 1), Settings(i, place, kept));
+            WriteSecret(NodeFile(i + 1), Settings(i, place, kept, keptOfNodes));
         }
 
         WriteSecret(ClientFile, $"""
@@ -57,7 +66,7 @@ internal sealed class ClosedCluster(string folder, IReadOnlyList<string> hosts, 
             """);
     }
 
-    private string Settings(int index, string place, string kept)
+    private string Settings(int index, string place, string kept, string keptOfNodes)
     {
         var host = hosts[index];
         var (isLocal, offset) = (IsLocal(host), Before(index));
@@ -76,8 +85,18 @@ internal sealed class ClosedCluster(string folder, IReadOnlyList<string> hosts, 
                 nodes = "node-*"
                 authorization = on
                 audit = on
-                administrators { {{Quote(administrator)}} = {{Quote(kept)}} }
+                administrators {
+                  {{Quote(administrator)}} = {{Quote(kept)}}
+                  {{Quote(NodesUser)}} = {{Quote(keptOfNodes)}}
+                }
               }
+            }
+            # The node as a client of its cluster: for connectors, schemas and records that come by HTTP.
+            actorbroker.client.security {
+              protocol = sasl_ssl
+              authorities = ${broker.security.authorities}
+              user = {{Quote(NodesUser)}}
+              password = {{Quote(_nodesPassword)}}
             }
             akka {
               remote.dot-netty.tcp { enable-ssl = on, port = {{AkkaPort + offset}}, {{(isLocal ? $"hostname = {Quote(host)}" : $"hostname = \"0.0.0.0\", public-hostname = {Quote(host)}")}} }
@@ -89,6 +108,10 @@ internal sealed class ClosedCluster(string folder, IReadOnlyList<string> hosts, 
 
     /// <summary>Nodes before this one on the same machine: their ports are taken.</summary>
     private int Before(int index) => hosts.Take(index).Count(host => host == hosts[index]);
+
+    private static string NewPassword() => Convert.ToBase64String(RandomNumberGenerator.GetBytes(PasswordBytes)).Replace('+', '-').Replace('/', '_');
+
+    private static string Keep(string password) => Scram.Keep(ScramMechanism.Sha256, password, RandomNumberGenerator.GetBytes(Scram.SaltBytes));
 
     private static bool IsLocal(string host) => host == "localhost" || (IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address));
 
