@@ -12,7 +12,7 @@ public sealed class CompactedTopic(BrokerClient client, string name, int partiti
     public string Name => name;
 
     /// <summary>Creates it, unless it is there.</summary>
-    public Task EnsureAsync(CancellationToken ct) => client.Admin.EnsureTopicAsync(new NewTopic(name, partitions, Configs: Settings), ct);
+    public Task<TopicDescription> EnsureAsync(CancellationToken ct) => client.Admin.EnsureTopicAsync(new NewTopic(name, partitions, Configs: Settings), ct);
 
     /// <summary>The last committed record of each key that is not deleted; none where there is no such topic.</summary>
     /// <param name="waitsForTransactions">False: ends before the first transaction that is open.</param>

@@ -1,0 +1,62 @@
+using System.Text.Json.Nodes;
+using Avro;
+
+namespace ActorBroker.Connect.Schemas.Formats;
+
+/// <summary>A schema of Avro.</summary>
+internal sealed class AvroSchema : IParsedSchema
+{
+    public const string Type = "AVRO";
+    private const int NameLettersMax = 300;
+    private static readonly string[] Primitives = ["null", "boolean", "int", "long", "float", "double", "bytes", "string"];
+    private readonly HashSet<(string Name, string Alias)> _aliases = [];
+    private readonly SchemaNames _names = new();
+    private readonly Schema _schema;
+
+    public AvroSchema(string text, IEnumerable<Import> imports)
+    {
+        foreach (var import in imports.DistinctBy(import => import.Schema)) Parse(import.Schema);
+        (_schema, Canonical) = Parse(text);
+    }
+
+    public string Canonical { get; }
+
+    public string? FindProblemReading(IParsedSchema writer, Effort effort) => new AvroResolution(_aliases, effort).FindProblem(_schema, ((AvroSchema)writer)._schema);
+
+    private static string FullName(string name, string space) =>
+        name.Length + space.Length > NameLettersMax ? throw new FormatException($"a name has {name.Length + space.Length} letters, and the limit is {NameLettersMax}. Shorten it.")
+        : space.Length == 0 || name.Contains('.', StringComparison.Ordinal) || Primitives.Contains(name) ? name : $"{space}.{name}";
+
+    private (Schema Schema, string Canonical) Parse(string text)
+    {
+        var tree = JsonTrees.Parse(text);
+        var canonical = Qualified(tree, "").Canonical();
+        return (Schema.Parse(tree is JsonValue ? new JsonArray(tree).ToJsonString() : tree.ToJsonString(), _names), canonical);
+    }
+
+    /// <summary>A copy with full names: each library writes namespaces in its own way. The original loses its logical types, which are read as what is below them.</summary>
+    private JsonNode? Qualified(JsonNode? node, string space)
+    {
+        if (node is JsonArray union) return new JsonArray([.. union.Select(branch => Qualified(branch, space))]);
+        if (node is not JsonObject type) return FullName(node.Text() ?? throw new FormatException($"a type is missing, or is {node.Canonical()}. Write a name, an object or a list."), space);
+        if (type.Count == 1) return Qualified(type["type"], space);
+
+        var copy = type.DeepClone().AsObject();
+        type.Remove("logicalType");
+        if (type["type"].Text() is not ("record" or "error" or "enum" or "fixed"))
+        {
+            var inner = type["type"].Text() switch { "array" => "items", "map" => "values", _ => "type" };
+            copy[inner] = Qualified(type[inner], space);
+            return copy;
+        }
+
+        var name = FullName(type["name"].Text() ?? "", type["namespace"].Text() ?? space);
+        space = name[..Math.Max(name.LastIndexOf('.'), 0)];
+        var aliases = type["aliases"].Items().Select(alias => FullName(alias.Text() ?? "", space)).ToArray();
+        _aliases.UnionWith(aliases.Select(alias => (name, alias)));
+        copy.Remove("namespace");
+        (copy["name"], copy["aliases"]) = (name, string.Join(' ', aliases));
+        foreach (var (field, copied) in type["fields"].Items().Zip(copy["fields"].Items())) copied["type"] = Qualified(field["type"], space);
+        return copy;
+    }
+}

@@ -1,0 +1,111 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+
+namespace ActorBroker.Connect.Schemas.Formats;
+
+/// <summary>Whether a reader's JSON Schema takes every value that a writer's does: each of its keywords has to follow from the writer's. In doubt it does not.</summary>
+/// <remarks>A schema that is null takes everything. <c>oneOf</c> counts as <c>anyOf</c>. Patterns are compared, never run.</remarks>
+/// <param name="targets">Where each schema with a <c>$ref</c> leads.</param>
+internal sealed class JsonInclusion(IReadOnlyDictionary<JsonNode, JsonNode> targets, Effort effort)
+{
+    private readonly JsonObject _empty = [];
+    private readonly JsonLimits _limits = new(effort);
+
+    /// <summary>Pairs that fit, or are being compared: a schema may contain itself.</summary>
+    private readonly OrderedDictionary<(JsonNode, JsonNode), bool> _assumed = [];
+    private int _depth;
+
+    public string? FindProblem(JsonNode reader, JsonNode writer) => Compare(reader, writer) is not { } found ? null
+        : found.Reader is JsonValue && found.Reader.GetValueKind() == JsonValueKind.False && found.Writer != _empty ? $"{found.Reader.GetPath()} forbids what {found.Writer.GetPath()} allows"
+        : $"{found.Reader.GetPath()}{found.Keyword} does not hold for all that is written{(found.Writer == _empty ? ", which may be anything there (see additionalProperties)" : "")}";
+
+    /// <summary>The first that there is.</summary>
+    private static Misfit? All(IEnumerable<Misfit?> results) => results.FirstOrDefault(result => result is not null);
+
+    /// <summary>None if one of them has none, else the last.</summary>
+    private static Misfit? Any(IEnumerable<Misfit?> results, Misfit last)
+    {
+        foreach (var result in results)
+        {
+            if (result is null) return null;
+            last = result;
+        }
+
+        return last;
+    }
+
+    private static (JsonArray First, JsonNode? Others) ItemsOf(JsonObject schema) =>
+        schema["items"] is JsonArray first ? (first, schema["additionalItems"]) : (schema["prefixItems"] as JsonArray ?? [], schema["items"]);
+
+    private Misfit? Compare(JsonNode? reader, JsonNode? writer)
+    {
+        effort.Spend(1 + ((reader as JsonObject)?.Count ?? 0));
+        if (reader is null || reader.GetValueKind() == JsonValueKind.True || writer?.GetValueKind() == JsonValueKind.False) return null;
+        var (written, before) = (writer as JsonObject ?? _empty, _assumed.Count);
+        if (reader is not JsonObject read) return new(reader, written);
+        if (!_assumed.TryAdd((read, written), true)) return null;
+
+        effort.Spend(depth: ++_depth);
+        var misfit = All(PartsOf(read).Select(part => Compare(part, written))) ?? All(read.Select(each => Follows(each.Key, read, written)));
+        _depth--;
+        while (misfit is not null && _assumed.Count > before) _assumed.RemoveAt(_assumed.Count - 1);
+        return misfit;
+    }
+
+    /// <summary>Schemas that hold as well.</summary>
+    private IEnumerable<JsonNode> PartsOf(JsonObject schema) => schema["allOf"].Items().Concat(targets.GetValueOrDefault(schema).Items());
+
+    /// <summary>From the writer's own keywords, from one of its parts, or from each of its choices.</summary>
+    private Misfit? Follows(string keyword, JsonObject reader, JsonNode writer)
+    {
+        if (writer.GetValueKind() == JsonValueKind.False) return null;
+        var written = writer as JsonObject ?? _empty;
+        effort.Spend(depth: ++_depth);
+        var misfit = FollowsDirectly(keyword, reader, written);
+        if (misfit is not null)
+        {
+            var choices = new[] { written["anyOf"], written["oneOf"] }.OfType<JsonArray>().Select(list => All(list.Items().Select(choice => Follows(keyword, reader, choice))));
+            misfit = Any(PartsOf(written).Select(part => Follows(keyword, reader, part)).Concat(choices), misfit);
+        }
+
+        _depth--;
+        return misfit;
+    }
+
+    private Misfit? FollowsDirectly(string keyword, JsonObject reader, JsonObject writer) => !_limits.Concerns(keyword, writer) ? null : keyword switch
+    {
+        "anyOf" or "oneOf" => Any(reader[keyword].Items().Select(choice => Compare(choice, writer)), new(reader, writer, $".{keyword}")),
+        "properties" or "patternProperties" or "additionalProperties" => All(CompareProperties(keyword, reader, writer)),
+        "items" or "prefixItems" => CompareItems(reader, writer),
+        "propertyNames" => Compare(reader[keyword], writer[keyword]),
+        "not" when writer[keyword] is { } excluded && Compare(excluded, reader[keyword]) is null => null,
+        _ => _limits.Holds(keyword, reader, writer) ? null : new(reader, writer, $".{keyword}"),
+    };
+
+    private IEnumerable<Misfit?> CompareProperties(string keyword, JsonObject reader, JsonObject writer)
+    {
+        var (named, patterns, others) = (Members(writer, "properties"), Members(writer, "patternProperties"), writer["additionalProperties"]);
+        effort.Spend(named.Count + patterns.Count);
+        if (keyword == "additionalProperties")
+        {
+            return Unknown("properties").Concat(Unknown("patternProperties")).Append(others).Select(written => Compare(reader[keyword], written));
+        }
+
+        // What the writer does not have by this name may be anything that it allows otherwise.
+        var possible = (keyword == "properties" ? patterns : patterns.Concat(named)).Select(each => each.Value).Append(others);
+        return Members(reader, keyword).SelectMany(read => Members(writer, keyword)[read.Key] is { } same ? [same] : possible, (read, written) => Compare(read.Value, written));
+
+        JsonObject Members(JsonObject schema, string name) => schema[name] as JsonObject ?? _empty;
+
+        IEnumerable<JsonNode?> Unknown(string name) => Members(writer, name).Where(each => !Members(reader, name).ContainsKey(each.Key)).Select(each => each.Value);
+    }
+
+    private Misfit? CompareItems(JsonObject reader, JsonObject writer)
+    {
+        var (read, written) = (ItemsOf(reader), ItemsOf(writer));
+        return All(Enumerable.Range(0, Math.Max(read.First.Count, written.First.Count) + 1)
+            .Select(i => Compare(read.First.ElementAtOrDefault(i) ?? read.Others, written.First.ElementAtOrDefault(i) ?? written.Others)));
+    }
+
+    private sealed record Misfit(JsonNode Reader, JsonNode Writer, string Keyword = "");
+}

@@ -1,0 +1,82 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+
+namespace ActorBroker.Connect.Schemas.Formats;
+
+/// <summary>The keywords of JSON Schema that are compared without going into other schemas.</summary>
+internal sealed class JsonLimits(Effort effort)
+{
+    private const int LettersOfStep = 16;
+
+    /// <summary>False: the keyword is about a type that is never written.</summary>
+    public bool Concerns(string keyword, JsonObject writer) => keyword switch
+    {
+        "minimum" or "maximum" or "exclusiveMinimum" or "exclusiveMaximum" or "multipleOf" => TypesOf(writer).Any(type => type is "number" or "integer"),
+        "minLength" or "maxLength" or "pattern" => TypesOf(writer).Contains("string"),
+        "items" or "prefixItems" or "minItems" or "maxItems" or "uniqueItems" or "contains" => TypesOf(writer).Contains("array"),
+        "properties" or "patternProperties" or "additionalProperties" or "propertyNames" or "required" or "minProperties" or "maxProperties" => TypesOf(writer).Contains("object"),
+        _ => true,
+    };
+
+    /// <summary>Whether the writer is at least as strict. Keywords that are not known are remarks.</summary>
+    public bool Holds(string keyword, JsonObject reader, JsonObject writer) => keyword switch
+    {
+        "type" => !TypesOf(writer).Except(TypesOf(reader)).Any(type => type != "integer" || !TypesOf(reader).Contains("number")),
+        "enum" or "const" => ValuesOf(writer) is { } written && !written.Select(Spelled).Except(ValuesOf(reader)!.Select(Spelled)).Any(),
+        "required" => reader[keyword].Items().ExceptBy(writer[keyword].Items().Select(Spelled), Spelled)
+            .All(name => reader["properties"]?[name.Text()!] is JsonObject property && property.ContainsKey("default")),
+        "minimum" or "exclusiveMinimum" => Bound(writer, "minimum", "exclusiveMinimum", 1).CompareTo(Bound(reader, "minimum", "exclusiveMinimum", 1)) >= 0,
+        "maximum" or "exclusiveMaximum" => Bound(writer, "maximum", "exclusiveMaximum", -1).CompareTo(Bound(reader, "maximum", "exclusiveMaximum", -1)) >= 0,
+        "minLength" or "minItems" or "minProperties" => (Number(writer[keyword]) ?? 0) >= Number(reader[keyword]),
+        "maxLength" or "maxItems" or "maxProperties" => Number(writer[keyword]) <= Number(reader[keyword]),
+        "multipleOf" => Number(writer[keyword]) / Number(reader[keyword]) is { } times && Math.Abs(times - Math.Round(times)) < times * 1e-12,
+        "uniqueItems" => !IsTrue(reader[keyword]) || IsTrue(writer[keyword]),
+        "unevaluatedProperties" => IsSame(reader, writer, keyword, "properties", "patternProperties", "additionalProperties", "allOf"),
+        "unevaluatedItems" => IsSame(reader, writer, keyword, "prefixItems", "items", "allOf"),
+        "if" => IsSame(reader, writer, keyword, "then", "else"),
+        "contains" => IsSame(reader, writer, keyword, "minContains", "maxContains"),
+        "pattern" or "dependencies" or "dependentRequired" or "dependentSchemas" or "$dynamicRef" or "$recursiveRef" => IsSame(reader, writer, keyword),
+        "not" => false,
+        _ => true,
+    };
+
+    private static bool IsTrue(JsonNode? node) => node?.GetValueKind() == JsonValueKind.True;
+
+    private static double? Number(JsonNode? node) => node is JsonValue value && value.TryGetValue<double>(out var number) ? number : null;
+
+    /// <summary>The greater, the stricter. Up to draft 4 the exclusive keyword is a flag.</summary>
+    private static (double At, bool IsExclusive) Bound(JsonObject schema, string inclusive, string exclusive, int sign)
+    {
+        var at = sign * Number(schema[inclusive]) ?? double.NegativeInfinity;
+        return sign * Number(schema[exclusive]) is { } beyond && beyond >= at ? (beyond, true) : (at, IsTrue(schema[exclusive]));
+    }
+
+    /// <summary>Null: it does not list them.</summary>
+    private static IEnumerable<JsonNode?>? ValuesOf(JsonObject schema) => schema.TryGetPropertyValue("const", out var only) ? new[] { only } : schema["enum"] as JsonArray;
+
+    private static string TypeOf(JsonNode? value) => value?.GetValueKind() switch
+    {
+        JsonValueKind.Object => "object",
+        JsonValueKind.Array => "array",
+        JsonValueKind.String => "string",
+        JsonValueKind.Number => Number(value) % 1 == 0 ? "integer" : "number",
+        JsonValueKind.True or JsonValueKind.False => "boolean",
+        _ => "null",
+    };
+
+    private string[] TypesOf(JsonObject schema)
+    {
+        string[] types = [.. schema["type"]?.Items().Select(type => type.Text()!) ?? ValuesOf(schema)?.Select(TypeOf) ?? JsonSchema.ValueTypes];
+        effort.Spend(types.Length / JsonSchema.ValueTypes.Length);
+        return types;
+    }
+
+    private bool IsSame(JsonObject reader, JsonObject writer, params string[] keywords) => keywords.All(keyword => Spelled(reader[keyword]) == Spelled(writer[keyword]));
+
+    private string Spelled(JsonNode? value)
+    {
+        var text = value.Canonical();
+        effort.Spend(1 + (text.Length / LettersOfStep));
+        return text;
+    }
+}

@@ -1,0 +1,75 @@
+using System.Text.RegularExpressions;
+
+namespace ActorBroker.Connect.Schemas.Formats;
+
+/// <summary>The text of a .proto, made safe for a parser that calls itself for each bracket and each part of a name.</summary>
+internal sealed partial class ProtoText
+{
+    private const int DepthMax = 32;
+    public const int NameLettersMax = 300;
+    private const int NamePartsMax = 64;
+
+    /// <summary>After a mistake the parser passes over closing brackets: this bounds its depth then.</summary>
+    private const int BracesMax = 1000;
+    private readonly List<string> _outermost = [];
+    private readonly Stack<char> _open = [];
+    private int _braces;
+    private int _nameParts;
+
+    /// <exception cref="FormatException">It is beyond a limit.</exception>
+    public ProtoText(string text)
+    {
+        Safe = Token().Replace(text, token => Take(token.Value));
+        for (var at = _outermost.IndexOf("import"); at >= 0; at = _outermost.IndexOf("import", at + 1))
+        {
+            Imports.Add(_outermost.Skip(at + 1).Take(3).ToArray() switch
+            {
+                [['"' or '\'', .. var name, _], ";", ..] => (name, false),
+                [("public" or "weak") and var kind, ['"' or '\'', .. var name, _], ";"] => (name, kind == "public"),
+                _ => throw new FormatException("an import cannot be read. Write: import \"name.proto\";"),
+            });
+        }
+    }
+
+    /// <summary>Without comments, and without quotes in quotes: the parser sees the brackets that were counted here.</summary>
+    public string Safe { get; }
+
+    public List<(string Name, bool IsPublic)> Imports { get; } = [];
+
+    public static void Limit(int count, int max, string what)
+    {
+        if (count > max) throw new FormatException($"it has more than {max} {what}. Simplify it, or split it by references.");
+    }
+
+    [GeneratedRegex("""//[^\r\n]*|/\*(?s:.*?)(\*/|\z)|"(?>[^"\\\r\n]|\\[^\r\n])*"|'(?>[^'\\\r\n]|\\[^\r\n])*'|[\w.+-]+|\S""", RegexOptions.ExplicitCapture)]
+    private static partial Regex Token();
+
+    [GeneratedRegex("""\\[\\"']|["']""")]
+    private static partial Regex InnerQuote();
+
+    private string Take(string token)
+    {
+        if (token is ['/', '/' or '*', ..]) return " " + new string('\n', token.AsSpan().Count('\n'));
+        if (_open.Count == 0) _outermost.Add(token);
+        switch (token)
+        {
+            case ['"' or '\'', .. var inner, var quote]:
+                return $"{quote}{InnerQuote().Replace(inner, found => $"\\{Convert.ToString(found.Value[^1], 8).PadLeft(3, '0')}")}{quote}";
+            case "\"" or "'":
+                throw new FormatException($"a quote {token} is not closed in its line.");
+            case "{" or "[" or "<" or "(":
+                _open.Push(token[0]);
+                Limit(_open.Count, DepthMax, "brackets in one another");
+                Limit(_braces += token is "{" or "<" ? 1 : 0, BracesMax, "of { and <");
+                break;
+            case "}" or "]" or ">" or ")":
+                if (!_open.TryPop(out var opened) || $"{opened}{token}" is not ("{}" or "[]" or "<>" or "()")) throw new FormatException($"nothing is open that {token} could close.");
+                break;
+        }
+
+        _nameParts = token is ";" or "=" or "," or ":" or "{" ? 0 : _nameParts + 1 + token.AsSpan().Count('.');
+        Limit(_nameParts, NamePartsMax, "words and parts of names in a row");
+        Limit(token.Length, NameLettersMax, "letters in a name");
+        return token;
+    }
+}

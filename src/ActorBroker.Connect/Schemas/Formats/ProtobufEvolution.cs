@@ -1,0 +1,69 @@
+extern alias Proto;
+
+using Proto::Google.Protobuf.Reflection;
+using static Proto::Google.Protobuf.Reflection.FieldDescriptorProto.Label;
+using static Proto::Google.Protobuf.Reflection.FieldDescriptorProto.Type;
+
+namespace ActorBroker.Connect.Schemas.Formats;
+
+/// <summary>"Updating a Message Type" of Protobuf's guide. Besides, package and messages have to stay: records name them.</summary>
+internal sealed class ProtobufEvolution(ProtobufSchema reader, ProtobufSchema writer, Effort effort)
+{
+    public string? FindProblem()
+    {
+        if (reader.Own.Package != writer.Own.Package) return $"the package is '{reader.Own.Package}', and '{writer.Own.Package}' is written";
+        foreach (var (name, (written, isOwn)) in writer.Messages.Where(each => each.Value.Message.Options?.MapEntry != true))
+        {
+            var problem = reader.Messages.TryGetValue(name, out var read) ? Compare(read.Message, written) : isOwn ? "it is missing" : null;
+            if (problem is not null) return $"message {name[1..]}: {problem}";
+        }
+
+        return null;
+    }
+
+    /// <summary>Null: it is in none; <c>optional</c> only looks like one.</summary>
+    private static int? OneofOf(FieldDescriptorProto field) => field.ShouldSerializeOneofIndex() && !field.Proto3Optional ? field.OneofIndex : null;
+
+    /// <summary>The same for types that can read each other.</summary>
+    private static string KindOf(FieldDescriptorProto field) => field.type switch
+    {
+        TypeInt32 or TypeInt64 or TypeUint32 or TypeUint64 or TypeBool or TypeEnum => "int, uint, bool or enum",
+        TypeSint32 or TypeSint64 => "sint",
+        TypeString or TypeBytes => "string or bytes",
+        TypeFixed32 or TypeSfixed32 => "fixed32",
+        TypeFixed64 or TypeSfixed64 => "fixed64",
+        TypeFloat => "float",
+        TypeDouble => "double",
+        TypeGroup => $"group {field.TypeName}",
+        _ => field.TypeName,
+    };
+
+    private static string KindOf(FieldDescriptorProto field, ProtobufSchema schema) =>
+        schema.Messages.GetValueOrDefault(field.TypeName).Message is { Options.MapEntry: true, Fields: [var key, var value] } ? $"map from {KindOf(key)} to {KindOf(value)}" : KindOf(field);
+
+    private string? Compare(DescriptorProto read, DescriptorProto written)
+    {
+        var (known, sent) = (read.Fields.ToDictionary(field => field.Number), written.Fields.ToDictionary(field => field.Number));
+        foreach (var number in known.Keys.Union(sent.Keys))
+        {
+            effort.Spend();
+            var (now, then) = (known.GetValueOrDefault(number), sent.GetValueOrDefault(number));
+            if (Compare(now, then) is { } problem) return $"field {(now ?? then)!.Name} = {number} {problem}";
+        }
+
+        // Of fields that may be written together, a oneof keeps one.
+        var joined = read.Fields.Where(field => OneofOf(field) is not null && sent.ContainsKey(field.Number)).GroupBy(OneofOf)
+            .FirstOrDefault(oneof => oneof.DistinctBy(field => OneofOf(sent[field.Number]) ?? -field.Number).Count() > 1);
+        return joined is null ? null : $"fields {string.Join(", ", joined.Select(field => field.Name))} are in a oneof, and may be written together";
+    }
+
+    private string? Compare(FieldDescriptorProto? read, FieldDescriptorProto? written) => (read, written) switch
+    {
+        ({ label: LabelRequired }, not { label: LabelRequired }) => "is required, and not always written",
+        (_, null) => null,
+        (null, _) => written.label == LabelRequired ? "is required, and missing" : OneofOf(written) is null ? null : "is missing in its oneof",
+        _ when KindOf(read, reader) != KindOf(written, writer) => $"is read as {KindOf(read, reader)}, and written as {KindOf(written, writer)}",
+        _ when read.label == LabelRepeated != (written.label == LabelRepeated) && read.type is not (TypeString or TypeBytes or TypeMessage) => "is repeated on one side only",
+        _ => null,
+    };
+}

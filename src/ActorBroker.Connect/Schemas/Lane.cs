@@ -1,0 +1,35 @@
+using Akka.Actor;
+
+namespace ActorBroker.Connect.Schemas;
+
+/// <summary>An actor that does jobs one after the other, each to its end, and never on a thread that waits for sockets.</summary>
+internal sealed class Lane(ActorSystem system)
+{
+    private readonly IActorRef _actor = system.ActorOf(Props.Create(() => new LaneActor()));
+
+    /// <param name="ct">A job that nobody waits for is not begun.</param>
+    public Task<T> RunAsync<T>(Func<Task<T>> job, CancellationToken ct)
+    {
+        var done = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _actor.Tell(new Func<Task>(DoAsync), ActorRefs.NoSender);
+        return done.Task.WaitAsync(ct);
+
+        async Task DoAsync()
+        {
+            try
+            {
+                ct.ThrowIfCancellationRequested();
+                done.SetResult(await job());
+            }
+            catch (Exception cause)
+            {
+                done.SetException(cause);
+            }
+        }
+    }
+
+    private sealed class LaneActor : ReceiveActor
+    {
+        public LaneActor() => ReceiveAsync<Func<Task>>(job => job());
+    }
+}

@@ -1,0 +1,82 @@
+using System.Collections.Immutable;
+
+namespace ActorBroker.Connect.Schemas;
+
+/// <summary>Decides on requests that change the registry.</summary>
+internal static class RegistryCommands
+{
+    /// <summary>Every node that is asked holds all schemas in its memory.</summary>
+    private const long LettersMax = 64 * 1024 * 1024;
+    private const int VersionsMax = 100_000;
+
+    public static Decision Register(RegistryState state, RegistryRequest request, string subject, CancellationToken ct)
+    {
+        var (candidate, versions, level) = (Candidate.Of(state, request), state.VersionsOf(subject, withDeleted: false), state.LevelOf(subject));
+        if (candidate.FindIn(state, versions) is { } known) return new(new SchemaView(state.Text(known.Id), known));
+        if (Compatibility.FindProblem(state, level, candidate, versions, ct) is { } problem)
+        {
+            throw new RegistryException(
+                RegistryError.Incompatible,
+                $"Schema being registered is incompatible with an earlier schema for subject \"{subject}\": {problem}. Change it, or the level {level} (PUT /config/{subject}).");
+        }
+
+        if (state.All(withDeleted: true).Count() >= VersionsMax || state.Texts.Values.Sum(text => (long)text.Schema.Length + text.References.Sum(each => each.Name.Length)) >= LettersMax)
+        {
+            throw new RegistryException(RegistryError.NotPermitted, $"The registry is full: it holds {VersionsMax} versions and {LettersMax} letters at most. Delete some with permanent=true.");
+        }
+
+        var same = candidate.FindIn(state, state.All(withDeleted: true));
+        var added = new SubjectVersion(subject, state.VersionsOf(subject, withDeleted: true) is [.., var last] ? last.Version + 1 : 1, same?.Id ?? state.LastId + 1);
+        return new(new SchemaView(candidate.Text, added), new VersionAdded(subject, added.Version, added.Id) { Text = same is null ? candidate.Text : null });
+    }
+
+    public static Decision DeleteSubject(RegistryState state, string subject, bool isPermanent)
+    {
+        var (all, live) = (state.Subject(subject, withDeleted: true), state.VersionsOf(subject, withDeleted: false));
+        CheckOrder($"Subject '{subject}'", live.IsEmpty, isPermanent, isPermanent ? RegistryError.SubjectNotSoftDeleted : RegistryError.SubjectSoftDeleted);
+        var change = Delete(state, isPermanent ? all : live, isPermanent);
+        return new(change.Versions, change);
+    }
+
+    public static Decision DeleteVersion(RegistryState state, string subject, string version, bool isPermanent)
+    {
+        var found = state.Version(subject, version, withDeleted: isPermanent || !RegistryState.IsLatest(version));
+        CheckOrder($"Version {found.Version} of subject '{subject}'", found.IsDeleted, isPermanent, isPermanent ? RegistryError.VersionNotSoftDeleted : RegistryError.VersionSoftDeleted);
+        return new(found.Version, Delete(state, [found], isPermanent));
+    }
+
+    /// <param name="subject">Null: for all that have none of their own.</param>
+    public static Decision SetLevel(RegistryState state, RegistryRequest request, string? subject)
+    {
+        var level = Compatibility.Checked(RegistryJson.Read<LevelBody>(request.Body.Span).Compatibility);
+        return new(new LevelBody(level), state.Levels.GetValueOrDefault(subject ?? "") == level ? null : new LevelSet(subject, level));
+    }
+
+    /// <inheritdoc cref="SetLevel"/>
+    public static Decision DeleteLevel(RegistryState state, string? subject) => subject is null || state.Levels.ContainsKey(subject)
+        ? new(new { compatibilityLevel = state.LevelOf(subject) }, new LevelSet(subject))
+        : throw new RegistryException(RegistryError.SubjectNotFound, $"Subject '{subject}' has no level of compatibility of its own.");
+
+    /// <summary>Softly first, and then for good.</summary>
+    private static void CheckOrder(string what, bool isDeleted, bool isPermanent, RegistryError error)
+    {
+        if (isDeleted == isPermanent) return;
+        throw new RegistryException(error, isDeleted ? $"{what} was soft deleted. Set permanent=true to delete it for good." : $"{what} is not soft deleted. Delete it without permanent=true first.");
+    }
+
+    private static VersionsDeleted Delete(RegistryState state, ImmutableList<SubjectVersion> versions, bool isPermanent)
+    {
+        var change = new VersionsDeleted(versions[0].Subject, [.. versions.Select(each => each.Version)], isPermanent);
+        foreach (var user in state.All(withDeleted: isPermanent).Except(versions))
+        {
+            if (state.Text(user.Id).References.FirstOrDefault(reference => reference.Subject == change.Subject && change.Versions.Contains(reference.Version)) is { } used)
+            {
+                throw new RegistryException(RegistryError.Referenced, $"Schema {user.Id} refers to version {used.Version} of subject '{used.Subject}'. Delete that one first.");
+            }
+        }
+
+        return change;
+    }
+
+    private sealed record LevelBody(string? Compatibility = null);
+}

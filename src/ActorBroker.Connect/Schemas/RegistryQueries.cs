@@ -1,0 +1,86 @@
+using System.Globalization;
+using ActorBroker.Connect.Schemas.Formats;
+using ActorBroker.Messages;
+
+namespace ActorBroker.Connect.Schemas;
+
+/// <summary>Answers a request that changes nothing. Lists have only what the caller may see.</summary>
+internal sealed class RegistryQueries(RegistryState state, RegistryRequest request)
+{
+    private const int ListedLettersMax = 4 * 1024 * 1024;
+
+    public object Subjects() => Page(Listed().Select(each => each.Subject).Distinct());
+
+    public object Schemas()
+    {
+        var page = Page(request.Flag("latestOnly") ? Listed().GroupBy(each => each.Subject, (_, versions) => versions.Last()) : Listed());
+        return page.Sum(each => (long)state.Text(each.Id).Schema.Length) is > ListedLettersMax and var letters
+            ? throw new RegistryException(RegistryError.BadRequest, $"These schemas have {letters} letters, and an answer has {ListedLettersMax} at most. Use offset and limit.")
+            : page.Select(each => new SchemaView(state.Text(each.Id), each));
+    }
+
+    public object Versions(string subject) => Page(state.Subject(subject, request.WantsDeleted).Select(each => each.Version));
+
+    public SchemaView Version(string subject, string version) => ViewOf(state.Version(subject, version, request.WantsDeleted));
+
+    public object ReferencedBy(string subject, string version) =>
+        Page(state.UsersOf(state.Version(subject, version, withDeleted: true), withDeleted: false).Where(IsShown).Select(each => each.Id).Distinct());
+
+    /// <summary>Also after a soft delete: records that were written with it are still read.</summary>
+    public SchemaView Schema(string id) => new(TextOf(Holders(id)[0]));
+
+    public object SubjectsWith(string id) => Page(Holders(id).Where(IsShown).Select(each => each.Subject).Distinct());
+
+    public object VersionsWith(string id) => Page(Holders(id).Where(IsShown).Select(each => new { each.Subject, each.Version }));
+
+    public object Level(string? subject) => subject is null || state.Levels.ContainsKey(subject) || request.Flag("defaultToGlobal")
+        ? new { compatibilityLevel = state.LevelOf(subject) }
+        : throw new RegistryException(RegistryError.LevelNotSet, $"Subject '{subject}' has no level of compatibility of its own. Set defaultToGlobal=true for the one that counts.");
+
+    public SchemaView LookUp(string subject)
+    {
+        var versions = state.Subject(subject, request.WantsDeleted);
+        return ViewOf(Candidate.Of(state, request).FindIn(state, versions) ?? throw new RegistryException(RegistryError.SchemaNotFound, $"Schema not found in subject '{subject}'."));
+    }
+
+    /// <param name="version">Null: against all that a registration would be held against.</param>
+    public object Test(string subject, string? version, CancellationToken ct)
+    {
+        var live = state.VersionsOf(subject, withDeleted: false);
+        var earlier = version is null ? live : RegistryState.IsLatest(version) ? live.TakeLast(1) : [state.Version(subject, version, withDeleted: false)];
+        var problem = Compatibility.FindProblem(state, state.LevelOf(subject), Candidate.Of(state, request), earlier, ct);
+        return new { is_compatible = problem is null, messages = request.Flag("verbose") ? new[] { problem }.OfType<string>() : null };
+    }
+
+    private static int? NumberOf(string? text) => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : null;
+
+    private T[] Page<T>(IEnumerable<T> all) => [.. all.Skip(NumberOf(request.Query("offset")) ?? 0).Take(NumberOf(request.Query("limit")) ?? int.MaxValue)];
+
+    private bool IsShown(SubjectVersion version) => (request.WantsDeleted || !version.IsDeleted) && request.MaySee(version.Subject);
+
+    private IEnumerable<SubjectVersion> Listed()
+    {
+        const string AnyContext = ":*:";
+        var prefix = (request.Query("subjectPrefix") ?? "").Replace(AnyContext, "", StringComparison.Ordinal);
+        return state.All(withDeleted: true).Where(each => each.Subject.StartsWith(prefix, StringComparison.Ordinal) && IsShown(each));
+    }
+
+    /// <summary>The versions with an id; the caller has to be allowed to see one of them.</summary>
+    private SubjectVersion[] Holders(string id)
+    {
+        var number = NumberOf(id);
+        var holders = state.All(withDeleted: true).Where(each => each.Id == number).ToArray();
+        if (holders.Length == 0) throw new RegistryException(RegistryError.SchemaNotFound, $"Schema {id} not found.");
+        if (holders.Any(each => request.MaySee(each.Subject))) return holders;
+        request.Audit($"{AccessOperation.Describe} schema {id}", "no rule allows it");
+        throw new RegistryException(RegistryError.Forbidden, $"Schema {id} needs the right to describe a topic that has it. An administrator gives it: actorbroker access allow.");
+    }
+
+    private SchemaView ViewOf(SubjectVersion version) => new(TextOf(version), version);
+
+    private SchemaText TextOf(SubjectVersion version)
+    {
+        var text = state.Text(version.Id);
+        return text.Type == ProtobufSchema.Type && request.Query("format") == "serialized" ? text with { Schema = ((ProtobufSchema)Candidate.Parse(state, text)).Serialized } : text;
+    }
+}

@@ -1,0 +1,76 @@
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace ActorBroker.Connect.Schemas;
+
+/// <summary>A schema as it was first given.</summary>
+/// <param name="Type">AVRO, JSON or PROTOBUF.</param>
+/// <param name="Fingerprint">The same for schemas that differ only in how they are written.</param>
+internal sealed record SchemaText(string Type, string Schema, IReadOnlyList<SchemaReference> References, string Fingerprint = "");
+
+/// <param name="Name">What the schema calls the other one: a type, an address or a file.</param>
+internal sealed record SchemaReference(string Name, string Subject, int Version);
+
+internal sealed record SubjectVersion(string Subject, int Version, int Id, bool IsDeleted = false);
+
+/// <summary>One step in the history of the registry, as it is stored.</summary>
+[JsonPolymorphic(TypeDiscriminatorPropertyName = "change")]
+[JsonDerivedType(typeof(VersionAdded), "added")]
+[JsonDerivedType(typeof(VersionsDeleted), "deleted")]
+[JsonDerivedType(typeof(LevelSet), "level")]
+internal abstract record RegistryChange
+{
+    /// <summary>How many changes its writer knew. Of those with one number the first in the topic counts.</summary>
+    public int Number { get; init; }
+}
+
+internal sealed record VersionAdded(string Subject, int Version, int Id) : RegistryChange
+{
+    /// <summary>Where the id is new. It is stored in a record of its own, which can be erased.</summary>
+    [JsonIgnore]
+    public SchemaText? Text { get; init; }
+
+    public override string ToString() => $"add a version of {Subject}";
+}
+
+internal sealed record VersionsDeleted(string Subject, IReadOnlyList<int> Versions, bool IsPermanent) : RegistryChange
+{
+    public override string ToString() => $"delete {(IsPermanent ? "for good " : "")}of {Subject} version {string.Join(", ", Versions)}";
+}
+
+/// <param name="Subject">Null: for all that have none of their own.</param>
+/// <param name="Level">Null: it is taken back.</param>
+internal sealed record LevelSet(string? Subject = null, string? Level = null) : RegistryChange
+{
+    public override string ToString() => $"set compatibility of {Subject ?? "all subjects"} to {Level ?? "the default"}";
+}
+
+/// <summary>The JSON of records, requests and answers.</summary>
+internal static class RegistryJson
+{
+    private static readonly JsonSerializerOptions Options = new(JsonSerializerDefaults.Web)
+    {
+        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
+        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+        RespectNullableAnnotations = true,
+        RespectRequiredConstructorParameters = true,
+    };
+
+    public static byte[] Write<T>(T value) => JsonSerializer.SerializeToUtf8Bytes(value, Options);
+
+    public static RegistryAnswer Answer(object value, int status = 200) => new(status, JsonSerializer.Serialize(value, Options));
+
+    /// <param name="what">As the error calls it.</param>
+    public static T Read<T>(ReadOnlySpan<byte> json, string what = "The body", RegistryError error = RegistryError.BadRequest)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize<T>(json, Options) ?? throw new JsonException("It is null.");
+        }
+        catch (Exception cause) when (cause is JsonException or NotSupportedException)
+        {
+            throw new RegistryException(error, $"{what} cannot be read: {cause.Message}");
+        }
+    }
+}

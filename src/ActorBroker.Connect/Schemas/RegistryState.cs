@@ -1,0 +1,116 @@
+using System.Collections.Immutable;
+using System.Globalization;
+
+namespace ActorBroker.Connect.Schemas;
+
+/// <summary>What follows from the records of the topic up to some offset: the same in every node, whatever compaction has taken away.</summary>
+/// <remarks>Each attempt at a change has a token of its own in its keys, so that no record is ever replaced by a rival's.</remarks>
+internal sealed record RegistryState
+{
+    public const string ChangeKey = "change/";
+    public const string TextKey = "text/";
+
+    /// <summary>The tokens of the changes that count, by number.</summary>
+    public ImmutableList<string> History { get; private init; } = [];
+
+    /// <summary>By token.</summary>
+    public ImmutableDictionary<string, SchemaText> Texts { get; private init; } = ImmutableDictionary<string, SchemaText>.Empty;
+
+    /// <summary>The token of each id that a version has.</summary>
+    public ImmutableDictionary<int, string> Tokens { get; private init; } = ImmutableDictionary<int, string>.Empty;
+
+    /// <summary>By subject; that of all under the empty name.</summary>
+    public ImmutableDictionary<string, string> Levels { get; private init; } = ImmutableDictionary<string, string>.Empty;
+
+    public int LastId { get; private init; }
+
+    private ImmutableSortedDictionary<string, ImmutableList<SubjectVersion>> Subjects { get; init; } =
+        ImmutableSortedDictionary.Create<string, ImmutableList<SubjectVersion>>(StringComparer.Ordinal);
+
+    /// <summary>By subject and version.</summary>
+    public IEnumerable<SubjectVersion> All(bool withDeleted) => Subjects.Values.SelectMany(versions => versions).Where(each => withDeleted || !each.IsDeleted);
+
+    /// <summary>The oldest first; none where there is no such subject.</summary>
+    public ImmutableList<SubjectVersion> VersionsOf(string subject, bool withDeleted) =>
+        Subjects.GetValueOrDefault(subject, []).RemoveAll(each => each.IsDeleted && !withDeleted);
+
+    /// <summary>The versions of a subject that has to be there.</summary>
+    public ImmutableList<SubjectVersion> Subject(string subject, bool withDeleted) =>
+        VersionsOf(subject, withDeleted) is { IsEmpty: false } versions ? versions : throw new RegistryException(RegistryError.SubjectNotFound, $"Subject '{subject}' not found.");
+
+    /// <param name="version">A number, or <c>latest</c>.</param>
+    public SubjectVersion Version(string subject, string version, bool withDeleted)
+    {
+        if (IsLatest(version)) return Subject(subject, withDeleted)[^1];
+        if (!int.TryParse(version, CultureInfo.InvariantCulture, out var number) || number < 1)
+        {
+            throw new RegistryException(RegistryError.InvalidVersion, $"'{version}' is no version. Use a number from 1 to {int.MaxValue}, or latest.");
+        }
+
+        return Subject(subject, withDeleted).Find(each => each.Version == number)
+            ?? throw new RegistryException(RegistryError.VersionNotFound, $"Version {number} of subject '{subject}' not found.");
+    }
+
+    public static bool IsLatest(string version) => version is "latest" or "-1";
+
+    public SchemaText Text(int id) =>
+        Tokens.TryGetValue(id, out var token) && Texts.TryGetValue(token, out var text) ? text : throw new RegistryException(RegistryError.SchemaNotFound, $"Schema {id} not found.");
+
+    public string LevelOf(string? subject) => Levels.GetValueOrDefault(subject ?? "") ?? Levels.GetValueOrDefault("", Compatibility.Default);
+
+    /// <summary>The versions whose schemas refer to this one.</summary>
+    public IEnumerable<SubjectVersion> UsersOf(SubjectVersion used, bool withDeleted) =>
+        All(withDeleted).Where(each => Text(each.Id).References.Any(reference => reference.Subject == used.Subject && reference.Version == used.Version));
+
+    /// <summary>With the next record of the topic. Keys of strangers are passed over.</summary>
+    public RegistryState After(string key, byte[]? value)
+    {
+        if (key.StartsWith(TextKey, StringComparison.Ordinal))
+        {
+            var token = key[TextKey.Length..];
+            return this with { Texts = value is null ? Texts.Remove(token) : Texts.SetItem(token, Read<SchemaText>()) };
+        }
+
+        return value is not null && key.StartsWith(ChangeKey, StringComparison.Ordinal) ? After(Read<RegistryChange>(), key[ChangeKey.Length..]) : this;
+
+        T Read<T>() => RegistryJson.Read<T>(value, $"Record {key} of {SchemaRegistry.Topic}", RegistryError.StoreFailed);
+    }
+
+    private RegistryState After(RegistryChange change, string token)
+    {
+        if (change.Number < History.Count) return this;
+        if (change.Number > History.Count)
+        {
+            throw new RegistryException(RegistryError.StoreFailed, $"Changes {History.Count} to {change.Number - 1} are missing in {SchemaRegistry.Topic}. Restore the topic from a copy.");
+        }
+
+        var changed = change switch
+        {
+            VersionAdded added => this with
+            {
+                Subjects = Subjects.SetItem(added.Subject, Subjects.GetValueOrDefault(added.Subject, []).Add(new(added.Subject, added.Version, added.Id))),
+                Tokens = added.Id > LastId ? Tokens.Add(added.Id, token) : Tokens,
+                LastId = Math.Max(LastId, added.Id),
+            },
+            VersionsDeleted deleted => deleted.IsPermanent ? Erased(deleted) : Hidden(deleted),
+            LevelSet set => this with { Levels = set.Level is null ? Levels.Remove(set.Subject ?? "") : Levels.SetItem(set.Subject ?? "", set.Level) },
+            _ => this,
+        };
+        return changed with { History = History.Add(token) };
+    }
+
+    /// <summary>A subject's level goes with its last version.</summary>
+    private RegistryState Hidden(VersionsDeleted deleted)
+    {
+        var versions = VersionsOf(deleted.Subject, withDeleted: true).ConvertAll(each => deleted.Versions.Contains(each.Version) ? each with { IsDeleted = true } : each);
+        return this with { Subjects = Subjects.SetItem(deleted.Subject, versions), Levels = versions.TrueForAll(each => each.IsDeleted) ? Levels.Remove(deleted.Subject) : Levels };
+    }
+
+    private RegistryState Erased(VersionsDeleted deleted)
+    {
+        var before = VersionsOf(deleted.Subject, withDeleted: true);
+        var left = before.RemoveAll(each => deleted.Versions.Contains(each.Version));
+        var after = this with { Subjects = left.IsEmpty ? Subjects.Remove(deleted.Subject) : Subjects.SetItem(deleted.Subject, left) };
+        return after with { Tokens = Tokens.RemoveRange(before.Select(each => each.Id).Except(after.All(withDeleted: true).Select(each => each.Id))) };
+    }
+}

@@ -1,0 +1,88 @@
+using ActorBroker.Client;
+using ActorBroker.Client.Connectors;
+using ActorBroker.Log;
+using ActorBroker.Messages;
+using Akka.Actor;
+
+namespace ActorBroker.Connect.Schemas;
+
+/// <summary>The registry's topic. It needs no leader among the nodes: each writes what it has decided, reads on, and decides again if another one was first.</summary>
+/// <remarks>Any thread. It reads only when it is asked.</remarks>
+internal sealed class SchemaStore(ActorSystem system, Func<Guid> newId)
+{
+    private static readonly TopicPartition Partition = new(SchemaRegistry.Topic, 0);
+    private readonly BrokerClient _client = BrokerClient.Get(system);
+    private readonly Lane _reading = new(system);
+    private readonly Lane _deciding = new(system);
+
+    /// <summary>Owner: the lane that reads.</summary>
+    private (Guid Topic, long Next, RegistryState State) _known = (Guid.Empty, 0, new());
+
+    /// <summary>With every change that was answered before, by whichever node.</summary>
+    public Task<RegistryState> ReadAsync(CancellationToken ct) => _reading.RunAsync(() => CatchUpAsync(ct), ct);
+
+    /// <summary>For what parses schemas: one at a time, so that all callers together take one core at most.</summary>
+    public Task<T> ExamineAsync<T>(Func<RegistryState, T> examine, CancellationToken ct) => _deciding.RunAsync(async () => examine(await ReadAsync(ct)), ct);
+
+    /// <param name="decide">Called until its change counts, or it wants none.</param>
+    public Task<Decision> ChangeAsync(Func<RegistryState, Decision> decide, CancellationToken ct) => _deciding.RunAsync(
+        async () =>
+        {
+            while (true)
+            {
+                var state = await ReadAsync(ct);
+                var decision = decide(state);
+                if (decision.Change is not { } change || await TryAsync(change with { Number = state.History.Count }, ct)) return decision;
+            }
+        },
+        ct);
+
+    private async Task<bool> TryAsync(RegistryChange change, CancellationToken ct)
+    {
+        if (change.Number == 0)
+        {
+            // A client that asked for the topic may have had it made with the defaults, by which records expire.
+            await _client.Admin.AlterConfigsAsync(Partition.Topic, new Dictionary<string, string> { ["cleanup.policy"] = "compact" }, ct: ct);
+        }
+
+        var token = newId().ToString("N");
+        await using var producer = _client.CreateProducer<string, byte[]>(new() { Acks = ProducerAcks.All, CloseTimeout = TimeSpan.FromSeconds(1) });
+        if (change is VersionAdded { Text: { } text }) await WriteAsync(RegistryState.TextKey + token, RegistryJson.Write(text));
+        await WriteAsync(RegistryState.ChangeKey + token, RegistryJson.Write(change));
+        var after = await ReadAsync(ct);
+        if (after.History.Count <= change.Number)
+        {
+            throw new RegistryException(RegistryError.StoreFailed, $"Change {change.Number} was written to {SchemaRegistry.Topic}, and cannot be read there yet. Try again.");
+        }
+
+        var hasWon = after.History[change.Number] == token;
+        var unused = hasWon
+            ? after.History.Intersect(after.Texts.Keys).Except(after.Tokens.Values).Select(erased => RegistryState.TextKey + erased)
+            : [RegistryState.TextKey + token, RegistryState.ChangeKey + token];
+        await Task.WhenAll(unused.Select(key => WriteAsync(key, null)));
+        return hasWon;
+
+        Task WriteAsync(string key, byte[]? value) => producer.SendAsync(new(Partition.Topic, key, value) { Partition = Partition.Partition }, ct).WaitAsync(ct);
+    }
+
+    private async Task<RegistryState> CatchUpAsync(CancellationToken ct)
+    {
+        var topic = await new CompactedTopic(_client, Partition.Topic).EnsureAsync(ct);
+        if (topic.Id != _known.Topic) _known = (topic.Id, 0, new());
+        var end = (await _client.Admin.OffsetsAsync([Partition], OffsetSpec.Latest, ct: ct))[Partition].Offset;
+        if (end.Value <= _known.Next) return _known.State;
+
+        await using var consumer = _client.CreateConsumer<string, byte[]>(new() { OffsetReset = OffsetReset.Earliest });
+        consumer.Assign(new TopicPartitionStart(Partition, Start.At(new Offset(_known.Next))) { End = end });
+        await foreach (var record in consumer.WithCancellation(ct))
+        {
+            _known = (topic.Id, record.Offset.Value + 1, _known.State.After(record.Key ?? "", record.Value));
+        }
+
+        return _known.State;
+    }
+}
+
+/// <param name="Answer">For the caller, once the change counts.</param>
+/// <param name="Change">Null: all is as it is wanted.</param>
+internal sealed record Decision(object Answer, RegistryChange? Change = null);

@@ -1,0 +1,123 @@
+using ActorBroker.Connect.Schemas;
+using ActorBroker.Connect.Schemas.Formats;
+
+namespace ActorBroker.Connect.Tests.Schemas;
+
+/// <summary>Who can read whom: backward is the new schema reading the old one's records. Single quotes stand for double ones.</summary>
+public sealed class FormatTests
+{
+    private const string Proto3 = "syntax = 'proto3'; ";
+
+    [Theory]
+    [InlineData("'int'", "'long'", true, false)]
+    [InlineData("'string'", "{'type':'bytes'}", true, true)]
+    [InlineData("'string'", "['null','string']", true, false)]
+    [InlineData("'long'", "{'type':'long','logicalType':'of-our-own'}", true, true)]
+    [InlineData("{'type':'array','items':'int'}", "{'type':'array','items':'string'}", false, false)]
+    [InlineData("{'type':'map','values':'float'}", "{'type':'map','values':'double'}", true, false)]
+    [InlineData("{'type':'fixed','name':'F','size':4,'logicalType':'decimal','precision':4}", "{'type':'fixed','name':'F','size':8}", false, false)]
+    [InlineData("{'type':'enum','name':'E','symbols':['A']}", "{'type':'enum','name':'E','symbols':['A','B']}", true, false)]
+    [InlineData("{'type':'enum','name':'E','symbols':['A'],'default':'A'}", "{'type':'enum','name':'E','symbols':['A','B']}", true, true)]
+    [InlineData("{'type':'record','name':'R','fields':[]}", "{'type':'record','name':'R','fields':[{'name':'a','type':'int'}]}", false, true)]
+    [InlineData("{'type':'record','name':'R','fields':[]}", "{'type':'record','name':'R','fields':[{'name':'a','type':['null','R'],'default':null}]}", true, true)]
+    [InlineData("{'type':'record','name':'x.R','fields':[{'name':'a','type':'int'}]}", "{'type':'record','name':'x.S','aliases':['R'],'fields':[{'name':'b','aliases':['a'],'type':'int'}]}", true, false)]
+    public void Avro_resolves_as_specified(string old, string next, bool isBackward, bool isForward) => Check("AVRO", old, next, isBackward, isForward);
+
+    [Theory]
+    [InlineData("{'type':'integer'}", "{'type':'number','title':'n'}", true, false)]
+    [InlineData("{'type':'string'}", "{'oneOf':[{'type':'null'},{'type':'string'}]}", true, false)]
+    [InlineData("{'type':'string'}", "{'type':['string','integer'],'minimum':3}", true, false)]
+    [InlineData("{'enum':['a']}", "{'type':'string','enum':['b','a']}", true, false)]
+    [InlineData("{'exclusiveMinimum':1,'maximum':5}", "{'minimum':1,'exclusiveMaximum':6}", true, false)]
+    [InlineData("{'multipleOf':0.3}", "{'multipleOf':0.1}", true, false)]
+    [InlineData("{'maxLength':5,'pattern':'(a+)+'}", "{'maxLength':6}", true, false)]
+    [InlineData("{'not':{'type':'number'}}", "{'not':{'type':'integer'}}", true, false)]
+    [InlineData("{'items':[{'type':'integer'}],'additionalItems':false}", "{'items':{'type':'number'}}", true, false)]
+    [InlineData("{'properties':{}}", "{'properties':{'a':{'type':'string'}}}", false, true)]
+    [InlineData("{'additionalProperties':false}", "{'properties':{'a':{'type':'string'}},'additionalProperties':false}", true, false)]
+    [InlineData("{'properties':{'a':{}}}", "{'properties':{'a':{}},'required':['a']}", false, true)]
+    [InlineData("{'properties':{'a':{}}}", "{'properties':{'a':{'default':1}},'required':['a']}", true, true)]
+    [InlineData("{'patternProperties':{'^a':{'type':'integer'}}}", "{'patternProperties':{'^a':{'type':'number'}}}", true, false)]
+    [InlineData("{'allOf':[{'type':'string'},{'minLength':2}]}", "{'$id':'urn:x:y','$ref':'#s','$defs':{'s':{'$anchor':'s','type':'string','minLength':2}}}", true, true)]
+    [InlineData("{'properties':{'next':{'$ref':'#'},'n':{'type':'integer'}}}", "{'$ref':'#/$defs/l','$defs':{'l':{'properties':{'next':{'$ref':'#/$defs/l'},'n':{'type':'number'}}}}}", true, false)]
+    public void A_json_schema_reads_what_is_a_part_of_it(string old, string next, bool isBackward, bool isForward) => Check("JSON", old, next, isBackward, isForward);
+
+    [Theory]
+    [InlineData("message M { int32 a = 1; }", "message M { int64 b = 1; optional string c = 2; /* } */ }", true, true)]
+    [InlineData("message M { int32 a = 1; }", "message M { sint32 a = 1; }", false, false)]
+    [InlineData("message M { int32 a = 1; }", "message M { repeated int32 a = 1; }", false, false)]
+    [InlineData("message M { int32 a = 1; }", "enum E { A = 0; } message M { E a = 1; }", true, true)]
+    [InlineData("message M {}", "message M {} message N {}", true, false)]
+    [InlineData("package a; message M {}", "package b; message M {}", false, false)]
+    [InlineData("message M { map<string, int32> a = 1; }", "message M { map<string, int64> b = 1; }", true, true)]
+    [InlineData("message M { map<string, int32> a = 1; }", "message M { map<string, string> a = 1; }", false, false)]
+    [InlineData("message M { int32 a = 1; int32 b = 2; }", "message M { oneof o { int32 a = 1; int32 b = 2; } }", false, true)]
+    [InlineData("message M { oneof o { int32 a = 1; } }", "message M { oneof o { int32 a = 1; int32 b = 2; } }", true, false)]
+    [InlineData("message M { M a = 1; }", "import 'google/protobuf/timestamp.proto'; option go_package = 'x//y'; message M { google.protobuf.Timestamp a = 1; }", false, false)]
+    public void Protobuf_keeps_what_is_on_the_wire(string old, string next, bool isBackward, bool isForward)
+    {
+        Check("PROTOBUF", Proto3 + old, Proto3 + next, isBackward, isForward);
+        var text = (ProtobufSchema)Parse("PROTOBUF", Proto3 + next);
+        Check("PROTOBUF", Proto3 + old, text.Serialized, isBackward, isForward);
+        Assert.Equal(text.Canonical, Parse("PROTOBUF", text.Serialized).Canonical);
+    }
+
+    [Theory]
+    [InlineData("AVRO", "'Unknown'", "Unknown")]
+    [InlineData("AVRO", "{'type':'record','name':'R'}", "fields")]
+    [InlineData("JSON", "{'type':'text'}", "$.type")]
+    [InlineData("JSON", "{'$ref':'http://169.254.169.254/latest'}", "Nothing is fetched")]
+    [InlineData("JSON", "{'$ref':'file:///etc/passwd'}", "Nothing is fetched")]
+    [InlineData("PROTOBUF", Proto3 + "import 'actorbroker-node.deps.json';", "No file is read")]
+    [InlineData("PROTOBUF", Proto3 + "import '/etc/passwd';", "relative")]
+    [InlineData("PROTOBUF", Proto3 + "import public 'default'; message M { N n = 1; }", "No file is read")]
+    [InlineData("PROTOBUF", Proto3 + "message M { N n = 1; }", "line 1")]
+    [InlineData("XML", "<a/>", "schemaType")]
+    public void What_is_no_schema_or_reaches_outside_is_refused(string type, string text, string why) =>
+        Assert.Contains(why, Assert.Throws<RegistryException>(() => Parse(type, text)).Message, StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("AVRO", "", "{'type':'array','items':", 100_000)]
+    [InlineData("JSON", "", "{'not':", 100_000)]
+    [InlineData("PROTOBUF", "", "message M { /* } */", 100_000)]
+    [InlineData("PROTOBUF", "", "message M { int32 } ;", 1000)]
+    [InlineData("PROTOBUF", "option (a) = ", "{ a: [", 100_000)]
+    [InlineData("PROTOBUF", "option ", "(a).", 100_000)]
+    [InlineData("PROTOBUF", "package ", "a.", 100_000)]
+    [InlineData("PROTOBUF", "", "e3t7", 100_000)]    // groups in groups
+    public void Depth_overflows_no_stack(string type, string start, string step, int steps) =>
+        Assert.Throws<RegistryException>(() => Parse(type, start + string.Concat(Enumerable.Repeat(step, steps))));
+
+    [Fact]
+    public void Nor_does_a_descriptor_of_messages_in_messages()
+    {
+        const byte MessageOfFile = 0x22, NestedMessage = 0x1a;
+        var bytes = Enumerable.Range(0, 90_000).Reverse().Select(inner => 4 * inner)
+            .SelectMany((length, i) => new[] { i == 0 ? MessageOfFile : NestedMessage, (byte)(length | 0x80), (byte)((length >> 7) | 0x80), (byte)(length >> 14) });
+        Assert.Throws<RegistryException>(() => Parse("PROTOBUF", Convert.ToBase64String([.. bytes])));
+    }
+
+    [Fact]
+    public void Nor_do_flat_schemas_whose_references_make_chains()
+    {
+        var links = Enumerable.Range(1, 4000);
+        var avro = $"[{{'type':'fixed','name':'R0','size':1}},{string.Join(',', links.Select(i => $"{{'type':'record','name':'R{i}','fields':[{{'name':'a','type':'R{i - 1}'}},{{'name':'b','type':'R{i - 1}'}}]}}"))}]";
+        Assert.Null(Chained().FindProblemReading(Chained(), new(default)));
+
+        var json = $"{{'$ref':'#/$defs/4000','$defs':{{'0':true,{string.Join(',', links.Select(i => $"'{i}':{{'items':{{'$ref':'#/$defs/{i - 1}'}}}}"))}}}}}";
+        Assert.Throws<RegistryException>(() => Problem("JSON", json, json));
+        Assert.Throws<RegistryException>(() => Problem("JSON", "{'type':'string'}", "{'$ref':'#'}"));
+
+        AvroSchema Chained() => new("\"R4000\"", [new("all", avro.Replace('\'', '"'))]);
+    }
+
+    private static IParsedSchema Parse(string type, string text) => Candidate.Parse(new(), new(type, text.Replace('\'', '"'), []));
+
+    private static string? Problem(string type, string reader, string writer) => Parse(type, reader).FindProblemReading(Parse(type, writer), new(default));
+
+    private static void Check(string type, string old, string next, bool isBackward, bool isForward)
+    {
+        Assert.Null(Problem(type, old, old) ?? Problem(type, next, next));
+        Assert.Equal((isBackward, isForward), (Problem(type, next, old) is null, Problem(type, old, next) is null));
+    }
+}

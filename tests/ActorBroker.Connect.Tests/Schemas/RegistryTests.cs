@@ -1,0 +1,145 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Web;
+using ActorBroker.Client;
+using ActorBroker.Connect.Schemas;
+using ActorBroker.Messages;
+
+namespace ActorBroker.Connect.Tests.Schemas;
+
+/// <summary>Registries that share a topic and nothing else, as those of several nodes do: each request goes to the next one.</summary>
+public sealed class RegistryTests(RegistryTests.Cluster cluster) : IClassFixture<RegistryTests.Cluster>
+{
+    private SchemaRegistry[] _registries = [.. Enumerable.Range(0, 3).Select(_ => new SchemaRegistry(cluster.Bed.System))];
+    private int _asked;
+
+    [Fact]
+    public async Task Rivals_agree_also_after_compaction_and_no_id_comes_again()
+    {
+        await AskAsync("PUT config/race", new { compatibility = "none" });
+        var ids = await Task.WhenAll(Enumerable.Range(0, 16).Select(i => RegisterAsync("race", Record($"f{i / 2}"))));
+        Assert.All(ids.Chunk(2), pair => Assert.Equal(pair[0], pair[1]));
+        Assert.Equal(8, ids.Distinct().Count());
+        Assert.Equal("[1,2,3,4,5,6,7,8]", await AskAsync("GET subjects/race/versions"));
+
+        var erased = await RegisterAsync("erased", Record("secret"));
+        await AskAsync("DELETE subjects/erased");
+        await AskAsync("DELETE subjects/erased?permanent=true");
+        var before = await AskAsync("GET schemas");
+        await cluster.Bed.Client.Admin.AlterConfigsAsync(
+            SchemaRegistry.Topic, new Dictionary<string, string> { ["segment.ms"] = "100", ["min.cleanable.dirty.ratio"] = "0", ["delete.retention.ms"] = "0" });
+        await Eventually.TrueAsync(
+            async () =>
+            {
+                await cluster.Bed.ProduceAsync(SchemaRegistry.Topic, ("of a stranger", "{"));
+                return !(await cluster.Node.ReadAsync(SchemaRegistry.Topic)).Any(record => record.Value?.Span.IndexOf("secret"u8) >= 0);
+            },
+            ConnectBed.Patience);
+
+        _registries = [new(cluster.Bed.System)];
+        Assert.Equal(before, await AskAsync("GET schemas"));
+        Assert.Equal(erased + 1, await RegisterAsync("erased", Record("another")));
+    }
+
+    [Fact]
+    public async Task Versions_are_deleted_softly_and_then_for_good()
+    {
+        var (first, second) = (await RegisterAsync("life", Record("x", "y")), await RegisterAsync("life", Record("x")));
+        Assert.Equal(first, await RegisterAsync("twin", Record("x", "y")));
+        (string Request, string Answer)[] steps =
+        [
+            ($"GET schemas/ids/{first}/subjects", """["life","twin"]"""), ("GET subjects?subjectPrefix=li", """["life"]"""),
+            ("GET subjects/nobody/versions", "40401"), ("GET subjects/life/versions/3", "40402"), ("GET subjects/life/versions/0", "42202"), ("GET config/life", "40408"),
+            ("GET config/life?defaultToGlobal=true", """{"compatibilityLevel":"BACKWARD"}"""), ("POST subjects/life/versions", "400"),
+            ("DELETE subjects/life/versions/2?permanent=true", "40407"), ("DELETE subjects/life/versions/latest", "2"), ("DELETE subjects/life/versions/2", "40406"),
+            ("GET subjects/life/versions", "[1]"), ("GET subjects/life/versions?deleted=true", "[1,2]"), ($"GET schemas/ids/{second}/schema", Record("x").Schema),
+            ("DELETE subjects/life?permanent=true", "40405"), ("DELETE subjects/life", "[1]"), ("DELETE subjects/life", "40404"), ("GET subjects?subjectPrefix=li", "[]"),
+            ("DELETE subjects/life?permanent=true", "[1,2]"), ($"GET schemas/ids/{second}", "40403"), ($"GET schemas/ids/{first}/versions", """[{"subject":"twin","version":1}]"""),
+        ];
+        foreach (var step in steps) Assert.Equal(step, (step.Request, await AskAsync(step.Request)));
+        Assert.Equal("40403", await AskAsync("POST subjects/twin", Record("x")));
+        Assert.Equal("409", await AskAsync("POST subjects/twin/versions", Record("z")));
+        Assert.Equal("42203", await AskAsync("PUT config", new { compatibility = "SIDEWAYS" }));
+    }
+
+    [Fact]
+    public async Task A_level_says_in_which_direction_and_how_far_back()
+    {
+        await AskAsync("PUT config/levels", new { compatibility = "NONE" });
+        await RegisterAsync("levels", Record("a", "b"));
+        await RegisterAsync("levels", Record("b", "c"));
+        Given[] candidates = [Record("b"), Record("c"), Record("b", "c"), Record("a", "b", "c")];
+        (string Level, string Fits)[] levels =
+            [("NONE", "++++"), ("BACKWARD", "+++-"), ("BACKWARD_TRANSITIVE", "+---"), ("FORWARD", "--++"), ("FORWARD_TRANSITIVE", "---+"), ("FULL", "--+-"), ("FULL_TRANSITIVE", "----")];
+        foreach (var each in levels)
+        {
+            await AskAsync("PUT config/levels", new { compatibility = each.Level });
+            var answers = await Task.WhenAll(candidates.Select(candidate => AskAsync("POST compatibility/subjects/levels/versions", candidate)));
+            Assert.Equal(each, (each.Level, string.Concat(answers.Select(answer => (bool)JsonNode.Parse(answer)!["is_compatible"]! ? '+' : '-'))));
+        }
+    }
+
+    [Theory]
+    [InlineData("AVRO", "x.Part", "{'type':'fixed','name':'x.Part','size':1}", "{'type':'array','items':'x.Part'}")]
+    [InlineData("JSON", "part.json", "{'$defs':{'p':{'const':1}}}", "{'$id':'https://example.com/whole.json','items':{'$ref':'part.json#/$defs/p'}}")]
+    [InlineData("PROTOBUF", "x/part.proto", "package x; message Part { required int32 a = 1; }", "import 'x/part.proto'; message Whole { optional x.Part part = 1; }")]
+    public async Task References_are_followed_and_hold_on_to_what_they_name(string type, string name, string part, string whole)
+    {
+        var subject = $"{type}-part";
+        await AskAsync($"PUT config/{subject}", new { compatibility = "NONE" });
+        await RegisterAsync(subject, new(part.Replace('\'', '"'), type));
+        await RegisterAsync(subject, new(part.Replace('\'', '"').Replace('1', '2'), type));
+        var id = await RegisterAsync(type, Whole(1));
+
+        Assert.Equal("42201", await AskAsync($"POST subjects/{type}/versions", Whole(3)));
+        Assert.Equal("409", await AskAsync($"POST subjects/{type}/versions", Whole(-1)));
+        Assert.Equal("40301", await AskAsync($"POST subjects/{type}/versions", Whole(1), (_, topic) => topic == type));
+        Assert.Equal($"[{id}]", await AskAsync($"GET subjects/{subject}/versions/1/referencedby"));
+        Assert.Equal("42206", await AskAsync($"DELETE subjects/{subject}"));
+        Assert.Equal(id, await RegisterAsync(type, Whole(1) with { Schema = await AskAsync($"GET schemas/ids/{id}/schema?format=serialized") }));
+
+        Given Whole(int version) => new(whole.Replace('\'', '"'), type, [new(name, subject, version)]);
+    }
+
+    private static Given Record(params string[] fields) => new(JsonSerializer.Serialize(new { type = "record", name = "R", fields = fields.Select(name => new { name, type = "int" }) }));
+
+    private async Task<int> RegisterAsync(string subject, Given schema)
+    {
+        var answer = await AskAsync($"POST subjects/{subject}/versions", schema);
+        Assert.StartsWith("{", answer, StringComparison.Ordinal);
+        return (int)JsonNode.Parse(answer)!["id"]!;
+    }
+
+    /// <returns>The body, or the code of the error.</returns>
+    private async Task<string> AskAsync(string line, object? body = null, Func<AccessOperation, string?, bool>? allows = null)
+    {
+        using var patience = new CancellationTokenSource(ConnectBed.Patience);
+        var parts = $"{line}?".Split(' ', '?');
+        var request = new RegistryRequest(parts[0], parts[1].Split('/'), HttpUtility.ParseQueryString(parts[2]).Get, RegistryJson.Write(body));
+        var answer = await _registries[_asked++ % _registries.Length].AnswerAsync(request with { Allows = allows ?? request.Allows }, patience.Token);
+        Assert.True(answer.Status < 500, answer.Body);
+        return answer.Status == 200 ? answer.Body : JsonNode.Parse(answer.Body)!["error_code"]!.ToString();
+    }
+
+    public sealed class Cluster : IAsyncLifetime
+    {
+        internal BrokerNode Node { get; private set; } = null!;
+
+        internal ConnectBed Bed { get; private set; } = null!;
+
+        public async Task InitializeAsync()
+        {
+            Node = await BrokerNode.StartAsync(new() { Set = ["broker.storage.retention-check-interval=1s"] });
+            Bed = new ConnectBed(Node.Bootstrap);
+            await Bed.Client.Admin.CreateTopicAsync(new(SchemaRegistry.Topic));    // not compacted, as when a client has asked for it
+        }
+
+        public async Task DisposeAsync()
+        {
+            await Bed.DisposeAsync();
+            await Node.DisposeAsync();
+        }
+    }
+
+    private sealed record Given(string Schema, string? SchemaType = null, SchemaReference[]? References = null);
+}
