@@ -21,7 +21,8 @@ namespace ActorBroker.Node;
 /// <item><c>/health/ready</c>: 200 while clients are served, 503 otherwise;</item>
 /// <item><c>/metrics</c>: all metrics for Prometheus.</item>
 /// </list>
-/// Where rights are kept, whoever may not describe the cluster hears of <c>/health</c> no more than how it is. What a page of another site asks is refused.</remarks>
+/// Where rights are kept, whoever may not describe the cluster hears of <c>/health</c> no more than how it is. What a page of another site asks is refused,
+/// also by the <see cref="DataRoutes"/>, which share the port.</remarks>
 internal sealed class HealthEndpoint : IAsyncDisposable
 {
     private static readonly TimeSpan RefusalDelay = TimeSpan.FromMilliseconds(100);
@@ -30,6 +31,7 @@ internal sealed class HealthEndpoint : IAsyncDisposable
     private readonly bool _keepsRights;
     private readonly MetricsPage _metrics = new(BrokerNode.MeterName, "System.Runtime");
     private BrokerNode? _node;
+    private DataRoutes? _data;
 
     private HealthEndpoint(BrokerSettings settings)
     {
@@ -69,6 +71,13 @@ internal sealed class HealthEndpoint : IAsyncDisposable
         set => Volatile.Write(ref _node, value);
     }
 
+    /// <summary>Records and schemas; null: the node starts, or ends.</summary>
+    public DataRoutes? Data
+    {
+        get => Volatile.Read(ref _data);
+        set => Volatile.Write(ref _data, value);
+    }
+
     /// <returns>Null: none is wanted.</returns>
     /// <exception cref="NodeStartException">The port cannot be used.</exception>
     public static async Task<HealthEndpoint?> StartAsync(BrokerSettings settings)
@@ -99,17 +108,21 @@ internal sealed class HealthEndpoint : IAsyncDisposable
         _metrics.Dispose();
     }
 
-    private Task AnswerAsync(HttpContext context) => IsForged(context.Request) ? RefuseAsync(context, StatusCodes.Status403Forbidden) : HttpMethods.IsGet(context.Request.Method) ? context.Request.Path.Value switch
+    private Task AnswerAsync(HttpContext context) => IsForged(context.Request) ? RefuseAsync(context, StatusCodes.Status403Forbidden)
+        : DataRoutes.Has(context.Request.Path) ? Data?.AnswerAsync(context) ?? HttpRefusal.NotReady().SendAsync(context)
+        : HttpMethods.IsGet(context.Request.Method) ? TellAsync(context) : RefuseAsync(context);
+
+    private Task TellAsync(HttpContext context) => context.Request.Path.Value switch
     {
         "/health" => TellHealthAsync(context),
         "/health/live" => TellAsync(context, "live", isWell: true),
         "/health/ready" => Node is null ? TellAsync(context, "not ready", isWell: false) : TellAsync(context, "ready", isWell: true),
         "/metrics" => MayLook(context) ? TellMetricsAsync(context) : RefuseAsync(context, StatusCodes.Status401Unauthorized),
         _ => RefuseAsync(context),
-    } : RefuseAsync(context);
+    };
 
     /// <summary>Whoever tries passwords waits.</summary>
-    private static async Task RefuseAsync(HttpContext context, int status = StatusCodes.Status404NotFound)
+    public static async Task RefuseAsync(HttpContext context, int status = StatusCodes.Status404NotFound)
     {
         context.Response.StatusCode = status;
         if (status == StatusCodes.Status401Unauthorized)
@@ -138,7 +151,7 @@ internal sealed class HealthEndpoint : IAsyncDisposable
     }
 
     /// <summary>As rules name it.</summary>
-    private static string AddressOf(HttpContext context) => AccessRule.Normalized(context.Connection.RemoteIpAddress?.ToString() ?? "");
+    public static string AddressOf(HttpContext context) => AccessRule.Normalized(context.Connection.RemoteIpAddress?.ToString() ?? "");
 
     private static Task TellAsync(HttpContext context, string status, bool isWell)
     {

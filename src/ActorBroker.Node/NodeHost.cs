@@ -38,15 +38,18 @@ internal static class NodeHost
             var wasExpelled = false;
             await using (node.ConfigureAwait(false))
             {
-                await using var client = new OwnClient(node.System.Settings.Config, node.Advertised[0].ToString(), $"node-{node.NodeId}");
+                await using var client = new OwnClient(node.System.Settings.Config, node.Advertised[0].ToString(), $"node-{node.NodeId}") { Shortcut = node.Bootstrap };
                 await using var worker = new NodeWorker(node, client, connect!);
                 var http = health is null ? "" : $" http={health.Address}";
                 var told = string.Join(',', node.Advertised);
                 var advertised = told == node.Bootstrap ? "" : $" advertised={told}";
+                await using var data = new DataRoutes(node, client);
+                health?.Data = data;
                 health?.Node = node;
                 await SayAsync(output, $"ready node={node.NodeId} kafka={node.Bootstrap}{advertised} akka={node.AkkaAddress}{http} data={node.DataFolder}").ConfigureAwait(false);
                 await Task.WhenAny(end.Given, node.Ended).ConfigureAwait(false);
                 health?.Node = null;
+                health?.Data = null;
                 wasExpelled = node.WasExpelled;
             }
 

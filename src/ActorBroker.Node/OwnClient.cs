@@ -1,5 +1,7 @@
 using ActorBroker.Client;
+using ActorBroker.Client.Wire;
 using Akka.Actor;
+using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
 
@@ -27,6 +29,9 @@ internal sealed class OwnClient(Config config, string bootstrap, string name) : 
     private ActorSystem? _system;
     private bool _hasEnded;
 
+    /// <summary>Dialled in place of the contact point: what a node advertises may not lead to it from within its container.</summary>
+    public string? Shortcut { get; init; }
+
     /// <exception cref="ObjectDisposedException">The program ends.</exception>
     public ActorSystem System
     {
@@ -35,7 +40,7 @@ internal sealed class OwnClient(Config config, string bootstrap, string name) : 
             lock (_lock)
             {
                 ObjectDisposedException.ThrowIf(_hasEnded, this);
-                return _system ??= ActorSystem.Create(name, Settings());
+                return _system ??= ActorSystem.Create(name, ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(Settings()), Setup()));
             }
         }
     }
@@ -56,11 +61,19 @@ internal sealed class OwnClient(Config config, string bootstrap, string name) : 
         }
     }
 
+    private ClientSetup Setup() =>
+        Shortcut is not null && BrokerAddress.Parse(Shortcut) is { } near ? new(new ShortcutNetwork(new ClientSetup().Network, BrokerAddress.Parse(bootstrap), near)) : new();
+
     private Config Settings()
     {
         var defaults = ConfigurationFactory.ParseString($"{Small}\nakka.loglevel = {config.GetString("akka.loglevel")}\n{ContactPoints(bootstrap)}");
         return config.Root.GetChildObject("actorbroker") is { } given
             ? new Config(new HoconRoot(new HoconValue([new HoconObject { Items = { ["actorbroker"] = given } }], adoptedFromFallback: false))).WithFallback(defaults)
             : defaults;
+    }
+
+    private sealed class ShortcutNetwork(IBrokerNetwork network, BrokerAddress? far, BrokerAddress near) : IBrokerNetwork
+    {
+        public Task<IBrokerSocket> ConnectAsync(BrokerAddress address, CancellationToken cancellationToken) => network.ConnectAsync(address == far ? near : address, cancellationToken);
     }
 }

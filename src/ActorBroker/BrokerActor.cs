@@ -26,7 +26,7 @@ namespace ActorBroker;
 internal sealed record AwaitReady;
 
 /// <summary>Reply: clients are served; every partition is led, or fenced.</summary>
-internal sealed record BrokerReady(IClusterMetadata Metadata);
+internal sealed record BrokerReady(IClusterMetadata Metadata, ClientSecurity Security);
 
 /// <summary>Command: stop serving, flush and close everything. Answered by <see cref="BrokerStopped"/>.</summary>
 internal sealed record StopBroker;
@@ -72,6 +72,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
     private readonly IActorRef _kafka;
     private readonly LostLeaderships _leaderships;
     private readonly IActorRef? _audit;
+    private readonly ClientSecurity _security;
     private IActorRef? _ownDoor;
     private IActorRef? _stopClient;
     private bool _hasLeft;
@@ -107,11 +108,12 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         var space = settings.Space;
         Context.ActorOf(Props.Create(() => new DiskWatchActor(disk, space)).WithDispatcher("broker.io-dispatcher"), "disk-watch");
         _audit = settings.Security.IsAudited ? StartAudit(storage, settings.Security.AuditTopic) : null;
+        _security = _audit is null ? world.Security : world.Security with { Audit = new AuditTrail(_audit, settings.NodeId.Value, storage.Clock) };
         var services = new NodeServices(
             self, metadata, served, partitions, _groups, settings.Kafka, defaults, settings.AutoCreateTopics, storage,
             new PeerServices(identity, _controller, new ReplicaDoor(image, directory, watch)))
         {
-            Security = _audit is null ? world.Security : world.Security with { Audit = new AuditTrail(_audit, settings.NodeId.Value, storage.Clock) },
+            Security = _security,
             Transactions = _transactions,
             BuiltInDefaults = settings.BuiltInTopicDefaults,
             DefaultReplicas = settings.DefaultReplicas,
@@ -328,7 +330,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
 
         foreach (var client in _waitingForReady)
         {
-            client.Tell(new BrokerReady(new ClusterMetadata(_image, _controller)));
+            client.Tell(new BrokerReady(new ClusterMetadata(_image, _controller), _security));
         }
 
         _waitingForReady.Clear();

@@ -92,6 +92,9 @@ public sealed class BrokerNode : IAsyncDisposable
     /// <summary>What this node knows of the cluster; set when the node has been started.</summary>
     internal IClusterMetadata Metadata { get; private set; } = null!;
 
+    /// <summary>How clients are let in, and taken down; set when the node has been started.</summary>
+    internal Sessions.ClientSecurity Clients { get; private set; } = null!;
+
     /// <summary>Starts a node and waits until it serves clients.</summary>
     /// <exception cref="NodeStartException">A setting, the data folder or a port cannot be used; the message says which and why.</exception>
     public static async Task<BrokerNode> StartAsync(BrokerNodeOptions? options = null, CancellationToken cancellationToken = default)
@@ -160,7 +163,7 @@ public sealed class BrokerNode : IAsyncDisposable
                 return null;
             }
 
-            node.Metadata = (await starting.ConfigureAwait(false)).Metadata;
+            (node.Metadata, node.Clients) = await starting.ConfigureAwait(false);
             return node;
         }
         catch (Exception failed)
@@ -241,6 +244,9 @@ public sealed class BrokerNode : IAsyncDisposable
     /// <param name="user">Null: who has not said who they are.</param>
     /// <param name="address">That the question comes from.</param>
     public bool MayLook(string? user, string password, string address) => _security.MayLook(user, password, address);
+
+    /// <inheritdoc cref="NodeSecurity.LogIn"/>
+    internal Security.Access.ClientRights? LogIn(string? user, string password, string address) => _security.LogIn(user, password, address);
 
     /// <summary>Stops serving clients, flushes and closes everything.</summary>
     public async Task StopAsync()

@@ -72,13 +72,14 @@ internal sealed class NodeSecurity
     }
 
     /// <inheritdoc cref="BrokerNode.MayLook"/>
-    public bool MayLook(string? user, string password, string address)
-    {
-        if (!_settings.Access.IsOn)
-        {
-            return true;
-        }
+    public bool MayLook(string? user, string password, string address) =>
+        !_settings.Access.IsOn || LogIn(user, password, address)?.Allows(AccessOperation.Describe, ResourceKind.Cluster, AccessRule.ClusterName) == true;
 
+    /// <summary>The rights of a caller of the HTTP port.</summary>
+    /// <param name="user">Null: who has not said who they are.</param>
+    /// <returns>Null: user or password are wrong.</returns>
+    public ClientRights? LogIn(string? user, string password, string address)
+    {
         var rights = new ClientRights(_settings.Access, () => _image!.Current.Access, address);
         if (user is not null)
         {
@@ -89,13 +90,13 @@ internal sealed class NodeSecurity
                     _system!.Log.Warning("HTTP client {0}: wrong user or password{1}", address, LogGate.More(held));
                 }
 
-                return false;
+                return null;
             }
 
             rights.User = user;
         }
 
-        return rights.Allows(AccessOperation.Describe, ResourceKind.Cluster, AccessRule.ClusterName);
+        return rights;
     }
 
     /// <summary>Says where clients are told to dial a name for which the node has no certificate: each would refuse it.</summary>

@@ -1,0 +1,50 @@
+using ActorBroker.Messages;
+using ActorBroker.Security.Access;
+using ActorBroker.Security.Audit;
+using ActorBroker.Security.Tls;
+using ActorBroker.Sessions.Rights;
+using ActorBroker.Sessions.Transport;
+using Microsoft.AspNetCore.Http;
+
+namespace ActorBroker.Node;
+
+/// <summary>Who has sent a request. The node acts for them with a login of its own: their rights are checked here, and nowhere later.</summary>
+internal sealed class HttpCaller(ClientRights rights, string address, AuditTrail? audit)
+{
+    private const string ClientId = "http";
+
+    /// <exception cref="HttpRefusal">The login is wrong, or missing.</exception>
+    public static HttpCaller LogIn(BrokerNode node, HttpContext context)
+    {
+        var (address, audit) = (HealthEndpoint.AddressOf(context), node.Clients.Audit);
+        var (user, password) = BasicLogin.Read(context.Request.Headers.Authorization);
+        var isOpen = IsOpenTo(node, address);
+        if (node.LogIn(isOpen && !node.Clients.Access.IsOn ? null : user, password, address) is not { } rights)
+        {
+            audit?.Add(user!, address, ClientId, "Login", "Basic", "wrong user or password");
+            throw new HttpRefusal(StatusCodes.Status401Unauthorized, "Wrong user or password.");
+        }
+
+        return user is not null || (isOpen && rights.AllowsSome(AccessOperation.Describe, ResourceKind.Topic))
+            ? new HttpCaller(rights, address, audit)
+            : throw new HttpRefusal(StatusCodes.Status401Unauthorized, $"This node serves no strangers from {address} (broker.kafka, broker.security). Send user and password.");
+    }
+
+    /// <param name="topic">Null: the cluster.</param>
+    public bool Allows(AccessOperation operation, string? topic) => (topic is null ? Need.OnCluster(operation) : new Need(operation, ResourceKind.Topic, topic)).IsMet(rights);
+
+    /// <exception cref="HttpRefusal">The caller lacks it.</exception>
+    public void Demand(string action, Need need)
+    {
+        if (need.IsMet(rights)) return;
+        var why = $"{rights.User} is not allowed to: {need}";
+        Audit(action, need.ToString(), why);
+        throw new HttpRefusal(StatusCodes.Status403Forbidden, $"{why}. An administrator allows it: actorbroker access allow.");
+    }
+
+    public void Audit(string action, string what, string? refusal) => audit?.Add(rights.User, address, ClientId, action, what, refusal);
+
+    /// <summary>Only who could come to the Kafka port without a login comes here without one: a port that was opened for metrics opens no topics.</summary>
+    private static bool IsOpenTo(BrokerNode node, string address) =>
+        node.Settings.Kafka.Listeners[0] is { Mechanisms.Count: 0, Certificates: not ClientCertificates.Required } listener && (!HostAddress.IsLocal(listener.Host) || HostAddress.IsLocal(address));
+}

@@ -1,0 +1,71 @@
+using ActorBroker.Client;
+using ActorBroker.Messages;
+using ActorBroker.Security.Access;
+using ActorBroker.Sessions.Rights;
+using ActorBroker.Topics;
+using Microsoft.AspNetCore.Http;
+
+namespace ActorBroker.Node;
+
+/// <summary><c>POST /topics/orders</c>: one record or a batch, answered when all in-sync replicas have it.</summary>
+/// <remarks>Any thread. Its producer ends with the client.</remarks>
+internal sealed class TopicsRoute(BrokerNode node, BrokerClient client)
+{
+    private const string Action = "Produce";
+
+    /// <summary>It gives up before the request does, and can say why.</summary>
+    private readonly Producer<byte[], byte[]> _producer =
+        client.CreateProducer<byte[], byte[]>(new() { Acks = ProducerAcks.All, MaxBlock = TimeSpan.FromSeconds(20), DeliveryTimeout = TimeSpan.FromSeconds(25) });
+
+    public async Task AnswerAsync(HttpContext context, HttpCaller caller, string topic, byte[] body, CancellationToken ct)
+    {
+        var (known, query) = (Admit(caller, topic), context.Request.Query);
+        var isBatch = query.ContainsKey("batch");
+        var records = isBatch ? PostedRecords.Batch(topic, query, body) : [PostedRecords.One(topic, query, body)];
+        var partitions = known ?? node.Settings.DefaultPartitions;
+        if (records.Find(record => record.Partition < 0 || record.Partition >= partitions).Partition is { } wrong)
+        {
+            throw HttpRefusal.BadRequest($"Topic {topic} has no partition {wrong}. Use 0 to {partitions - 1}, or name none.");
+        }
+
+        var outcomes = await Task.WhenAll(records.Select(record => StoreAsync(record, ct))).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        context.Response.StatusCode = outcomes.Select(outcome => outcome.Status).Append(StatusCodes.Status200OK).Max();
+        await context.Response.WriteAsJsonAsync(isBatch ? outcomes.Select(outcome => outcome.Told) : outcomes[0].Told, HttpRefusal.Json, context.RequestAborted);
+    }
+
+    /// <returns>The number of its partitions; null: it is to be created.</returns>
+    private int? Admit(HttpCaller caller, string topic)
+    {
+        if (TopicNames.Validate(topic) is { } problem) throw HttpRefusal.BadRequest(problem);
+        caller.Demand(Action, new Need(AccessOperation.Write, ResourceKind.Topic, topic));
+        if (TopicNames.IsInternal(topic) || ReservedNames.Has(ResourceKind.Topic, topic))
+        {
+            throw new HttpRefusal(StatusCodes.Status403Forbidden, $"Topic {topic} is the cluster's own, and takes no records by HTTP. Use another one.");
+        }
+
+        if (node.Metadata.Current.Topic(topic) is { } known) return known.Partitions.Length;
+        if (!node.Settings.AutoCreateTopics) throw new HttpRefusal(StatusCodes.Status404NotFound, $"There is no topic {topic}. Create it: actorbroker topics create {topic}");
+        caller.Demand(Action, new Need(AccessOperation.Create, ResourceKind.Topic, topic, OrOnCluster: true));
+        caller.Audit("CreateTopics", topic, refusal: null);
+        return null;
+    }
+
+    /// <summary>Failures are looked at, not thrown: a batch may have thousands.</summary>
+    private async Task<(int Status, object Told)> StoreAsync(ProducerRecord<byte[], byte[]> record, CancellationToken ct)
+    {
+        var sending = _producer.SendAsync(record, ct).WaitAsync(ct);
+        await ((Task)sending).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (sending.IsCompletedSuccessfully) return (StatusCodes.Status200OK, new { sending.Result.TopicPartition.Partition, Offset = sending.Result.Offset.Value });
+
+        var cause = sending.Exception?.InnerException;
+        var (status, message) = (cause as BrokerException)?.Error switch
+        {
+            SessionError.BatchTooLarge => (StatusCodes.Status413PayloadTooLarge, cause!.Message),
+            SessionError.InvalidBatch or SessionError.InvalidTopicName => (StatusCodes.Status400BadRequest, cause!.Message),
+            SessionError.UnknownTopicOrPartition => (StatusCodes.Status404NotFound, cause!.Message),
+            SessionError.NotAllowed => (StatusCodes.Status500InternalServerError, $"The node's own client is refused (actorbroker.client.security): {cause!.Message}"),
+            _ => (StatusCodes.Status503ServiceUnavailable, $"It may or may not be stored; send it again. {cause?.Message ?? "The time is up, or the node ends."}"),
+        };
+        return (status, new { error_code = status, message });
+    }
+}

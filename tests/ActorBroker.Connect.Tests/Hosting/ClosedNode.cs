@@ -1,0 +1,85 @@
+using System.Text;
+using ActorBroker.Cli.Security;
+using ActorBroker.Client;
+using ActorBroker.Client.Wire;
+using ActorBroker.Messages;
+using ActorBroker.Node.Tests;
+using Akka.Actor;
+using Akka.Actor.Setup;
+
+namespace ActorBroker.Connect.Tests.Hosting;
+
+/// <summary>The node program as <c>security init</c> sets it up. <c>shop</c> may write to topics that begin so; <c>wide</c> may do all but alter the cluster.</summary>
+public sealed class ClosedNode : IAsyncLifetime
+{
+    private static readonly HttpClient Http = new(new SocketsHttpHandler { Expect100ContinueTimeout = ConnectBed.Patience });
+    private readonly List<ActorSystem> _systems = [];
+    private ClosedCluster _files = null!;
+    private Dictionary<string, string> _ready = [];
+
+    /// <summary>Of every user.</summary>
+    public string Password => _files.Password;
+
+    public string Url => $"http://{_ready["http"]}";
+
+    public string Bootstrap => _ready["kafka"];
+
+    public string ConfigFile => _files.NodeFile(1);
+
+    public BrokerClient Administrator { get; private set; } = null!;
+
+    internal NodeProcess Process { get; private set; } = null!;
+
+    public async Task InitializeAsync()
+    {
+        var folder = Directory.CreateTempSubdirectory("actorbroker-closed-").FullName;
+        _files = new ClosedCluster(folder, ["127.0.0.1"], "admin", DateTimeOffset.UtcNow);
+        _files.Write();
+        Process = NodeProcess.StartIn(folder, "--config", ConfigFile, "--kafka-port", "0", "--akka-port", "0", "--http-port", "0");
+        _ready = await Process.ReadyAsync();
+        Administrator = ClientOf("admin");
+        await Administrator.Admin.SetPasswordAsync("shop", Password);
+        await Administrator.Admin.SetPasswordAsync("wide", Password);
+        await Administrator.Admin.AddAccessAsync(
+        [
+            new(ResourceKind.Topic, "shop", true, "User:shop", "*", AccessOperation.Write, true),
+            new(ResourceKind.Cluster, AccessRule.ClusterName, false, "User:wide", "*", AccessOperation.Create, true),
+            .. new[] { ResourceKind.Topic, ResourceKind.Group, ResourceKind.TransactionalId }.Select(kind => new AccessRule(kind, "*", false, "User:wide", "*", AccessOperation.All, true)),
+        ]);
+    }
+
+    public BrokerClient ClientOf(string user)
+    {
+        var security = new ClientSecurity { UsesTls = true, Authorities = _files.AuthorityFile, Mechanism = "SCRAM-SHA-256", User = user, Password = Password };
+        var config = $$"""akka.loglevel = ERROR, actorbroker.client { contact-points = ["{{Bootstrap}}"], first-contact-timeout = 60s }""";
+        _systems.Add(ActorSystem.Create(user, ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(config), new ClientSetup { Security = security })));
+        return BrokerClient.Get(_systems[^1]);
+    }
+
+    /// <param name="line">Method and path.</param>
+    public async Task<(int Status, string Body)> AskAsync(string? user, string line, string body = "", string? origin = null)
+    {
+        using var request = new HttpRequestMessage(new HttpMethod(line.Split(' ')[0]), Url + line.Split(' ')[1]) { Content = new StringContent(body) };
+        request.Headers.ExpectContinue = true;
+        if (user is not null) request.Headers.Authorization = new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{Password}")));
+        if (origin is not null) request.Headers.Add("Origin", origin);
+        using var answer = await Http.SendAsync(request);
+        return ((int)answer.StatusCode, await answer.Content.ReadAsStringAsync());
+    }
+
+    public Task AuditedAsync(string user, string what) => Eventually.TrueAsync(
+        () => Directory.EnumerateFiles(Path.Combine(_ready["data"], "audit")).SelectMany(File.ReadLines)
+            .Any(line => line.Contains($"\"user\":\"{user}\"", StringComparison.Ordinal) && line.Contains(what, StringComparison.Ordinal)),
+        ConnectBed.Patience);
+
+    public async Task DisposeAsync()
+    {
+        using var process = Process;
+        await Task.WhenAll(_systems.Select(system => system.Terminate()));
+        process.Signal("TERM");
+        Assert.Equal((0, ""), await process.EndAsync());
+    }
+}
+
+[CollectionDefinition(nameof(ClosedNode))]
+public sealed class WithClosedNode : ICollectionFixture<ClosedNode>;

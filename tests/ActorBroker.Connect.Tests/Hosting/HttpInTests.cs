@@ -1,0 +1,63 @@
+using System.Text;
+using ActorBroker.Client;
+using ActorBroker.Client.Connectors;
+
+namespace ActorBroker.Connect.Tests.Hosting;
+
+[Collection(nameof(ClosedNode))]
+public sealed class HttpInTests(ClosedNode node)
+{
+    [Fact]
+    public async Task Records_are_stored_as_they_were_sent_and_a_broken_batch_is_not()
+    {
+        Assert.Equal((200, """{"partition":0,"offset":0}"""), await node.AskAsync("wide", "POST /topics/shop-in?key=a&header=from:x:y", "tea"));
+        Assert.Equal(400, (await node.AskAsync("shop", "POST /topics/shop-in?batch", """[{"key":"no","value":1},{"value":2,"partition":1}]""")).Status);
+        Assert.Equal(
+            (200, """[{"partition":0,"offset":1},{"partition":0,"offset":2},{"partition":0,"offset":3}]"""),
+            await node.AskAsync("shop", "POST /topics/shop-in?batch", """[{"key":"b","value":{"n": 1},"headers":{"h":"ü"}},{"key":7,"value":"gone"},{"key":7,"value":null}]"""));
+        Assert.Equal(200, (await node.AskAsync("shop", "POST /topics/shop-in?batch=base64", """[{"key":"Yw==","value":"bWlsaw=="}]""")).Status);
+
+        var stored = await new CompactedTopic(node.Administrator, "shop-in").ReadAsync(waitsForTransactions: false, default);
+        Assert.Equal(
+            ["a tea from=x:y", """b {"n": 1} h=ü""", "c milk "],
+            stored.Values.Select(each => $"{each.Key} {each.Value} {string.Concat(each.Headers.Select(header => $"{header.Key}={Encoding.UTF8.GetString(header.Value!)}"))}").Order());
+    }
+
+    [Theory]
+    [InlineData(null, "POST /topics/shop-in", "", 401)]
+    [InlineData(null, "GET /subjects", "", 401)]
+    [InlineData("shop", "POST /topics/shop-new", "", 403)]
+    [InlineData("admin", "POST /topics/__schemas", "", 403)]
+    [InlineData("admin", "POST /topics/__connect.main.descriptions", "", 403)]
+    [InlineData("admin", "GET /topics/t", "", 404)]
+    [InlineData("admin", "POST /topics/a%20b", "", 400)]
+    [InlineData("admin", "POST /topics/t?kee=1", "", 400)]
+    [InlineData("admin", "POST /topics/t?batch", "{}", 400)]
+    [InlineData("admin", "POST /topics/t?batch", """[{"key":"a"}]""", 400)]
+    [InlineData("admin", "POST /topics/t?batch", """[{"value":"\ud800"}]""", 400)]
+    public async Task What_is_refused_is_told_why(string? user, string line, string body, int status)
+    {
+        var answer = await node.AskAsync(user, line, body);
+        Assert.StartsWith($"{{\"error_code\":{status},\"message\":", answer.Body, StringComparison.Ordinal);
+        Assert.Equal(status, answer.Status);
+    }
+
+    [Fact]
+    public async Task Sizes_have_limits()
+    {
+        await node.Administrator.Admin.CreateTopicAsync(new("small", Configs: new Dictionary<string, string> { ["max.message.bytes"] = "2000" }));
+        Assert.Equal(413, (await node.AskAsync("admin", "POST /topics/small", new string('x', 3000))).Status);
+        Assert.Equal(413, (await node.AskAsync("admin", "POST /subjects/s/versions", new string('x', (1024 * 1024) + 1))).Status);
+    }
+
+    [Fact]
+    public async Task Strangers_and_pages_of_other_sites_write_nothing()
+    {
+        Assert.Equal(403, (await node.AskAsync("admin", "POST /topics/wages", "1", "https://example.com")).Status);
+        Assert.Equal(401, (await node.AskAsync("nobody", "POST /topics/wages", "1")).Status);
+        Assert.Equal(403, (await node.AskAsync("shop", "POST /topics/wages", "1")).Status);
+        Assert.Null(await node.Administrator.Admin.FindTopicAsync("wages"));
+        await node.AuditedAsync("nobody", "wrong user or password");
+        await node.AuditedAsync("shop", "Write Topic wages");
+    }
+}
