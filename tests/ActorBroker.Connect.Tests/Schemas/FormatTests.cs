@@ -63,7 +63,7 @@ public sealed class FormatTests
     }
 
     [Theory]
-    [InlineData("AVRO", "'Unknown'", "Unknown")]
+    [InlineData("AVRO", "{'type':'Unknown','doc':''}", "Unknown")]
     [InlineData("AVRO", "{'type':'record','name':'R'}", "fields")]
     [InlineData("JSON", "{'type':'text'}", "$.type")]
     [InlineData("JSON", "{'$ref':'http://169.254.169.254/latest'}", "Nothing is fetched")]

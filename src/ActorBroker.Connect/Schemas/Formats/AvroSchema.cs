@@ -10,6 +10,7 @@ internal sealed class AvroSchema : IParsedSchema
     private const int NameLettersMax = 300;
     private static readonly string[] Primitives = ["null", "boolean", "int", "long", "float", "double", "bytes", "string"];
     private readonly HashSet<(string Name, string Alias)> _aliases = [];
+    private readonly HashSet<string> _defined = [.. Primitives];
     private readonly SchemaNames _names = new();
     private readonly Schema _schema;
 
@@ -27,6 +28,10 @@ internal sealed class AvroSchema : IParsedSchema
         name.Length + space.Length > NameLettersMax ? throw new FormatException($"a name has {name.Length + space.Length} letters, and the limit is {NameLettersMax}. Shorten it.")
         : space.Length == 0 || name.Contains('.', StringComparison.Ordinal) || Primitives.Contains(name) ? name : $"{space}.{name}";
 
+    /// <summary>The parser lets some unknown names pass, and has no schema there.</summary>
+    private string Defined(string name, string space) =>
+        FullName(name, space) is var full && _defined.Contains(full) ? full : throw new FormatException($"there is no type {full}. Define it before its use, or name it in references.");
+
     private (Schema Schema, string Canonical) Parse(string text)
     {
         var tree = JsonTrees.Parse(text);
@@ -38,7 +43,7 @@ internal sealed class AvroSchema : IParsedSchema
     private JsonNode? Qualified(JsonNode? node, string space)
     {
         if (node is JsonArray union) return new JsonArray([.. union.Select(branch => Qualified(branch, space))]);
-        if (node is not JsonObject type) return FullName(node.Text() ?? throw new FormatException($"a type is missing, or is {node.Canonical()}. Write a name, an object or a list."), space);
+        if (node is not JsonObject type) return Defined(node.Text() ?? throw new FormatException($"a type is missing, or is {node.Canonical()}. Write a name, an object or a list."), space);
         if (type.Count == 1) return Qualified(type["type"], space);
 
         var copy = type.DeepClone().AsObject();
@@ -51,6 +56,7 @@ internal sealed class AvroSchema : IParsedSchema
         }
 
         var name = FullName(type["name"].Text() ?? "", type["namespace"].Text() ?? space);
+        _defined.Add(name);
         space = name[..Math.Max(name.LastIndexOf('.'), 0)];
         var aliases = type["aliases"].Items().Select(alias => FullName(alias.Text() ?? "", space)).ToArray();
         _aliases.UnionWith(aliases.Select(alias => (name, alias)));

@@ -65,7 +65,8 @@ internal sealed class JsonInclusion(IReadOnlyDictionary<JsonNode, JsonNode> targ
         if (misfit is not null)
         {
             var choices = new[] { written["anyOf"], written["oneOf"] }.OfType<JsonArray>().Select(list => All(list.Items().Select(choice => Follows(keyword, reader, choice))));
-            misfit = Any(PartsOf(written).Select(part => Follows(keyword, reader, part)).Concat(choices), misfit);
+            var elsewhere = Any(PartsOf(written).Select(part => Follows(keyword, reader, part)).Concat(choices), misfit);
+            if (elsewhere is null || !written.ContainsKey(keyword)) misfit = elsewhere;    // the one that says more
         }
 
         _depth--;

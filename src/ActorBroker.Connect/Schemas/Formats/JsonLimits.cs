@@ -29,7 +29,7 @@ internal sealed class JsonLimits(Effort effort)
         "maximum" or "exclusiveMaximum" => Bound(writer, "maximum", "exclusiveMaximum", -1).CompareTo(Bound(reader, "maximum", "exclusiveMaximum", -1)) >= 0,
         "minLength" or "minItems" or "minProperties" => (Number(writer[keyword]) ?? 0) >= Number(reader[keyword]),
         "maxLength" or "maxItems" or "maxProperties" => Number(writer[keyword]) <= Number(reader[keyword]),
-        "multipleOf" => Number(writer[keyword]) / Number(reader[keyword]) is { } times && Math.Abs(times - Math.Round(times)) < times * 1e-12,
+        "multipleOf" => IsSame(reader, writer, keyword) || (Number(writer[keyword]) / Number(reader[keyword]) is { } times && Math.Abs(times - Math.Round(times)) < times * 1e-12),
         "uniqueItems" => !IsTrue(reader[keyword]) || IsTrue(writer[keyword]),
         "unevaluatedProperties" => IsSame(reader, writer, keyword, "properties", "patternProperties", "additionalProperties", "allOf"),
         "unevaluatedItems" => IsSame(reader, writer, keyword, "prefixItems", "items", "allOf"),
