@@ -43,6 +43,7 @@ public sealed class ClosedNode : IAsyncLifetime
         await Administrator.Admin.AddAccessAsync(
         [
             new(ResourceKind.Topic, "shop", true, "User:shop", "*", AccessOperation.Write, true),
+            new(ResourceKind.Topic, "for-all-users", false, "User:*", "*", AccessOperation.All, true),
             new(ResourceKind.Cluster, AccessRule.ClusterName, false, "User:wide", "*", AccessOperation.Create, true),
             .. new[] { ResourceKind.Topic, ResourceKind.Group, ResourceKind.TransactionalId }.Select(kind => new AccessRule(kind, "*", false, "User:wide", "*", AccessOperation.All, true)),
         ]);

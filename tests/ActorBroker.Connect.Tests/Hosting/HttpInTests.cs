@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using System.Text;
 using ActorBroker.Client;
 using ActorBroker.Client.Connectors;
@@ -24,7 +25,7 @@ public sealed class HttpInTests(ClosedNode node)
     }
 
     [Theory]
-    [InlineData(null, "POST /topics/shop-in", "", 401)]
+    [InlineData(null, "POST /topics/for-all-users", "", 401)]
     [InlineData(null, "GET /subjects", "", 401)]
     [InlineData("shop", "POST /topics/shop-new", "", 403)]
     [InlineData("admin", "POST /topics/__schemas", "", 403)]
@@ -48,6 +49,28 @@ public sealed class HttpInTests(ClosedNode node)
         await node.Administrator.Admin.CreateTopicAsync(new("small", Configs: new Dictionary<string, string> { ["max.message.bytes"] = "2000" }));
         Assert.Equal(413, (await node.AskAsync("admin", "POST /topics/small", new string('x', 3000))).Status);
         Assert.Equal(413, (await node.AskAsync("admin", "POST /subjects/s/versions", new string('x', (1024 * 1024) + 1))).Status);
+    }
+
+    [Fact]
+    public async Task Too_many_requests_are_turned_away_and_health_is_still_told()
+    {
+        const int Length = 1_000_000;
+        var login = Convert.ToBase64String(Encoding.UTF8.GetBytes($"shop:{node.Password}"));
+        var unfinished = Encoding.ASCII.GetBytes($"POST /topics/shop-in HTTP/1.1\r\nHost: localhost\r\nAuthorization: Basic {login}\r\nContent-Length: {Length}\r\n\r\n{new string('x', Length / 50)}");
+        var callers = Enumerable.Range(0, 65).Select(_ => new TcpClient("127.0.0.1", new Uri(node.Url).Port)).ToList();
+        try
+        {
+            foreach (var caller in callers) await caller.GetStream().WriteAsync(unfinished);
+            var first = await Task.WhenAny(callers.Select(caller => new StreamReader(caller.GetStream()).ReadLineAsync()));
+            Assert.StartsWith("HTTP/1.1 429", await first, StringComparison.Ordinal);
+            Assert.Equal(200, (await node.AskAsync(null, "GET /health/ready")).Status);
+        }
+        finally
+        {
+            callers.ForEach(caller => caller.Dispose());
+        }
+
+        await Eventually.TrueAsync(async () => (await node.AskAsync("shop", "GET /schemas/types")).Status == 200, ConnectBed.Patience);
     }
 
     [Fact]
