@@ -29,6 +29,9 @@ internal static class ClientPrograms
     /// <summary>With its promtool.</summary>
     public static ClientProgram Prometheus { get; } = new("Prometheus", "apt-get install -y prometheus", () => SucceedsAsync("promtool", "--version"));
 
+    /// <summary>A server that speaks like S3.</summary>
+    public static ClientProgram S3rver { get; } = new("s3rver", "npm install --prefix artifacts/clients --no-package-lock s3rver", () => SucceedsAsync("node", "-e", "require('s3rver')"));
+
     /// <summary>Comes with the repository.</summary>
     public static ClientProgram Native { get; } = new("native", "nothing", () => Task.FromResult(true));
 

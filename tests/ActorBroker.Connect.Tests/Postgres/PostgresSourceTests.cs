@@ -1,0 +1,164 @@
+using System.Text;
+using System.Text.Json.Nodes;
+using ActorBroker.Client.Connectors;
+using ActorBroker.Connect.Postgres;
+
+namespace ActorBroker.Connect.Tests.Postgres;
+
+public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<PostgresServer>
+{
+    private const string Items = "CREATE TABLE items (id int PRIMARY KEY, n int, body text); ALTER TABLE items ALTER body SET STORAGE EXTERNAL;";
+    private static readonly string Large = new('x', 5000);
+
+    [SkippableFact]
+    public async Task Rows_come_first_and_then_each_kind_of_change()
+    {
+        var database = await server.CreateAsync($"{Items} INSERT INTO items VALUES (1, 1, '{Large}')");
+        await using var bed = await ConnectBed.StartAsync();
+        var connector = await bed.CreateAsync("kinds", "postgres", $"from={database.Address}", "tables=items", "transactions=on");
+        await bed.ReadAsync("kinds.public.items", 1);
+
+        await database.RunAsync("UPDATE items SET n = 2; UPDATE items SET id = 2; ALTER TABLE items REPLICA IDENTITY FULL; UPDATE items SET n = NULL; TRUNCATE items");
+
+        Assert.Equal(
+            [
+                "{id:1} r   {id:1,n:1,body:LARGE}",
+                "{id:1} u key {id:1} {id:1,n:2,_unchanged:[body]}",
+                "{id:1} d key {id:1} ",
+                "{id:1} tombstone",
+                "{id:2} c   {id:2,n:2,_unchanged:[body]}",    // nobody has it any more
+                "{id:2} u row {id:2,n:2,body:LARGE} {id:2,n:null,body:LARGE}",
+                "{} t   ",
+            ],
+            (await bed.ReadAsync("kinds.public.items", 7)).Select(record => Short(record.Key, record.Value)));
+        Assert.Equal(["BEGIN ", "END 4"], (await bed.ReadAsync("kinds.transaction", 2)).Select(record => JsonNode.Parse(record.Value)!).Select(value => $"{value["status"]} {value["event_count"]}"));
+        await database.RunAsync($"ALTER TABLE items REPLICA IDENTITY DEFAULT; INSERT INTO items VALUES (1, 1, '{Large}'); UPDATE items SET id = 3");
+        Assert.Equal("3 c   {id:3,n:1,body:LARGE}", Short("3", (await bed.ReadAsync("kinds.public.items", 11))[^1].Value));
+        Assert.Equal("t", await database.RunAsync("SELECT coalesce((to_jsonb(s)->'failover')::bool, true) FROM pg_replication_slots s WHERE slot_name = 'actorbroker_kinds'"));
+
+        await bed.Catalog.PutAsync(connector with { Goal = ConnectorGoal.Delete });
+        await database.BecomesAsync("", "SELECT slot_name FROM pg_replication_slots WHERE database = current_database() UNION SELECT pubname FROM pg_publication");
+    }
+
+    [SkippableFact]
+    public async Task Values_are_the_same_in_snapshots_and_in_changes()
+    {
+        const string Values = """true, 12345678901234567890.50, 'NaN', '2026-01-02 03:04:05+02', '\x00ff', '{"a": [1]}', '{1,2}', 'glad', 'ä"', ''""";
+        var database = await server.CreateAsync($"""
+            CREATE TYPE mood AS ENUM ('glad');
+            CREATE TABLE "All" (id text PRIMARY KEY, b bool, n numeric, f float8, t timestamptz, y bytea, j jsonb, a int[], m mood, "x y" text, e text) PARTITION BY LIST (id);
+            CREATE TABLE rest PARTITION OF "All" DEFAULT; INSERT INTO "All" VALUES ('a', {Values})
+            """);
+        Dictionary<string, string> positions = [];
+        string[] settings = ["tables=\"All\"", "format=after"];
+
+        var row = Assert.Single(await ReadAsync(database, positions, 1, settings));
+        await database.RunAsync($"DELETE FROM rest; INSERT INTO rest VALUES ('a', {Values})");
+
+        Assert.Equal("""{"id":"a","b":true,"n":12345678901234567890.50,"f":"NaN","t":"2026-01-02 01:04:05+00","y":"\\x00ff","j":{"a": [1]},"a":"{1,2}","m":"glad","x y":"ä\"","e":""}""", row);
+        Assert.Equal(["", row], await ReadAsync(database, positions, 2, settings));
+    }
+
+    [SkippableFact]
+    public async Task A_snapshot_that_was_interrupted_goes_on_behind_the_changes_since()
+    {
+        var database = await server.CreateAsync($"{Items} INSERT INTO items SELECT i, 0, '{Large}' FROM generate_series(8, 11) i");
+        Dictionary<string, string> positions = [];
+        Assert.Equal(2, (await ReadAsync(database, positions, 2, "tables=items", "chunk-rows=2")).Count);
+
+        await database.RunAsync("UPDATE items SET n = 1 WHERE id = 8; UPDATE items SET n = 1 WHERE id = 10");
+
+        Assert.Equal(
+            [" u key {id:8} {id:8,n:1,_unchanged:[body]}", " r   {id:10,n:1,body:LARGE}", " r   {id:11,n:0,body:LARGE}"],
+            (await ReadAsync(database, positions, 3, "tables=items", "chunk-rows=2")).Select(value => Short("", value)));
+    }
+
+    [SkippableFact]
+    public async Task A_run_that_ends_within_a_transaction_has_not_acknowledged_it_and_the_next_one_repeats_nothing()
+    {
+        const int Count = 25_000;
+        var database = await server.CreateAsync($"{Items} INSERT INTO items VALUES (0)");
+        Dictionary<string, string> positions = [];
+        await ReadAsync(database, positions, 1, "tables=items");
+        await database.RunAsync($"COPY items (id) FROM PROGRAM 'seq {Count}'");    // many rows at one place of the log
+
+        var first = await ReadAsync(database, positions, 1, "tables=items");
+        var rest = await ReadAsync(database, positions, Count - first.Count, "tables=items");
+
+        Assert.InRange(first.Count, 1, Count - 1);
+        Assert.Equal(Enumerable.Range(1, Count), first.Concat(rest).Select(value => (int)JsonNode.Parse(value)!["after"]!["id"]!));
+    }
+
+    [SkippableFact]
+    public async Task All_that_is_missing_is_named_and_nothing_is_set_up()
+    {
+        var database = await server.CreateAsync($"{Items} CREATE TABLE keyless (n int); CREATE ROLE guest LOGIN");
+
+        var refused = await Assert.ThrowsAsync<ConnectorException>(() => ReadAsync(new($"{database.Address};Username=guest"), [], 1, "tables=items,keyless,none"));
+
+        Assert.All(
+            ["ALTER ROLE guest REPLICATION", "GRANT CREATE ON DATABASE", "GRANT SELECT ON public.items", "only its owner", "keyless has no primary key", "no table none"],
+            part => Assert.Contains(part, refused.Message, StringComparison.Ordinal));
+        Assert.Empty(await database.RunAsync("SELECT pubname FROM pg_publication"));
+    }
+
+    [SkippableFact]
+    public async Task A_paused_slot_raises_an_alarm_is_given_up_at_its_limit_and_there_is_a_way_back()
+    {
+        const string Write = "SELECT pg_logical_emit_message(true, 'other', repeat('x', 12000000))";
+        var database = await server.CreateAsync($"{Items} INSERT INTO items VALUES (1)");
+        await using var bed = await ConnectBed.StartAsync();
+        var connector = await bed.CreateAsync("held", "postgres", $"from={database.Address}", "tables=items", "slot-alarm=10MiB", "slot-limit=20MiB", "truncate-first=on");
+        await bed.ReadAsync("held.public.items", 2);
+        var paused = await bed.PauseAsync(connector);
+
+        await database.RunAsync(Write);
+        await bed.StatusAsync(paused, status => status.Lag is { Amount: > 10_000_000, Alarm: { } alarm } && alarm.Contains("slot-alarm", StringComparison.Ordinal));
+        await database.RunAsync(Write);
+        await database.BecomesAsync("", "SELECT slot_name FROM pg_replication_slots WHERE database = current_database()");
+
+        Assert.Contains("positions held --reset", await bed.ErrorAsync(await bed.Catalog.PutAsync(connector)), StringComparison.Ordinal);
+        await bed.Catalog.PutAsync(connector with { Lineage = "" });
+        Assert.Equal("trtr", string.Concat((await bed.ReadAsync("held.public.items", 4)).Select(record => JsonNode.Parse(record.Value)!["op"])));
+    }
+
+    [SkippableFact]
+    public async Task An_idle_slot_holds_back_neither_the_log_of_a_neighbour_nor_a_shutdown()
+    {
+        var database = await server.CreateAsync($"{Items} INSERT INTO items VALUES (1)");
+        await using var bed = await ConnectBed.StartAsync();
+        await bed.CreateAsync("idle", "postgres", $"from={database.Address}", "tables=items", "heartbeat=1h");
+        await bed.ReadAsync("idle.public.items", 1);
+        await database.RunAsync("INSERT INTO items VALUES (2)");
+        await bed.ReadAsync("idle.public.items", 2);
+
+        await server.CreateAsync($"{Items} INSERT INTO items SELECT i, 0, '{Large}' FROM generate_series(1, 5000) i");
+        await database.BecomesAsync("t", $"SELECT confirmed_flush_lsn >= '{await database.RunAsync("SELECT pg_current_wal_flush_lsn()")}' FROM pg_replication_slots WHERE slot_name = 'actorbroker_idle'");
+        await server.StopAsync("fast");
+        await server.StartAsync();
+
+        await database.RunAsync("INSERT INTO items VALUES (3)");
+        Assert.Equal(["""{"id":1}""", """{"id":2}""", """{"id":3}"""], (await bed.ReadAsync("idle.public.items", 3)).Select(record => record.Key));
+    }
+
+    private static string Short(string key, string? value) =>
+        (JsonNode.Parse(value ?? "null") is { } change ? $"{key} {change["op"]} {change["before_has"]} {change["before"]?.ToJsonString()} {change["after"]?.ToJsonString()}" : $"{key} tombstone")
+        .Replace("\"", "", StringComparison.Ordinal).Replace(Large, "LARGE", StringComparison.Ordinal);
+
+    /// <summary>One run, which ends with the batch by which there are so many records.</summary>
+    private static async Task<List<string>> ReadAsync(TestDatabase database, Dictionary<string, string> positions, int count, params string[] settings)
+    {
+        await database.BecomesAsync("", "SELECT slot_name FROM pg_replication_slots WHERE active AND database = current_database()");
+        using var limit = new CancellationTokenSource(ConnectBed.Patience);
+        await using var source = new PostgresSource(Batches.Context(".", [$"from={database.Address}", .. settings]) with { Name = await database.RunAsync("SELECT current_database()") });
+        List<string> values = [];
+        await foreach (var batch in source.ReadAsync(positions.ToDictionary(), limit.Token))
+        {
+            values.AddRange(batch.Records.Select(record => Encoding.UTF8.GetString(record.Value ?? [])));
+            foreach (var (name, position) in batch.Positions.Where(each => each.Value is not null)) positions[name] = position!;
+            if (values.Count >= count) break;
+        }
+
+        return values;
+    }
+}

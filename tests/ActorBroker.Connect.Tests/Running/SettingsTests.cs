@@ -1,0 +1,49 @@
+using System.Text;
+using ActorBroker.Connect.Postgres;
+using ActorBroker.Connect.Running;
+using Npgsql;
+
+namespace ActorBroker.Connect.Tests.Running;
+
+public sealed class SettingsTests
+{
+    [Theory]
+    [InlineData("pick=a,c", "{'a':1,'b':2,'_unchanged':['c','d']}", "{'a':1,'_unchanged':['c']}")]
+    [InlineData("rename.a=b rename.b=a", "{'a':1,'b':2}", "{'b':1,'a':2}")]
+    [InlineData("flatten=on mask=a_b,d", "{'a':{'b':1,'c':2},'d':{'e':3}}", "{'a_b':'***','a_c':2,'d':'***'}")]
+    [InlineData("mask=a", "{'before':{'a':1},'after':{'a':2},'op':'u','source':{}}", "{'before':{'a':'***'},'after':{'a':'***'},'op':'u','source':{}}")]
+    [InlineData("rename.a=b", "{'a':1,'b':2}", "two fields would have the name b")]
+    [InlineData("mask=a", "{'a':1,'a':2}", "the value is no JSON object")]
+    [InlineData("mask=a", "{'b':'\\ud800'}", "the value is no JSON object")]
+    public void Transforms_change_rows_or_say_why_not(string settings, string given, string expected)
+    {
+        byte[]? key = null, value = Batches.Bytes(given.Replace('\'', '"'));
+
+        var problem = new Transforms(Batches.Context(".", settings.Split(' ')).Settings).Apply(ref key, ref value);
+
+        Assert.StartsWith(expected, problem ?? Encoding.UTF8.GetString(value!).Replace('"', '\''), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("{env:PATH}", "begin with CONNECT_")]
+    [InlineData("{file:../node.key}", "is outside")]
+    [InlineData("../connect-secrets/key", "is outside")]
+    [InlineData("/etc/passwd", "is outside")]
+    public void A_description_does_not_reach_what_is_the_workers_own(string path, string expected)
+    {
+        var settings = Batches.Context("connect", $"from={path}").Settings;
+
+        Assert.Contains(expected, Assert.Throws<ConnectorException>(() => settings.AllowedPath(settings.Text("from", ""))).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_password_from_a_file_may_have_any_letters_and_is_not_shown()
+    {
+        using var folder = new TemporaryFolder();
+        File.WriteAllText(Path.Combine(folder.Path, "db"), "a;b='c\n");
+        var context = Batches.Context(folder.Path, "from=Host=db;Password={file:db}");
+
+        Assert.Equal("a;b='c", new NpgsqlConnectionStringBuilder(Database.AddressOf(context, "from")).Password);
+        Assert.Equal("not ***", context.Settings.WithoutSecrets("not a;b='c"));
+    }
+}

@@ -1,0 +1,125 @@
+using System.Collections.Concurrent;
+using System.Text;
+using ActorBroker.Cli.Tests.Support;
+using ActorBroker.Client;
+using ActorBroker.Client.Connectors;
+using ActorBroker.Connect.Running;
+using ActorBroker.Connect.Testing;
+using ActorBroker.Kafka;
+using ActorBroker.Samples.Connectors;
+
+namespace ActorBroker.Connect.Tests.Running;
+
+public sealed class WorkerTests
+{
+    [Fact]
+    public async Task The_template_conforms_and_a_sink_that_appends_does_not()
+    {
+        var count = 0;
+
+        await Conformance.CheckSourceAsync(() => new NumbersSource(Batches.Context(".", "topic=t", "count=25")), 25);
+        await Assert.ThrowsAsync<ConnectorException>(() => Conformance.CheckSinkAsync(() => new CallingSink(_ => count++), () => Task.FromResult($"{count}")));
+    }
+
+    [Fact]
+    public async Task Sources_write_each_record_once_while_they_fail_and_move_between_workers()
+    {
+        await using var bed = await StartAsync();
+        var broken = await bed.CreateAsync("broken", "numbers");
+        bed.Node.Faults.Refuse(ApiKey.Produce, ErrorCode.InvalidRecord, times: 2, topic: "n0");
+        var connectors = await Task.WhenAll(Enumerable.Range(0, 6).Select(n => bed.CreateAsync($"n{n}", "numbers", $"topic=n{n}", "count=2000")));
+        await bed.ReadAsync("n0", 1);
+
+        await using (ConnectWorker.Start(bed.System, bed.Options with { Worker = "second" }))
+        {
+            await Eventually.GetAsync(() => bed.Catalog.ReadStatusesAsync(), all => all.Values.Any(status => status is { Worker: "second", State: ConnectorState.Running }), ConnectBed.Patience);
+        }
+
+        foreach (var connector in connectors)
+        {
+            await bed.StatusAsync(connector, status => status is { Worker: not "second", State: ConnectorState.Running, Lag.Amount: 0 });
+            Assert.Equal(Enumerable.Range(0, 2000).Select(n => $$"""{"number":{{n}}}"""), (await bed.ReadAsync(connector.Name, 2000)).Select(record => record.Value));
+        }
+
+        await bed.StatusAsync(broken, status => status is { State: ConnectorState.Failing, Failures: > 1 });
+    }
+
+    [Fact]
+    public async Task A_run_that_was_replaced_can_store_nothing()
+    {
+        await using var bed = await StartAsync();
+        await using var old = Log();
+        await using var successor = Log();
+        await old.TakeOverAsync(default);
+        await old.CommitAsync([], [], new Dictionary<string, string?> { ["at"] = "1" }, 0, default);
+
+        await successor.TakeOverAsync(default);
+
+        await Assert.ThrowsAnyAsync<BrokerException>(() => old.CommitAsync([], [], new Dictionary<string, string?> { ["at"] = "2" }, 0, default));
+        Assert.Equal("1", successor.Positions["at"]);
+
+        ConnectorLog Log() => new(new(bed.Client, bed.Catalog, bed.Options), new("one", "numbers", ConnectBed.Settings()), new(bed.Context("one").Settings, "one", isSink: false), _ => { });
+    }
+
+    [Fact]
+    public async Task A_repeatable_batch_comes_again_with_its_bounds_and_poison_becomes_one_dead_letter()
+    {
+        ConcurrentQueue<string> batches = [];
+        var mended = new TaskCompletionSource();
+        await using var bed = await ConnectBed.StartAsync(options => options.WithKind("calling", _ => new CallingSink(batch =>
+        {
+            batches.Enqueue(string.Join(' ', batch.Rows().Select(row => row.Record.Offset)));
+            if (!mended.Task.IsCompleted) throw new IOException("the target is away");
+        })));
+        await bed.ProduceAsync("items", ("a", "{}"));
+        var connector = await bed.CreateAsync("sink", "calling", "topics=*");
+        Assert.Equal("the target is away", await bed.ErrorAsync(connector));
+
+        await bed.ProduceAsync("items", ("b", "poison"), ("c", "{}"));
+        var failures = (await bed.StatusAsync(connector, status => status.Lag?.Amount == 3)).Failures;
+        await bed.StatusAsync(connector, status => status.Failures > failures + 1);
+        mended.SetResult();
+
+        await bed.StatusAsync(connector, status => status is { State: ConnectorState.Running, Lag.Amount: 0, Records: 2, DeadLetters: 1 });
+        Assert.Equal(["0", "2"], batches.Except([""]));
+        var letter = Assert.Single(await bed.ReadAsync("sink-dead-letters", 1));
+        Assert.Equal(("poison", "items-0@1"), (letter.Value, Encoding.UTF8.GetString(letter.Headers.Single(header => header.Key == "dead-letter.origin").Value!)));
+        Assert.StartsWith("items-0@1: ", await bed.ErrorAsync(await bed.CreateAsync("strict", "calling", "topics=items", "dead-letters=off")), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_command_line_leads_a_connector_through_its_life()
+    {
+        await using var bed = await StartAsync();
+        var file = Path.Combine(bed.Folder, "connectors.hocon");
+        await File.WriteAllTextAsync(file, """counter { kind = numbers, topic = t, count = 2, pick = [number], rename { number = n }, route = "all-{topic}" }""");
+
+        Assert.Contains("is running", (await RunAsync("create", file)).Ok().Output, StringComparison.Ordinal);
+        Assert.Contains("already", (await RunAsync("create", file)).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains("is paused", (await RunAsync("pause", "counter")).Ok().Output, StringComparison.Ordinal);
+        Assert.Contains("is left as it was: the setting cuont is unknown", (await RunAsync("resume", "counter", "--set", "cuont=3")).FailedWith(1).Error, StringComparison.Ordinal);
+        (await RunAsync("resume", "counter", "--set", "count=3")).Ok();
+        Assert.Equal("""{"of":"next","position":"3"}""", (await RunAsync("positions", "counter", "--json")).Ok().Lines.Single());
+        (await RunAsync("positions", "counter", "--reset", "--set", "count=1")).Ok();
+        Assert.Equal("""{"n":0}{"n":1}{"n":2}{"n":0}""", string.Concat((await bed.ReadAsync("all-t", 4)).Select(record => record.Value)));
+        Assert.Contains("is not created", (await RunAsync("lake", "--topics", "t", "--to", "/etc")).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Matches("^counter +numbers +running", Assert.Single((await RunAsync("status")).Ok().Lines[1..]));
+        (await RunAsync("delete", "counter")).Ok();
+        Assert.DoesNotContain(bed.Node.Topics.Keys, topic => topic.Contains(".positions.", StringComparison.Ordinal));
+
+        Task<CliRun> RunAsync(params string[] words) => CliRun.OfAsync(["connect", .. words, "-b", bed.Node.Bootstrap, "--timeout", "90"]);
+    }
+
+    private static Task<ConnectBed> StartAsync() => ConnectBed.StartAsync(options => options.WithKind("numbers", context => new NumbersSource(context)));
+
+    private sealed class CallingSink(Action<SinkBatch> write) : SinkConnector
+    {
+        public override SinkBatching Batching => new(IsRepeatable: true);
+
+        public override Task WriteAsync(SinkBatch batch, CancellationToken ct)
+        {
+            write(batch);
+            return Task.CompletedTask;
+        }
+    }
+}

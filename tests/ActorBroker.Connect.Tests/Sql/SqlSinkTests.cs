@@ -1,0 +1,80 @@
+using ActorBroker.Connect.Sql;
+using ActorBroker.Connect.Testing;
+
+namespace ActorBroker.Connect.Tests.Sql;
+
+public sealed class SqlSinkTests(PostgresServer server) : IClassFixture<PostgresServer>, IDisposable
+{
+    private const string One = """{"id":1}""", Two = """{"id":2}""", Three = """{"id":3}""";
+    private readonly TemporaryFolder _folder = new();
+    private TestDatabase? _database;
+
+    public static TheoryData<bool> Both => [false, true];
+
+    public void Dispose() => _folder.Dispose();
+
+    [SkippableTheory, MemberData(nameof(Both))]
+    public async Task It_conforms(bool isPostgres)
+    {
+        _database = isPostgres ? await server.CreateAsync() : null;
+        await Conformance.CheckSinkAsync(() => Sink(), () => RunAsync("SELECT * FROM conformance ORDER BY _key"));
+    }
+
+    [SkippableTheory, MemberData(nameof(Both))]
+    public async Task Tables_are_made_and_widened_and_rows_deleted(bool isPostgres)
+    {
+        _database = isPostgres ? await server.CreateAsync() : null;
+
+        await WriteAsync(0, (One, """{"n":1,"late":null,"body":"large"}"""), (Two, """{"n":2,"body":"old"}"""), (Three, "{}"));
+        await WriteAsync(3, (One, """{"n":1.5,"late":7,"_unchanged":["body"]}"""), (Two, null), (Two, """{"n":12345678901234567890.1,"a\";'--":"x"}"""), (Three, null));
+
+        Assert.Equal("1|1.5|8|large|\n2|12345678901234567890.1|||x", await RunAsync("""SELECT id, n, late + 1, body, "a"";'--" FROM items ORDER BY id"""));
+        await WriteAsync(7, (One, "{}"), ("{}", """{"op":"t","after":null,"source":{}}"""), (Three, """{"n":"many"}"""));
+        Assert.Equal("3|many", await RunAsync("SELECT id, n FROM items"));
+    }
+
+    [SkippableTheory, MemberData(nameof(Both))]
+    public async Task A_batch_that_comes_again_in_parts_sets_nothing_back_and_has_the_same_records_rejected(bool isPostgres)
+    {
+        _database = isPostgres ? await server.CreateAsync() : null;
+        await RunAsync("CREATE TABLE items (id int PRIMARY KEY, n int CHECK (n > 0), body text NOT NULL)");
+        (string?, string?)[] records = [(One, """{"n":1,"body":""}"""), (Two, """{"n":-1,"body":""}"""), ("no id", "{}"), (One, """{"":1}"""), (One, """{"n":2}""")];
+
+        Assert.Equal([1, 2, 3], await WriteAsync(0, records));
+        Assert.Equal([1], await WriteAsync(0, records[..2]));
+
+        Assert.Equal("1|2", await RunAsync("SELECT id, n FROM items"));
+        Assert.Equal([2, 3], await WriteAsync(2, records[2..]));
+    }
+
+    [SkippableFact]
+    public async Task Words_are_found_by_their_stems_in_the_fields_that_are_searched()
+    {
+        _database = await server.CreateAsync();
+        await using var sink = Sink("search=title,note", "language=english");
+        await sink.OpenAsync(default);
+
+        await sink.WriteAsync(Batches.At(0, (One, """{"title":"three apples"}""")), default);
+        await sink.WriteAsync(Batches.At(1, (Two, """{"title":5,"note":"an apple"}"""), (Three, """{"other":"apple"}""")), default);
+
+        Assert.Equal("1\n2", await RunAsync("SELECT id FROM items WHERE _search @@ websearch_to_tsquery('english', 'apple') ORDER BY id"));
+    }
+
+    private SqlSink Sink(params string[] settings) => new(Batches.Context(_folder.Path, [$"to={_database?.Address ?? "sqlite:test.db"}", .. settings]));
+
+    private async Task<List<long>> WriteAsync(long start, params (string?, string?)[] records)
+    {
+        await using var sink = Sink();
+        var batch = Batches.At(start, records);
+        await sink.OpenAsync(default);
+        await sink.WriteAsync(batch, default);
+        return [.. batch.Rejected.Keys.Select(key => key.Offset.Value).Order()];
+    }
+
+    private async Task<string> RunAsync(string sql)
+    {
+        if (_database is not null) return await _database.RunAsync(sql);
+        await using var file = new SqliteTarget(Path.Combine(_folder.Path, "test.db"));
+        return string.Join('\n', (await file.QueryAsync(sql, default)).Select(row => string.Join('|', row)));
+    }
+}

@@ -1,0 +1,71 @@
+using ActorBroker.Clients.Acceptance.Programs;
+using ActorBroker.Connect.Postgres;
+using ActorBroker.MultiNode.Support;
+
+namespace ActorBroker.Connect.Tests.Support;
+
+/// <summary>A real server for the tests of one class, started by the first that needs it. ACTORBROKER_POSTGRES names the folder of other programs than Debian's.</summary>
+public sealed class PostgresServer : IAsyncLifetime
+{
+    private const string Debian = "/usr/lib/postgresql";
+    private static readonly string? Programs = Environment.GetEnvironmentVariable("ACTORBROKER_POSTGRES")
+        ?? (Directory.Exists(Debian) ? Directory.GetDirectories(Debian) : []).Select(version => $"{version}/bin").LastOrDefault(folder => File.Exists($"{folder}/initdb"));
+
+    private static readonly ClientProgram Program = new("PostgreSQL", "apt-get install -y postgresql", () => Task.FromResult(Programs is not null));
+    private readonly string _data = Path.Combine(Path.GetTempPath(), $"actorbroker-postgres-{Guid.NewGuid():N}");
+    private readonly int _port = FreePorts.Take();
+    private int _databases;
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
+    {
+        if (File.Exists($"{_data}/postmaster.pid")) await StopAsync("immediate");
+        if (Directory.Exists(_data)) Directory.Delete(_data, recursive: true);
+    }
+
+    internal async Task<TestDatabase> CreateAsync(string sql = "SELECT")
+    {
+        await Program.RequireAsync();
+        if (_databases++ == 0)
+        {
+            await RunAsync("initdb", "--no-sync", "--auth=trust", "--username=postgres", "--encoding=UTF8", "--locale=C");
+            await File.AppendAllTextAsync($"{_data}/postgresql.conf", $"port = {_port}\nwal_level = logical\nfsync = off\nunix_socket_directories = ''\nmax_replication_slots = 30\n");
+            await StartAsync();
+        }
+
+        await Of("postgres").RunAsync($"CREATE DATABASE db{_databases}");
+        var database = Of($"db{_databases}");
+        await database.RunAsync(sql);
+        return database;
+    }
+
+    internal Task StartAsync() => RunAsync("pg_ctl", "start", "--log", $"{_data}/log");
+
+    /// <param name="mode">fast: in good order; immediate: a crash.</param>
+    internal Task StopAsync(string mode) => RunAsync("pg_ctl", "stop", "--mode", mode, "--timeout", "40");
+
+    private TestDatabase Of(string name) => new($"Host=127.0.0.1;Port={_port};Database={name};Username=postgres");
+
+    /// <summary>The server refuses to be root.</summary>
+    private async Task RunAsync(string program, params string[] arguments)
+    {
+        string[] all = [.. Environment.IsPrivilegedProcess ? ["setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups"] : (string[])[], $"{Programs}/{program}", "--pgdata", _data, .. arguments];
+        var (exitCode, output) = await ChildProcess.RunAsync(all[0], all[1..], ConnectBed.Patience);
+        Assert.True(exitCode == 0, output);
+    }
+}
+
+internal sealed record TestDatabase(string Address)
+{
+    public Database Open() => new($"{Address};Pooling=false;GSS Encryption Mode=Disable;Command Timeout=300");
+
+    /// <returns>Rows on lines, with bars between their columns.</returns>
+    public async Task<string> RunAsync(string sql)
+    {
+        await using var database = Open();
+        return string.Join('\n', (await database.QueryAsync(sql, default)).Select(row => string.Join('|', row)));
+    }
+
+    public Task BecomesAsync(string expected, string sql) => Eventually.GetAsync(() => RunAsync(sql), found => found == expected, ConnectBed.Patience, sql, expected);
+}
