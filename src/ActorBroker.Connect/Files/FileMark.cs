@@ -1,0 +1,30 @@
+using System.Text.Json;
+
+namespace ActorBroker.Connect.Files;
+
+/// <summary>How far a file is read, and by what it is known again under any name: its first bytes, and those before the offset.</summary>
+/// <param name="Format">Stays when the file is renamed.</param>
+internal sealed record FileMark(string Format, long Offset = 0, long HeadBytes = 0, string Head = "", string Tail = "")
+{
+    /// <summary>The offset is within a line that was too long.</summary>
+    public bool IsSkipping { get; init; }
+
+    /// <summary>When it was written last, once that is a while ago: as long as this and its length stay, it need not be opened.</summary>
+    public DateTime? Written { get; init; }
+
+    public static FileMark Parse(string position) => JsonSerializer.Deserialize<FileMark>(position, JsonText.Options)!;
+
+    public string ToPosition() => JsonSerializer.Serialize(this, JsonText.Options);
+
+    public FileMark At(OpenFile file, long offset)
+    {
+        var headBytes = Math.Min(file.Length, OpenFile.SampleBytes);
+        return new(Format, offset, headBytes, file.HashBefore(headBytes), file.HashBefore(offset));
+    }
+
+    public bool Begins(OpenFile file) => file.HashBefore(HeadBytes) == Head;
+
+    public bool Fits(OpenFile file) => Begins(file) && file.HashBefore(Offset) == Tail;
+
+    public bool IsDoneWith(ListedFile file) => file.Length == Offset && file.Written == Written;
+}

@@ -1,0 +1,51 @@
+using System.IO.Enumeration;
+using System.Text.RegularExpressions;
+
+namespace ActorBroker.Connect.Files;
+
+/// <param name="IsWanted">False: it is read only if a file that was wanted has been given this name.</param>
+/// <param name="IsRotated">Its writer has gone on to another one.</param>
+internal sealed record ListedFile(string Path, long Length, DateTime Written, bool IsWanted, bool IsRotated);
+
+/// <summary>Which files the settings mean.</summary>
+internal sealed partial class FileSelection(ConnectorSettings settings)
+{
+    private static readonly string[] NoText = [".gz", ".bz2", ".xz", ".zst", ".zip", ".tmp", ".part"];
+    private readonly string _from = settings.AllowedPath(settings.Text("from", "a file, a folder, or a pattern like logs/*.log"));
+    private readonly string _format = settings.Choice("format", "auto", "csv", "jsonl", "lines");
+
+    public string From => _from;
+
+    /// <summary><c>app.log</c> for <c>app.log.1</c>, <c>app.log-20260101</c> and <c>app.1.log</c>.</summary>
+    public static string OriginalOf(string path) => Rotation().Replace(path, "${ending}");
+
+    public string FormatOf(string path) => _format != "auto" ? _format : Path.GetExtension(OriginalOf(path)).ToLowerInvariant() switch
+    {
+        ".csv" or ".tsv" => "csv",
+        ".jsonl" or ".ndjson" or ".json" => "jsonl",
+        _ => "lines",
+    };
+
+    /// <summary>The files of the folder, in the order in which they are read.</summary>
+    public List<ListedFile> List()
+    {
+        var (folder, pattern) = Directory.Exists(_from) ? (_from, "*") : (Path.GetDirectoryName(_from)!, Path.GetFileName(_from));
+        if (!Directory.Exists(folder)) throw new ConnectorException($"the worker has no folder {folder}: create it, or change the setting from, where * and ? stand in the file's name only");
+        List<ListedFile> files = [];
+        foreach (var entry in new DirectoryInfo(folder).EnumerateFiles())
+        {
+            if (entry.Name.StartsWith('.') || NoText.Contains(entry.Extension)) continue;
+            if ((entry.LinkTarget is null ? entry : entry.ResolveLinkTarget(returnFinalTarget: true)) is not FileInfo { Exists: true } file) continue;
+            var isNumbered = Rotation().Match(entry.Name) is { Success: true } number && !number.Groups["ending"].Success;
+            var isWanted = Matches(entry.Name) || (isNumbered && Matches(OriginalOf(entry.Name)));
+            files.Add(new(settings.AllowedPath(entry.FullName), file.Length, file.LastWriteTimeUtc, isWanted, isNumbered || !isWanted));
+        }
+
+        return [.. files.OrderByDescending(file => file.IsRotated).ThenBy(file => file.Written).ThenBy(file => file.Path, StringComparer.Ordinal)];
+
+        bool Matches(string name) => FileSystemName.MatchesSimpleExpression(pattern, name, ignoreCase: false);
+    }
+
+    [GeneratedRegex(@"([._-][0-9]+)+(?<ending>\.[A-Za-z]+)?$")]
+    private static partial Regex Rotation();
+}

@@ -1,0 +1,68 @@
+using System.Runtime.CompilerServices;
+using ActorBroker.Client.Connectors;
+
+namespace ActorBroker.Connect.Files;
+
+/// <summary>The lines of files that grow and are rotated. Its positions: a <see cref="FileMark"/> for each path.</summary>
+internal sealed class FileSource(ConnectorContext context) : SourceConnector
+{
+    /// <summary>Two writes within this may leave a file with the same date.</summary>
+    private static readonly TimeSpan DateGrain = TimeSpan.FromSeconds(3);
+    private readonly FileSelection _selection = new(context.Settings);
+    private readonly LineReader _reader = new(context.Settings);
+    private readonly string _lastLine = context.Settings.Choice("last-line", "auto", "take", "wait");
+    private readonly TimeSpan _settle = context.Settings.Duration("settle", TimeSpan.FromSeconds(5), TimeSpan.Zero, TimeSpan.FromDays(1));
+    private readonly TimeSpan _interval = context.Settings.Duration("interval", TimeSpan.FromMilliseconds(250), TimeSpan.FromMilliseconds(10), TimeSpan.FromDays(1));
+
+    public override async IAsyncEnumerable<SourceBatch> ReadAsync(IReadOnlyDictionary<string, string> positions, [EnumeratorCancellation] CancellationToken ct)
+    {
+        var marks = MarksOf(positions);
+        for (var isFirst = true; ; isFirst = false)
+        {
+            ct.ThrowIfCancellationRequested();
+            var (survey, batch) = (new FileSurvey(_selection, marks), new SourceBatch());
+
+            // A look in the middle of a rotation may miss a file, or take it for new: a change counts when it is seen twice.
+            if (survey.Agrees(marks) || new FileSurvey(_selection, marks).Agrees(survey.Marks))
+            {
+                Fill(batch, survey);
+                foreach (var gone in marks.Keys.Except(survey.Marks.Keys)) batch.Positions[gone] = null;
+                foreach (var (path, mark) in survey.Marks.Except(marks)) batch.Positions[path] = mark.ToPosition();
+                marks = survey.Marks;
+            }
+
+            if (isFirst || batch.Positions.Count > 0) yield return batch;
+            if (!batch.IsFull) await Task.Delay(_interval, context.Clock, ct);
+        }
+    }
+
+    public override Task<ConnectorLag?> MeasureAsync(IReadOnlyDictionary<string, string> positions, CancellationToken ct)
+    {
+        var survey = new FileSurvey(_selection, MarksOf(positions));
+        var bytes = survey.Files.Sum(file => survey.Marks.TryGetValue(file.Path, out var mark) ? Math.Max(0, file.Length - mark.Offset) : 0);
+        var isMissing = !survey.Files.Any(file => file.IsWanted) && !Directory.Exists(_selection.From);
+        return Task.FromResult<ConnectorLag?>(new(bytes, "bytes", isMissing ? $"there is no file of text {_selection.From} yet" : null));
+    }
+
+    private static Dictionary<string, FileMark> MarksOf(IReadOnlyDictionary<string, string> positions) => positions.ToDictionary(each => each.Key, each => FileMark.Parse(each.Value));
+
+    private void Fill(SourceBatch batch, FileSurvey survey)
+    {
+        foreach (var listed in survey.Files.TakeWhile(_ => !batch.IsFull))
+        {
+            if (!survey.Marks.TryGetValue(listed.Path, out var mark) || mark.IsDoneWith(listed)) continue;
+            using var file = OpenFile.At(listed.Path);
+            var age = context.Clock.GetUtcNow().UtcDateTime - listed.Written;
+            var takesLastLine = age >= _settle && (listed.IsRotated || _lastLine == "take" || (_lastLine == "auto" && mark.Format != "lines"));
+            for (var before = -1L; before < mark.Offset && mark.Offset < listed.Length && !batch.IsFull;)
+            {
+                // Rotated just now: its rest comes before the files behind it.
+                if (file is null || _reader.Read(file, listed.Path, mark, takesLastLine ? listed.Length : null, batch) is not { } after) return;
+                before = mark.Offset;
+                survey.Marks[listed.Path] = mark = after;
+            }
+
+            if (age >= DateGrain) survey.Marks[listed.Path] = mark with { Written = listed.Written };
+        }
+    }
+}

@@ -1,0 +1,69 @@
+namespace ActorBroker.Connect.Files;
+
+/// <summary>One look at the folder: which file each mark belongs to by now, and which files are new.</summary>
+internal sealed class FileSurvey
+{
+    public FileSurvey(FileSelection selection, IReadOnlyDictionary<string, FileMark> before)
+    {
+        Files = selection.List();
+        foreach (var listed in Files.Where(listed => listed.Length > 0))
+        {
+            if (before.TryGetValue(listed.Path, out var mark) && (mark.IsDoneWith(listed) || Fits(mark, listed.Path))) Marks[listed.Path] = mark;
+        }
+
+        var wanted = Files.Where(listed => listed.IsWanted && listed.Length > 0).Select(listed => listed.Path).ToHashSet();
+        var homeless = before.Where(each => !Marks.ContainsKey(each.Key)).OrderByDescending(each => each.Value.Offset).ToList();
+        foreach (var listed in Files.Where(listed => listed.Length > 0 && !Marks.ContainsKey(listed.Path)).OrderByDescending(listed => listed.IsWanted))
+        {
+            using var file = listed.IsWanted ? OpenFile.At(listed.Path) : homeless.Count > 0 ? OpenStranger(listed.Path) : null;
+            if (file is not { Length: > 0 }) continue;
+            var mayBeCopy = FileSelection.OriginalOf(listed.Path) is var original && original != listed.Path && wanted.Contains(original);
+            if ((Claim(homeless, listed.Path, file) ?? (listed.IsWanted ? Begin(selection, listed.Path, file, mayBeCopy) : null)) is { } mark) Marks[listed.Path] = mark;
+        }
+    }
+
+    public List<ListedFile> Files { get; }
+
+    /// <summary>By path, of all files that are to be read.</summary>
+    public Dictionary<string, FileMark> Marks { get; } = [];
+
+    public bool Agrees(IReadOnlyDictionary<string, FileMark> other) =>
+        Marks.Count == other.Count && Marks.All(each => other.GetValueOrDefault(each.Key)?.Tail == each.Value.Tail);
+
+    private static bool Fits(FileMark mark, string path)
+    {
+        using var file = OpenFile.At(path);
+        return file is not null && mark.Fits(file);
+    }
+
+    private static OpenFile? OpenStranger(string path)
+    {
+        try
+        {
+            return OpenFile.At(path);
+        }
+        catch (Exception cause) when (cause is UnauthorizedAccessException or IOException)
+        {
+            return null;    // somebody else's file in the same folder
+        }
+    }
+
+    private static FileMark? Claim(List<KeyValuePair<string, FileMark>> homeless, string path, OpenFile file)
+    {
+        var index = homeless.FindIndex(each => each.Value.Fits(file));
+
+        // Lines that came between copying and truncating were read, and are not in the copy.
+        if (index < 0) index = homeless.FindIndex(each => each.Key != path && each.Key == FileSelection.OriginalOf(path) && file.Length < each.Value.Offset && each.Value.Begins(file));
+        if (index < 0) return null;
+        var mark = homeless[index].Value;
+        homeless.RemoveAt(index);
+        return file.Length < mark.Offset ? mark.At(file, file.Length) : mark;
+    }
+
+    /// <returns>Null: it is a copy whose original is not truncated yet.</returns>
+    private static FileMark? Begin(FileSelection selection, string path, OpenFile file, bool mayBeCopy)
+    {
+        var mark = new FileMark(selection.FormatOf(path));
+        return mayBeCopy && Fits(mark.At(file, file.Length), FileSelection.OriginalOf(path)) ? null : mark.At(file, 0);
+    }
+}

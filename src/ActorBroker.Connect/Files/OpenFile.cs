@@ -1,0 +1,38 @@
+using System.Security.Cryptography;
+using Microsoft.Win32.SafeHandles;
+
+namespace ActorBroker.Connect.Files;
+
+/// <summary>A file that others may write, cut, rename or delete meanwhile.</summary>
+internal sealed class OpenFile(SafeFileHandle handle) : IDisposable
+{
+    public const int SampleBytes = 4096;
+
+    public long Length => RandomAccess.GetLength(handle);
+
+    /// <returns>Null: it is gone.</returns>
+    public static OpenFile? At(string path)
+    {
+        try
+        {
+            return new(File.OpenHandle(path, share: FileShare.ReadWrite | FileShare.Delete));
+        }
+        catch (FileNotFoundException)
+        {
+            return null;
+        }
+    }
+
+    /// <returns>Fewer bytes only where the file ends.</returns>
+    public ReadOnlySpan<byte> Read(long offset, int count)
+    {
+        var (bytes, filled) = (new byte[Math.Clamp(Length - offset, 0, count)], 0);
+        while (filled < bytes.Length && RandomAccess.Read(handle, bytes.AsSpan(filled), offset + filled) is > 0 and var read) filled += read;
+        return bytes.AsSpan(0, filled);
+    }
+
+    /// <summary>Of the last <see cref="SampleBytes"/> before an offset.</summary>
+    public string HashBefore(long end) => Convert.ToHexStringLower(SHA256.HashData(Read(Math.Max(0, end - SampleBytes), (int)Math.Min(end, SampleBytes))), 0, 8);
+
+    public void Dispose() => handle.Dispose();
+}

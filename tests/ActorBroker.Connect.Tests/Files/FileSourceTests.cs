@@ -1,0 +1,156 @@
+using System.Text;
+
+namespace ActorBroker.Connect.Tests.Files;
+
+public sealed class FileSourceTests : IDisposable
+{
+    private readonly TemporaryFolder _folder = new();
+    private DateTime _written = DateTime.UtcNow.AddHours(-1);
+
+    public void Dispose() => _folder.Dispose();
+
+    [Theory]
+    [InlineData("\uFEFFa,b\r\n1,\"x\r\n\r\n\"\"ü\"\"\"\r\n", """{"a":"1","b":"x\r\n\r\n\"ü\""}""")]
+    [InlineData("\"a,,\";b\n\n1,5;\n", """{"a,,":"1,5","b":""}""")]
+    [InlineData("a\ta\t\n5\" nail\t2\t3\n", """{"a":"5\" nail","a_2":"2","column_3":"3"}""")]
+    [InlineData("#1:2\n", """{"x":"#1","y":"2"}""", "columns=x,y", "separator=:")]
+    public async Task A_row_of_CSV_is_the_same_wherever_its_writer_pauses(string content, string row, params string[] settings)
+    {
+        var source = Source("a.csv", ["last-line=wait", .. settings]);
+        List<string> read = [];
+        foreach (var letter in Encoding.UTF8.GetBytes(content))
+        {
+            File.AppendAllBytes(PathOf("a.csv"), [letter]);
+            read.AddRange(await source.NextAsync());
+        }
+
+        Assert.Equal([row], read);
+        Assert.Empty(source.Rejections);
+    }
+
+    [Theory]
+    [InlineData("a.csv", "a\n1,2\n3", "2 fields")]
+    [InlineData("a.csv", "a\n\"1\n3\n", "not closed")]
+    [InlineData("a.csv", "a\n\"1\"2\n3\n", "out of place")]
+    [InlineData("a.jsonl", "\r\n{oh\n{\"a\":\"3\"}", "no JSON object")]
+    [InlineData("a.jsonl", "\r\n{}\n{\"a\":\"3\"}", "no field a")]
+    public async Task A_bad_line_spoils_no_other(string name, string content, string reason)
+    {
+        Append(name, content);
+        var source = Source(".", "key=a");
+        Assert.Equal(["""{"a":"3"}"""], await source.NextAsync());
+        Assert.Contains(reason, Assert.Single(source.Rejections).Reason);
+        Assert.EndsWith($"{name}, byte 2", source.Rejections[0].Origin);
+    }
+
+    [Fact]
+    public async Task Other_encodings_are_read_or_named()
+    {
+        File.WriteAllText(PathOf("old.csv"), "ä\nß\n", Encoding.Latin1);
+        File.WriteAllText(PathOf("wide.csv"), "a\n1\n", Encoding.Unicode);
+        Assert.Equal(["""{"ä":"ß"}"""], await Source("old.csv", "encoding=windows-1252").NextAsync());
+        Assert.Contains("UTF-16", await Source("wide.csv").ErrorAsync());
+    }
+
+    [Fact]
+    public async Task An_unfinished_line_is_lag_until_it_is_finished_or_rotated()
+    {
+        var source = Source("app.log");
+        Append("app.log", "one\ntw");
+        Assert.Equal(["one"], await source.NextAsync());
+        Assert.Equal(2, (await source.LagAsync()).Amount);
+        Append("app.log", "o\nthree");
+        File.Move(PathOf("app.log"), PathOf("old"));
+        Append("other", "not wanted\n");
+        Assert.Equal(["two", "three"], await source.NextAsync());
+        File.Delete(PathOf("old"));
+        Assert.Empty(await source.NextAsync());
+        Assert.Empty(source.Positions);
+    }
+
+    [Fact]
+    public async Task A_line_without_end_is_one_dead_letter()
+    {
+        var source = Source("app.log", "line-max=100");
+        Append("app.log", new string('x', 3_000_000));
+        Assert.Empty(await source.NextAsync());
+        Append("app.log", "xx\nnext\n");
+        Assert.Equal(["next"], await source.NextAsync());
+        Assert.Equal(100, Assert.Single(source.Rejections).Value!.Length);
+    }
+
+    [Theory]
+    [InlineData("app.log", 1)]
+    [InlineData("*.log", 2)]
+    [InlineData(".", 3)]
+    public async Task Each_line_comes_once_and_in_order_whenever_it_looks_during_rotations(string from, int seed)
+    {
+        var (source, random) = (Source(from), new Random(seed));
+        List<string> written = [], read = [];
+        for (var rotations = 0; rotations < 12; rotations++)
+        {
+            for (var lines = random.Next(1, 8); lines > 0; lines--)
+            {
+                written.Add($"{written.Count}".PadRight(random.Next(3000), '.'));
+                await StepAsync(() => Append("app.log", $"{written[^1]}\n"));
+            }
+
+            for (var number = rotations; number > 0; number--) await StepAsync(() => File.Move(PathOf($"app.log.{number}"), PathOf($"app.log.{number + 1}")));
+            if (random.Next(2) == 0) await StepAsync(() => File.Move(PathOf("app.log"), PathOf("app.log.1")));
+            else foreach (var piece in File.ReadAllText(PathOf("app.log")).Chunk(2500)) await StepAsync(() => Append("app.log.1", new string(piece)));
+            await StepAsync(() => File.WriteAllText(PathOf("app.log"), ""));
+        }
+
+        Assert.Equal(written, [.. read, .. await source.NextAsync()]);
+        Assert.Equal(0, (await source.LagAsync()).Amount);
+
+        async Task StepAsync(Action step)
+        {
+            step();
+            if (random.Next(seed * seed * seed) == 0) read.AddRange(await source.NextAsync());
+        }
+    }
+
+    [Fact]
+    public async Task A_copy_that_lacks_the_last_lines_is_not_read_again_nor_is_the_hole_of_the_original()
+    {
+        var source = Source("app.log");
+        Append("app.log", $"{new string('x', 5000)}\n");
+        File.Copy(PathOf("app.log"), PathOf("app.log.1"));
+        Append("app.log", "between\n");
+        Assert.Equal(2, (await source.NextAsync()).Count);
+        File.WriteAllText(PathOf("app.log"), $"{new string('\0', 5009)}after\n");
+        Assert.Equal(["after"], await source.NextAsync());
+    }
+
+    [Fact]
+    public async Task What_is_not_there_or_not_allowed_is_told()
+    {
+        Assert.Contains("outside of what connectors may use", await Source("../*").ErrorAsync());
+        Assert.Contains("no folder", await Source("logs/*.log").ErrorAsync());
+        Assert.Contains("a.csv yet", (await Source("a.csv").LagAsync()).Alarm);
+    }
+
+    [Fact]
+    public async Task A_growing_file_of_several_batches_gets_into_its_topic()
+    {
+        await using var bed = await ConnectBed.StartAsync();
+        var path = Path.Combine(bed.Folder, "users.csv");
+        File.WriteAllLines(path, ["id;name", .. Enumerable.Range(0, 21_000).Select(id => $"{id};Ada"), "bad"]);
+        await bed.CreateAsync("users", "files", "from=users.csv", "topic=users", "key=id");
+        Assert.Equal("bad", Assert.Single(await bed.ReadAsync("users-dead-letters", 1)).Value);
+        File.AppendAllText(path, "21000;Grace\n");
+        Assert.Equal(Enumerable.Range(0, 21_001).Select(id => $$"""{"id":"{{id}}"}"""), (await bed.ReadAsync("users", 21_001)).Select(record => record.Key));
+    }
+
+    private SourceDriver Source(string from, params string[] settings) => new("files", new() { Folders = [_folder.Path] }, [$"from={from}", "topic=lines", .. settings]);
+
+    private string PathOf(string name) => Path.Combine(_folder.Path, name);
+
+    /// <summary>As if it was long ago, and a second after the write before.</summary>
+    private void Append(string name, string text)
+    {
+        File.AppendAllText(PathOf(name), text);
+        File.SetLastWriteTimeUtc(PathOf(name), _written = _written.AddSeconds(1));
+    }
+}

@@ -1,0 +1,11 @@
+namespace ActorBroker.Connect.Tests.Support;
+
+/// <summary>One bed for the tests of a class.</summary>
+public sealed class SharedBed : IAsyncLifetime
+{
+    internal ConnectBed Bed { get; private set; } = null!;
+
+    public async Task InitializeAsync() => Bed = await ConnectBed.StartAsync();
+
+    public async Task DisposeAsync() => await Bed.DisposeAsync();
+}
