@@ -1,0 +1,134 @@
+using System.Net;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+
+namespace ActorBroker.Connect.Http;
+
+/// <summary>A server as the settings describe it: address, login, patience. Messages name its host only, as paths and queries have tokens in them.</summary>
+internal sealed class HttpPeer : IDisposable
+{
+    private const int ExcerptLetters = 500;
+
+    /// <summary>To conceal a shorter value of a header would garble every message.</summary>
+    private const int SecretLettersMin = 8;
+    private static readonly TimeSpan PauseMax = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan RetryAfterMax = TimeSpan.FromHours(1);
+    private readonly ConnectorSettings _settings;
+    private readonly TimeProvider _clock;
+    private readonly string _setting;
+    private readonly Dictionary<string, string> _headers;
+    private readonly string? _authorities;
+    private readonly TimeSpan _timeout;
+    private readonly TimeSpan _pause;
+    private HttpClient? _client;
+
+    /// <param name="setting">The one that has the address.</param>
+    public HttpPeer(ConnectorContext context, string setting)
+    {
+        (_settings, _clock, _setting) = (context.Settings, context.Clock, setting);
+        Address = Uri.TryCreate(_settings.Text(setting, "an address, like https://example.org/orders"), UriKind.Absolute, out var address) && address is { Scheme: "http" or "https", UserInfo: "" }
+            ? address
+            : throw new ConnectorException($"the setting {setting} must begin with http:// or https://, and have no login in it: there are the settings user and password");
+        _headers = new(_settings.Section("headers"), StringComparer.OrdinalIgnoreCase);
+        var password = _settings.Conceal(_settings.OptionalText("password") ?? "");
+        if (_settings.OptionalText("user") is { } user) _headers["Authorization"] = $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{password}"))}";
+        foreach (var secret in _headers.Values.SelectMany(value => value.Split(' ')).Append(Address.Query).Where(word => word.Length >= SecretLettersMin)) _settings.Conceal(secret);
+        _headers.TryAdd("User-Agent", "ActorBroker");
+        _authorities = _settings.OptionalText("authorities") is { } file ? _settings.SecretPath(file) : null;
+        _timeout = _settings.Duration("timeout", TimeSpan.FromSeconds(30), TimeSpan.FromMilliseconds(10), TimeSpan.FromHours(1));
+        _pause = _settings.Duration("retry-pause", TimeSpan.FromMilliseconds(250), TimeSpan.FromMilliseconds(1), PauseMax);
+        Retries = _settings.Count("retries", 5, 0, 1000);
+    }
+
+    public Uri Address { get; }
+
+    public int Retries { get; }
+
+    public override string ToString() => Address.GetLeftPart(UriPartial.Authority);
+
+    /// <summary>Asks until the answer is one that asking again would not change.</summary>
+    /// <param name="request">Called for each attempt.</param>
+    /// <exception cref="ConnectorException">The retries are used up.</exception>
+    public async Task<HttpAnswer> SendAsync(Func<HttpRequestMessage> request, int bytesMax, CancellationToken ct)
+    {
+        for (var attempt = 0; ; attempt++)
+        {
+            string trouble;
+            try
+            {
+                var answer = await AttemptAsync(request, bytesMax, ct);
+                if (!HttpAnswer.MayPass(answer.Status)) return answer;
+                trouble = Describe(answer);
+
+                // Also after the last attempt: the next run would not know of it.
+                var wish = answer.Headers.RetryAfter?.Delta ?? (answer.Headers.RetryAfter?.Date - (answer.Headers.Date ?? _clock.GetUtcNow()));
+                if (wish > TimeSpan.Zero) await Task.Delay(wish < RetryAfterMax ? wish.Value : RetryAfterMax, _clock, ct);
+            }
+            catch (Exception cause) when (cause is HttpRequestException or IOException or OperationCanceledException && !ct.IsCancellationRequested)
+            {
+                trouble = cause is OperationCanceledException ? $"{this} does not answer within {_timeout} (timeout)" : $"{this} is not reached: {cause.GetBaseException().Message}";
+            }
+
+            if (attempt == Retries) throw new ConnectorException($"{trouble}; tried {attempt + 1} times (retries)");
+            await PauseAsync(attempt, ct);
+        }
+    }
+
+    public Task PauseAsync(int attempt, CancellationToken ct) =>
+        Task.Delay(TimeSpan.FromSeconds(Math.Min(_pause.TotalSeconds * Math.Pow(2, attempt), PauseMax.TotalSeconds)), _clock, ct);
+
+    public string Describe(HttpAnswer answer)
+    {
+        // Concealed before it is cut: half a secret would not be found.
+        var said = _settings.WithoutSecrets(Encoding.UTF8.GetString(answer.Body));
+        var remedy = answer.Status switch
+        {
+            401 or 403 => " (see the settings user, password and headers.NAME)",
+            >= 300 and < 400 => $" (redirections are not followed: give the last address as the setting {_setting})",
+            404 or 405 or 410 => $" (see the setting {_setting})",
+            _ => "",
+        };
+        return $"{this} answers {answer.Status}{remedy} {string.Concat(said.Take(ExcerptLetters).Select(letter => char.IsControl(letter) ? ' ' : letter))}".TrimEnd();
+    }
+
+    public void Dispose() => _client?.Dispose();
+
+    private async Task<HttpAnswer> AttemptAsync(Func<HttpRequestMessage> create, int bytesMax, CancellationToken ct)
+    {
+        using var timeout = new CancellationTokenSource(_timeout, _clock);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(ct, timeout.Token);
+        using var request = create();
+        foreach (var (name, value) in _headers)
+        {
+            if (value.Any(letter => letter is < ' ' or > '~') || !request.Headers.TryAddWithoutValidation(name, value))
+            {
+                throw new ConnectorException($"the setting headers.{name} cannot be sent: it must be one line of ASCII, and no header of the content");
+            }
+        }
+
+        using var response = await (_client ??= Connect()).SendAsync(request, HttpCompletionOption.ResponseHeadersRead, end.Token);
+        await using var stream = await response.Content.ReadAsStreamAsync(end.Token);
+        using var body = new MemoryStream();
+        var piece = new byte[8192];
+        while (body.Length <= bytesMax && await stream.ReadAsync(piece, end.Token) is > 0 and var read) body.Write(piece, 0, read);
+        return new((int)response.StatusCode, response.Headers, body.ToArray(), body.Length > bytesMax);
+    }
+
+    private HttpClient Connect()
+    {
+        var handler = new SocketsHttpHandler
+        {
+            AllowAutoRedirect = false,    // would take the headers to another host
+            UseCookies = false,
+            AutomaticDecompression = DecompressionMethods.All,
+            PooledConnectionLifetime = TimeSpan.FromMinutes(5),
+        };
+        if (_authorities is not null)
+        {
+            handler.SslOptions.CertificateChainPolicy = new() { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
+            handler.SslOptions.CertificateChainPolicy.CustomTrustStore.ImportFromPemFile(_authorities);
+        }
+
+        return new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
+    }
+}

@@ -1,0 +1,61 @@
+using System.Net.Http.Headers;
+using System.Security.Cryptography;
+using System.Text;
+using System.Web;
+using ActorBroker.Client;
+
+namespace ActorBroker.Connect.Http;
+
+/// <summary>Posts each record, one after the other.</summary>
+internal sealed class WebhookSink(ConnectorContext context) : SinkConnector
+{
+    private const int AnswerBytesMax = 64 * 1024;
+
+    /// <summary>Servers refuse long headers.</summary>
+    private const int KeyBytesMax = 1024;
+    private readonly HttpPeer _peer = new(context, "to");
+    private readonly WebhookSigner _signer = new(context.Settings);
+    private readonly MediaTypeHeaderValue _type = MediaTypeHeaderValue.TryParse(context.Settings.OptionalText("content-type") ?? "application/json", out var type)
+        ? type
+        : throw context.Settings.Wrong("content-type", "is no type of content, like text/plain");
+
+    /// <summary>Few: after a failure all of a batch are posted again.</summary>
+    public override SinkBatching Batching => new(RecordsMax: 50);
+
+    public override async Task WriteAsync(SinkBatch batch, CancellationToken ct)
+    {
+        foreach (var record in batch.Records)
+        {
+            var answer = await _peer.SendAsync(() => RequestOf(record, batch.TargetOf(record)), AnswerBytesMax, ct);
+
+            // Any other refusal is about the connector, and would make a dead letter of every record.
+            if (answer.Status is 400 or 409 or 413 or 422) batch.Reject(record, _peer.Describe(answer));
+            else if (!answer.IsSuccess) throw new ConnectorException(_peer.Describe(answer));
+        }
+    }
+
+    protected override ValueTask CloseAsync()
+    {
+        _peer.Dispose();
+        return ValueTask.CompletedTask;
+    }
+
+    private HttpRequestMessage RequestOf(ConsumeResult<byte[], byte[]> record, string topic)
+    {
+        var id = $"msg_{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{context.Name} {context.Lineage} {record.TopicPartition} {record.Offset}")), 0, 16)}";
+        var (body, seconds) = (record.Value ?? [], context.Clock.GetUtcNow().ToUnixTimeSeconds());
+        var request = new HttpRequestMessage(HttpMethod.Post, _peer.Address)
+        {
+            Content = new ByteArrayContent(body) { Headers = { ContentType = _type } },
+            Headers =
+            {
+                { "webhook-id", id }, { "webhook-timestamp", $"{seconds}" }, { "idempotency-key", id },
+                { "record-topic", topic }, { "record-partition", $"{record.Partition}" }, { "record-offset", $"{record.Offset}" },
+            },
+        };
+        if (_signer.Sign(id, seconds, body) is [_, ..] signature) request.Headers.Add("webhook-signature", signature);
+        if (record.Key is { Length: <= KeyBytesMax }) request.Headers.Add("record-key", HttpUtility.UrlEncode(record.Key).Replace("+", "%20", StringComparison.Ordinal));
+        if (record.Value is null) request.Headers.Add("record-tombstone", "true");
+        return request;
+    }
+}

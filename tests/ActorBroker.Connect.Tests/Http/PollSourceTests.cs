@@ -1,0 +1,73 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+
+namespace ActorBroker.Connect.Tests.Http;
+
+public sealed class PollSourceTests
+{
+    private const string One = """{"id":1}""", Two = """{"id":2}""", Three = """{"id":3}""";
+
+    [Fact]
+    public async Task Of_a_list_only_what_is_new_comes_and_its_etag_is_sent()
+    {
+        var (tag, body) = ("W/\"1\"", $"[{One}, 7]");
+        await using var server = await WebServer.StartAsync(asked => asked.Headers.GetValueOrDefault("If-None-Match") == tag ? new(304) : new(200, body, ("ETag", tag)));
+        var source = Poll(server);
+        Assert.Equal([One], await source.NextAsync());
+        Assert.Empty(await source.NextAsync());
+        Assert.Equal(tag, server.Requests.Last().Headers["If-None-Match"]);
+        (tag, body) = ("\"2\"", $"[{Two}, {One}, 7, {One}]");
+        Assert.Equal([Two, One], await source.NextAsync());
+        Assert.EndsWith("item 2", Assert.Single(source.Rejections).Origin);
+    }
+
+    [Fact]
+    public async Task Pages_are_followed_and_the_last_one_may_grow()
+    {
+        var last = Two;
+        await using var server = await WebServer.StartAsync(asked => new(200, asked.Target == "/?size=2&cursor=a%26b"
+            ? $$"""{ "data": { "all": [{{last}}] }, "next": null }"""
+            : $$"""{ "data": { "all": [{{One}}] }, "next": "a&b" }"""));
+        var source = Poll(server, "items=data.all", "cursor=next");
+        Assert.Equal([One], await source.NextAsync());
+        Assert.Equal([Two], await source.NextAsync());
+        last = $"{Two},{Three}";
+        Assert.Equal([Three], await source.NextAsync());
+    }
+
+    [Fact]
+    public async Task The_item_that_is_the_cursor_does_not_come_twice()
+    {
+        await using var server = await WebServer.StartAsync(asked => new(200, asked.Target == "/?size=2&since=2" ? $"[{Two},{Three}]" : $"[{One},{Two}]"));
+        var source = Poll(server, "item-cursor=id", "cursor-parameter=since");
+        Assert.Equal([One, Two], await source.NextAsync());
+        Assert.Equal([Three], await source.NextAsync());
+    }
+
+    [Theory]
+    [InlineData(200, "[1,2,3,4,5,6,7,8,9]", "answer-max=16", "more than 16 bytes")]
+    [InlineData(200, "<html>", "key=id", "no JSON")]
+    [InlineData(200, "{}", "items=data", "no array or object at data")]
+    [InlineData(302, "", "key=id", "redirections are not followed")]
+    [InlineData(503, "", "retries=1", "tried 2 times")]
+    [InlineData(401, "who is open-sesame?", "headers.Authorization=Bearer open-sesame", "who is ***?")]
+    public async Task What_cannot_be_used_is_told(int status, string body, string setting, string told)
+    {
+        await using var server = await WebServer.StartAsync(_ => new(status, body, ("Location", "/elsewhere")));
+        Assert.Contains(told, await Poll(server, setting).ErrorAsync());
+    }
+
+    [Fact]
+    public async Task A_server_is_believed_by_the_authorities_that_are_named()
+    {
+        using var folder = new TemporaryFolder();
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        using var certificate = new CertificateRequest("CN=127.0.0.1", key, HashAlgorithmName.SHA256).CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
+        File.WriteAllText(Path.Combine(folder.Path, "ca.pem"), certificate.ExportCertificatePem());
+        await using var server = await WebServer.StartAsync(_ => new(200, One), certificate);
+        Assert.Contains("certificate", await Poll(server, "retries=0").ErrorAsync());
+        Assert.Equal([One], await new SourceDriver("http-poll", new() { SecretsFolder = folder.Path }, $"from={server.Address}", "topic=items", "authorities=ca.pem").NextAsync());
+    }
+
+    private static SourceDriver Poll(WebServer server, params string[] settings) => new("http-poll", new(), [$"from={server.Address}/?size=2", "topic=items", "retry-pause=1ms", .. settings]);
+}
