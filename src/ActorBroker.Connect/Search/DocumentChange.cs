@@ -1,0 +1,48 @@
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json.Nodes;
+
+namespace ActorBroker.Connect.Search;
+
+/// <summary>What a record does to a document.</summary>
+/// <param name="Origin">The partition, with its topic's id: only offsets of the same one can be compared.</param>
+internal sealed record DocumentChange(RowChange Row, string Index, string Origin)
+{
+    /// <summary>The field of each document that says where it has come from.</summary>
+    public const string OwnField = "actorbroker";
+
+    /// <summary>A longer id, or an empty one, fails the whole request.</summary>
+    private const int IdBytesMax = 512;
+
+    public string Id { get; } = IdOf(Row.Key);
+
+    /// <summary>From 1: a document of version 0 cannot be deleted by a query.</summary>
+    public long Version => Row.Record.Offset.Value + 1;
+
+    /// <summary>Its lines in a bulk. An update takes no external version, so the whole document is written.</summary>
+    /// <param name="stored">What unchanged fields are taken from.</param>
+    public byte[] LinesOf(JsonObject? stored)
+    {
+        var target = new JsonObject { ["_index"] = Index, ["_id"] = Id, ["version"] = Version, ["version_type"] = "external" };
+        if (Row.Action == RowAction.Delete) return [.. JsonText.BytesOf(new JsonObject { ["delete"] = target }), (byte)'\n'];
+        var document = Row.Fields.DeepClone().AsObject();
+        var own = new JsonObject { ["origin"] = Origin, ["offset"] = Row.Record.Offset.Value };
+        stored ??= [];
+        foreach (var name in Row.Unchanged)
+        {
+            // One that was flattened is stored as its parts.
+            var kept = stored.Where(field => stored.ContainsKey(name) ? field.Key == name : field.Key.StartsWith($"{name}_", StringComparison.Ordinal) && !Row.Fields.ContainsKey(field.Key)).ToList();
+            foreach (var (part, content) in kept) document[part] = content?.DeepClone();
+            if (kept.Count == 0) (own["missing"] ??= new JsonArray()).AsArray().Add((JsonNode)name);
+        }
+
+        document[OwnField] = own;
+        return [.. JsonText.BytesOf(new JsonObject { ["index"] = target }), (byte)'\n', .. JsonText.BytesOf(document), (byte)'\n'];
+    }
+
+    private static string IdOf(JsonObject key)
+    {
+        var text = JsonText.TextOf(key.Count == 1 ? key.GetAt(0).Value ?? key : key)!;
+        return Encoding.UTF8.GetByteCount(text) is > 0 and <= IdBytesMax ? text : Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
+    }
+}

@@ -1,0 +1,118 @@
+using System.Collections.Concurrent;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using ActorBroker.Connect.Tests.Http;
+using Xunit.Sdk;
+
+namespace ActorBroker.Connect.Tests.Search;
+
+/// <summary>The index <c>shop</c>, as Elasticsearch's reference describes bulk, multi get, delete by query, refresh and mappings. Anything else is a 400.</summary>
+internal sealed class SearchModel
+{
+    private readonly ConcurrentDictionary<string, (long Version, JsonObject? Source)> _documents = [];
+    private KeyValuePair<string, (long Version, JsonObject? Source)>[] _searchable = [];
+    private JsonNode? _mapping;
+
+    public int BytesMax { get; set; } = int.MaxValue;
+
+    /// <summary>Asked for each item of a bulk, with its id.</summary>
+    public Func<string, (int Status, string Type)?> Trouble { get; set; } = _ => null;
+
+    public IEnumerable<string> Ids => _documents.Where(each => each.Value.Source is not null).Select(each => each.Key).Order();
+
+    public JsonObject this[string id] => _documents[id].Source!;
+
+    public Reply Answer(Asked asked)
+    {
+        try
+        {
+            if (asked.Body.Length > BytesMax) return new(413);
+            if (asked.Body.Length > 0) Assert.Equal(asked.Target == "/_bulk" ? "application/x-ndjson" : "application/json", asked.Headers["Content-Type"]);
+            if (asked.Target == "/shop/_mapping" && _mapping is null) return new(404, """{"error":{"type":"index_not_found_exception"},"status":404}""");
+            return new(200, JsonSerializer.Serialize($"{asked.Method} {asked.Target}" switch
+            {
+                "GET /" => new { version = new { number = "8.15.0" } },
+                "PUT /shop" when _mapping is null => Map(JsonNode.Parse(asked.Body)!["mappings"]),
+                "PUT /shop/_mapping" => Map(JsonNode.Parse(asked.Body)),
+                "POST /_bulk" => Bulk(asked.Body),
+                "POST /_mget" or "POST /_mget?_source_includes=actorbroker" => Get(JsonNode.Parse(asked.Body)!["docs"]!.AsArray(), asked.Target == "/_mget"),
+                "POST /shop/_refresh" when asked.Body.Length == 0 => Refresh(),
+                "POST /shop/_delete_by_query" => Delete(JsonNode.Parse(asked.Body)!["query"]!["bool"]!["filter"]!),
+                var other => throw new XunitException($"no handler found for {other}"),
+            }));
+        }
+        catch (XunitException wrong)
+        {
+            return new(400, wrong.Message);
+        }
+    }
+
+    private object Map(JsonNode? mapping)
+    {
+        _mapping = mapping;
+        return new { acknowledged = true };
+    }
+
+    private object Refresh()
+    {
+        _searchable = [.. _documents.Where(each => each.Value.Source is not null)];
+        return new { _shards = new { total = 2, successful = 1, failed = 0 } };
+    }
+
+    private object Bulk(string body)
+    {
+        Assert.EndsWith("}\n", body);
+        var (lines, items, errors) = (new Queue<JsonObject>(body[..^1].Split('\n').Select(line => JsonNode.Parse(line)!.AsObject())), new JsonArray(), false);
+        while (lines.TryDequeue(out var line))
+        {
+            var (action, target) = Assert.Single(line);
+            Assert.True(action is "index" or "delete", "only index and delete take external versions");
+            Assert.Equal(["_id", "_index", "version", "version_type"], target!.AsObject().Select(field => field.Key).Order(StringComparer.Ordinal));
+            Assert.Equal(("shop", "external"), ((string)target["_index"]!, (string)target["version_type"]!));
+            var (id, version, source) = ((string)target["_id"]!, (long)target["version"]!, action == "index" ? lines.Dequeue() : null);
+            Assert.InRange(Encoding.UTF8.GetByteCount(id), 1, 512);
+            var isLate = _documents.TryGetValue(id, out var old) && old.Version >= version;
+            var item = new JsonObject { ["_index"] = "shop", ["_id"] = id, ["status"] = old.Source is not null ? 200 : source is null ? 404 : 201 };
+            if ((Trouble(id) ?? (isLate ? (409, "version_conflict_engine_exception") : null)) is var (status, type))
+            {
+                (errors, item["status"], item["error"]) = (true, status, new JsonObject { ["type"] = type, ["reason"] = $"[{id}]" });
+            }
+            else
+            {
+                _documents[id] = (version, source);
+            }
+
+            items.Add(new JsonObject { [action] = item });
+        }
+
+        return new { errors, items };
+    }
+
+    private object Get(JsonArray wanted, bool isWhole)
+    {
+        Assert.NotEmpty(wanted);
+        Assert.All(wanted, each => Assert.Equal("shop", (string?)each!["_index"]));
+        return new
+        {
+            docs = wanted.Select(object (each) => _documents.GetValueOrDefault((string)each!["_id"]!).Source is { } source
+                ? new { found = true, _source = source.Where(field => isWhole || field.Key == "actorbroker").ToDictionary() }
+                : new { found = false }),
+        };
+    }
+
+    /// <summary>Sees only what was refreshed, and counts versions up as any delete without one does.</summary>
+    private object Delete(JsonNode filter)
+    {
+        Assert.Equal("keyword", (string?)_mapping?["properties"]?["actorbroker"]?["properties"]?["origin"]?["type"]);
+        foreach (var (id, (version, source)) in _searchable)
+        {
+            var own = source!["actorbroker"]!;
+            if ((string?)own["origin"] != (string?)filter[0]!["term"]!["actorbroker.origin"] || (long)own["offset"]! >= (long)filter[1]!["range"]!["actorbroker.offset"]!["lt"]!) continue;
+            Assert.True(version > 0 && version == _documents[id].Version);
+            _documents[id] = (version + 1, null);
+        }
+
+        return new { timed_out = false, failures = Array.Empty<string>() };
+    }
+}
