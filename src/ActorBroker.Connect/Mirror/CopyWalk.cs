@@ -1,0 +1,41 @@
+using ActorBroker.Log;
+
+namespace ActorBroker.Connect.Mirror;
+
+/// <summary>Translates positions by walking along the copy of a partition, past the records that a group has read at the source, and past no other.</summary>
+/// <remarks>Groups are mostly close to each other: what was read for one serves the next.</remarks>
+internal sealed class CopyWalk(MirroredPartition partition, Offset end)
+{
+    private const int SlicesMax = 16;
+    private readonly Queue<Stretch> _read = [];
+
+    /// <param name="original">The group's position at the source.</param>
+    /// <returns>How far it has come, and whether that is all there is to go for now.</returns>
+    public async Task<(Offset Position, bool IsThere)> WalkAsync(Offset from, Offset original, CancellationToken ct)
+    {
+        for (var slices = 0; from < end; slices++)
+        {
+            if (slices == SlicesMax) return (from, false);
+            var stretch = _read.FirstOrDefault(each => each.From <= from && from < each.Next) ?? await ReadAsync(from, ct);
+            foreach (var (offset, origin) in stretch.Records)
+            {
+                if (offset >= from && (origin is null || origin >= original)) return (offset, true);
+            }
+
+            from = stretch.Next;
+        }
+
+        return (from, true);
+    }
+
+    private async Task<Stretch> ReadAsync(Offset from, CancellationToken ct)
+    {
+        var slice = await partition.Here.ReadAsync(from, Partitions.SliceBytes, ct: ct);
+        var stretch = new Stretch(from, slice.Next, [.. Partitions.RecordsOf(slice, partition.Here.Partition).Select(record => (record.Offset, partition.Trail.OriginOf(record.Headers)))]);
+        if (_read.Count == SlicesMax) _read.Dequeue();
+        _read.Enqueue(stretch);
+        return stretch;
+    }
+
+    private sealed record Stretch(Offset From, Offset Next, (Offset Offset, Offset? Origin)[] Records);
+}

@@ -1,0 +1,49 @@
+using System.IO.Enumeration;
+using ActorBroker.Client;
+using ActorBroker.Connect.Running;
+
+namespace ActorBroker.Connect.Mirror;
+
+/// <summary>Which cluster is mirrored, and what of it.</summary>
+internal sealed class MirrorSettings(ConnectorContext context)
+{
+    private static readonly string[] LoginTexts = ["security.protocol", "sasl.mechanism", "sasl.username"];
+    private static readonly string[] LoginFiles = ["ssl.ca.location", "ssl.certificate.location", "ssl.key.location"];
+    private readonly IReadOnlyList<string> _topics = context.Settings.List("topics") is [_, ..] some ? some : ["*"];
+    private readonly IReadOnlyList<string> _excluded = context.Settings.List("exclude");
+    private readonly IReadOnlyList<string> _groups = context.Settings.List("groups") is [_, ..] some ? some : ["*"];
+
+    public AdminOptions Source { get; } = new(context.Settings.List("from", "brokers of the other cluster, like old-1:9092,old-2:9092"))
+    {
+        ClientId = $"mirror-{context.Name}",
+        Clock = context.Clock,
+        Security = SecurityOf(context.Settings),
+    };
+
+    public Func<string, string> Route { get; } = new Transforms(context.Settings).Route;
+
+    public bool SkipsGaps { get; } = context.Settings.Choice("gaps", "stop", "skip") == "skip";
+
+    /// <summary>Between two looks at topics, settings and groups.</summary>
+    public TimeSpan Interval { get; } = context.Settings.Duration("interval", TimeSpan.FromSeconds(5), TimeSpan.FromMilliseconds(10), TimeSpan.FromHours(1));
+
+    public bool HasGroups => _groups is not ["off"];
+
+    public bool WantsGroup(string group) => Matches(_groups, group);
+
+    public async Task<TopicDescription[]> TopicsAsync(BrokerAdmin source, CancellationToken ct) =>
+        [.. (await source.ListTopicsAsync(ct: ct)).Where(topic => Matches(_topics, topic.Name) && !Matches([.. _excluded, "__*", $"{context.Name}-dead-letters"], topic.Name))];
+
+    public IEnumerable<string> Unmatched(TopicDescription[] topics) => _topics.Where(pattern => !topics.Any(topic => Matches([pattern], topic.Name)));
+
+    private static bool Matches(IEnumerable<string> patterns, string name) => patterns.Any(pattern => FileSystemName.MatchesSimpleExpression(pattern, name, ignoreCase: false));
+
+    private static ClientSecurity SecurityOf(ConnectorSettings settings)
+    {
+        var given = LoginTexts.ToDictionary(name => name, name => settings.OptionalText(name) ?? "");
+        given["sasl.password"] = settings.Conceal(settings.OptionalText("sasl.password") ?? "");
+        foreach (var name in LoginFiles) given[name] = settings.OptionalText(name) is { } file ? settings.SecretPath(file) : "";
+        var security = ClientSecurity.Of(given);
+        return security is { Mechanism: null, User.Length: > 0 } ? throw settings.Wrong("sasl.username", "needs security.protocol = sasl_ssl or sasl_plaintext") : security;
+    }
+}

@@ -1,0 +1,50 @@
+using System.Runtime.CompilerServices;
+using ActorBroker.Client;
+using ActorBroker.Client.Connectors;
+
+namespace ActorBroker.Connect.Mirror;
+
+/// <summary>Copies topics, their settings and the positions of their groups from another cluster, to which it writes nothing.</summary>
+internal sealed class MirrorSource(ConnectorContext context) : SourceConnector
+{
+    private const int AlarmsShown = 5;
+    private static readonly TimeSpan IdlePause = TimeSpan.FromMilliseconds(100);
+    private readonly MirrorSettings _settings = new(context);
+
+    public override async IAsyncEnumerable<SourceBatch> ReadAsync(IReadOnlyDictionary<string, string> positions, [EnumeratorCancellation] CancellationToken ct)
+    {
+        using var there = new BrokerAdmin(_settings.Source);
+        var known = new MirrorPositions(positions);
+        var topics = new TopicMirror(there, context.Client.Admin, _settings, known);
+        var records = new RecordMirror(there, _settings, known);
+        var groups = new GroupMirror(there, context.Client.Admin, _settings);
+        while (true)
+        {
+            known.Batch = new();
+            var mirrored = await topics.AlignAsync(ct);
+            await groups.AlignAsync(mirrored, ct);
+            known.Alarm("groups", groups.Trouble is { } trouble ? context.Settings.WithoutSecrets(trouble) : null);
+            yield return known.Batch;
+            var alignedAt = context.Clock.GetTimestamp();
+            do
+            {
+                known.Batch = new();
+                await records.FillAsync(mirrored, ct);
+                if (known.Batch.Positions.Count > 0) yield return known.Batch;
+                else await Task.Delay(IdlePause, context.Clock, ct);
+            }
+            while (context.Clock.GetElapsedTime(alignedAt) < _settings.Interval && !groups.IsBehind);
+        }
+    }
+
+    public override async Task<ConnectorLag?> MeasureAsync(IReadOnlyDictionary<string, string> positions, CancellationToken ct)
+    {
+        using var there = new BrokerAdmin(_settings.Source);
+        var (known, topics) = (new MirrorPositions(positions), await _settings.TopicsAsync(there, ct));
+        var alarms = _settings.Unmatched(topics).Select(pattern => $"the source has no topic {pattern} yet").Concat(known.Alarms);
+        var alarm = string.Join("; ", alarms.Take(AlarmsShown)) is [_, ..] text ? text : null;
+        if (Partitions.Of(topics) is not [_, ..] partitions) return new(0, "records", alarm);
+        var (starts, ends) = (await there.OffsetsAsync(partitions, OffsetSpec.Earliest, ct: ct), await there.OffsetsAsync(partitions, Partitions.CommittedEnd, ct: ct));
+        return new(partitions.Sum(each => Math.Max(0, ends[each].Offset - (known.NextOf(each) ?? starts[each].Offset))), "records", alarm);
+    }
+}

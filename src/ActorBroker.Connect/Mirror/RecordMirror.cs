@@ -1,0 +1,64 @@
+using ActorBroker.Client;
+using ActorBroker.Log;
+using ActorBroker.Messages;
+
+namespace ActorBroker.Connect.Mirror;
+
+/// <summary>Fills batches with the committed records of the source, its partitions taking turns.</summary>
+internal sealed class RecordMirror(BrokerAdmin there, MirrorSettings settings, MirrorPositions positions)
+{
+    private const int ReadsAtOnce = 4;
+    private readonly Dictionary<TopicPartition, long> _servedAt = [];
+    private long _turn;
+
+    public async Task FillAsync(Dictionary<TopicPartition, MirroredPartition> mirrored, CancellationToken ct)
+    {
+        if (mirrored.Count == 0) return;
+        var ends = await there.OffsetsAsync(mirrored.Keys, Partitions.CommittedEnd, ct: ct);
+        TopicPartition[] due = [.. mirrored.Keys.Where(each => positions.NextOf(each) != ends[each].Offset).OrderBy(each => _servedAt.GetValueOrDefault(each))];
+        if (due.Length == 0) return;
+        var starts = await there.OffsetsAsync(due, OffsetSpec.Earliest, ct: ct);
+        foreach (var some in due.Chunk(ReadsAtOnce).TakeWhile(_ => !positions.Batch.IsFull))
+        {
+            var slices = await Task.WhenAll(some.Select(each => ReadAsync(mirrored[each], starts[each].Offset, ends[each].Offset, ct)));
+            foreach (var (partition, slice) in some.Zip(slices).TakeWhile(_ => !positions.Batch.IsFull))
+            {
+                positions[$"{partition}"] = $"{Add(slice, partition, mirrored[partition].Trail)}";
+                _servedAt[partition] = ++_turn;
+            }
+        }
+    }
+
+    private async Task<BatchSlice> ReadAsync(MirroredPartition mirrored, Offset start, Offset end, CancellationToken ct)
+    {
+        var partition = mirrored.There.Partition;
+        var next = positions.NextOf(partition) ?? start;
+        if (next < start && !settings.SkipsGaps)
+        {
+            throw new ConnectorException($"the source has deleted offsets {next} to {start.Value - 1} of {partition} before they were copied: the setting gaps = skip goes on without them");
+        }
+
+        try
+        {
+            return await mirrored.There.ReadAsync(Offset.Max(next, start), Partitions.SliceBytes, ct: ct);
+        }
+        catch (OffsetOutOfRangeException) when (next > end)
+        {
+            throw new ConnectorException($"{partition} ends at offset {end} at the source, and was copied up to {next}: "
+                + $"delete {mirrored.Here.Partition.Topic} here to have it copied anew, or name it in the setting exclude");
+        }
+    }
+
+    /// <returns>Where to go on.</returns>
+    private Offset Add(BatchSlice slice, TopicPartition partition, Trail trail)
+    {
+        foreach (var record in Partitions.RecordsOf(slice, partition))
+        {
+            if (positions.Batch.IsFull) return record.Offset;
+            if (trail.Extend(record.Headers, record.Offset) is not { } headers) continue;
+            positions.Batch.Add(new(partition.Topic, record.Key, record.Value) { Partition = partition.Partition, Headers = headers, Timestamp = record.Timestamp });
+        }
+
+        return slice.Next;
+    }
+}

@@ -1,0 +1,67 @@
+using System.Globalization;
+using System.Text.Json;
+using ActorBroker.Client;
+
+namespace ActorBroker.Connect.Mirror;
+
+/// <summary>Passes on what changes in the settings of topics. What somebody sets here stays until the same setting changes there.</summary>
+internal sealed class SettingsMirror(BrokerAdmin here, MirrorPositions positions)
+{
+    private const string Limit = "max.message.bytes";
+    private const int LimitMin = 16 * ByteSizes.MiB;
+
+    /// <summary>Also where they are the source's defaults: those of this cluster might delete what that one keeps.</summary>
+    private static readonly string[] Keeping = ["cleanup.policy", "retention.ms", "retention.bytes"];
+
+    /// <summary>Beginnings of names that are about a cluster's machines, or would change or refuse the records' times.</summary>
+    private static readonly string[] Local = ["min.insync.", "unclean.", "leader.", "follower.", "remote.", "local.", "message.timestamp."];
+
+    /// <param name="isFollowed">False for a copy that has records already, which another retention might delete.</param>
+    public void Begin(string topic, bool isFollowed) => positions[NameOf(topic)] = isFollowed ? "{}" : null;
+
+    /// <param name="entries">Null: the source does not tell them.</param>
+    public async Task AlignAsync(string topic, string copy, IReadOnlyList<ConfigEntry>? entries, CancellationToken ct)
+    {
+        if (positions[NameOf(topic)] is not { } stored) return;
+        positions.Alarm(NameOf(topic), entries is null ? $"the source does not tell the settings of {topic}: allow DescribeConfigs there" : null);
+        if (entries is null) return;
+        var (before, wanted) = (JsonSerializer.Deserialize<Dictionary<string, string>>(stored)!, Wanted(entries));
+        var changed = wanted.Keys.Union(before.Keys).Where(name => wanted.GetValueOrDefault(name) != before.GetValueOrDefault(name));
+        if (before.Count == 0)
+        {
+            changed = changed.Except((await here.DescribeConfigsAsync(copy, ct: ct)).Where(own => !own.IsDefault).Select(own => own.Name));
+        }
+
+        await AlterAsync(copy, [.. changed], wanted, ct);
+        positions[NameOf(topic)] = JsonSerializer.Serialize(wanted);
+    }
+
+    private static string NameOf(string topic) => $"settings {topic}";
+
+    private static Dictionary<string, string> Wanted(IReadOnlyList<ConfigEntry> entries)
+    {
+        var wanted = entries.Where(entry => entry.Value is not null && (entry.Source == ConfigSource.Topic || entry.Name == Limit || Keeping.Contains(entry.Name)))
+            .Where(entry => !Local.Any(start => entry.Name.StartsWith(start, StringComparison.Ordinal))).ToDictionary(entry => entry.Name, entry => entry.Value!);
+        wanted["message.timestamp.type"] = "CreateTime";
+        wanted["message.timestamp.after.max.ms"] = $"{long.MaxValue}";
+
+        // There the limit is about compressed records, which have a header less.
+        wanted[Limit] = $"{Math.Max(LimitMin, long.Parse(wanted.GetValueOrDefault(Limit, "0"), CultureInfo.InvariantCulture))}";
+        return wanted;
+    }
+
+    private async Task AlterAsync(string copy, string[] names, Dictionary<string, string> wanted, CancellationToken ct)
+    {
+        if (names.Length == 0) return;
+        try
+        {
+            await here.AlterConfigsAsync(copy, wanted.Where(each => names.Contains(each.Key)).ToDictionary(), [.. names.Except(wanted.Keys)], ct: ct);
+            foreach (var name in names) positions.Alarm($"{copy} {name}", null);
+        }
+        catch (BrokerException refusal) when (refusal.Error == SessionError.InvalidConfig)
+        {
+            if (names is [var only]) positions.Alarm($"{copy} {only}", wanted.ContainsKey(only) ? $"{only} is not mirrored: {refusal.Message}" : null);
+            else foreach (var name in names) await AlterAsync(copy, [name], wanted, ct);
+        }
+    }
+}

@@ -1,0 +1,64 @@
+using ActorBroker.Client;
+using ActorBroker.Log;
+using ActorBroker.Messages;
+
+namespace ActorBroker.Connect.Mirror;
+
+/// <summary>A partition at the source, and its copy.</summary>
+internal sealed record MirroredPartition(PartitionBatches There, PartitionBatches Here, Trail Trail);
+
+/// <summary>Sees that each topic of the source has its copy here, with as many partitions.</summary>
+internal sealed class TopicMirror(BrokerAdmin there, BrokerAdmin here, MirrorSettings settings, MirrorPositions positions)
+{
+    private readonly SettingsMirror _configs = new(here, positions);
+
+    /// <returns>By the partition at the source.</returns>
+    public async Task<Dictionary<TopicPartition, MirroredPartition>> AlignAsync(CancellationToken ct)
+    {
+        var (source, own) = ((await there.DescribeClusterAsync(ct: ct)).ClusterId, (await here.DescribeClusterAsync(ct: ct)).ClusterId);
+        if (source == own) throw new ConnectorException($"the setting from leads to this cluster itself, {own}: name brokers of the other one");
+        if ((positions["cluster"] ??= source) != source)
+        {
+            throw new ConnectorException($"the setting from leads to cluster {source}, and the positions are of {positions["cluster"]}: give that cluster a connector of its own");
+        }
+
+        var topics = await settings.TopicsAsync(there, ct);
+        Dictionary<TopicPartition, MirroredPartition> mirrored = [];
+        if (topics.Length == 0) return mirrored;
+        var configs = await there.DescribeConfigsAsync([.. topics.Select(topic => topic.Name)], ct: ct);
+        var copies = (await here.ListTopicsAsync(ct: ct)).ToDictionary(topic => topic.Name);
+        foreach (var topic in topics.Where(topic => topic.Partitions.Length > 0))
+        {
+            var name = settings.Route(topic.Name);
+            if (name.StartsWith("__", StringComparison.Ordinal)) throw new ConnectorException($"{topic.Name} is routed to {name}: names that begin with __ are the cluster's own");
+
+            // Two mirrors that rename would make empty copies of each other's copies without end.
+            if (!copies.TryGetValue(name, out var copy) && name != topic.Name && await IsUnusedAsync(there, topic, ct)) continue;
+            copy ??= await here.EnsureTopicAsync(new NewTopic(name, topic.Partitions.Length), ct);
+            var trail = new Trail(source, own, topic.Name, await PairAsync(topic, copy, ct), name);
+            if (copy.Partitions.Length < topic.Partitions.Length) await here.AddPartitionsAsync(name, topic.Partitions.Length, ct: ct);
+            await _configs.AlignAsync(topic.Name, name, configs.GetValueOrDefault(topic.Name), ct);
+            foreach (var partition in Partitions.Of(topic)) mirrored[partition] = new(new(there, partition), new(here, partition with { Topic = name }), trail);
+        }
+
+        return mirrored;
+    }
+
+    private static async Task<bool> IsUnusedAsync(BrokerAdmin admin, TopicDescription topic, CancellationToken ct) =>
+        (await admin.OffsetsAsync(Partitions.Of(topic), OffsetSpec.Latest, ct: ct)).Values.All(end => end.Offset == Offset.Zero);
+
+    /// <returns>The id that the topic had when its copy was begun; brokers before Kafka 2.8 have none.</returns>
+    private async Task<string> PairAsync(TopicDescription topic, TopicDescription copy, CancellationToken ct)
+    {
+        if (positions[$"topic {topic.Name}"]?.Split(' ') is [var id, var copyId] && copyId == $"{copy.Id}")
+        {
+            return id == $"{topic.Id}" || id == $"{Guid.Empty}" ? id : throw new ConnectorException(
+                $"topic {topic.Name} was deleted and created again at the source: delete {copy.Name} here to have it copied anew, or name it in the setting exclude");
+        }
+
+        positions[$"topic {topic.Name}"] = $"{topic.Id} {copy.Id}";
+        positions.ForgetOffsets(topic.Name);
+        _configs.Begin(topic.Name, isFollowed: await IsUnusedAsync(here, copy, ct));
+        return $"{topic.Id}";
+    }
+}
