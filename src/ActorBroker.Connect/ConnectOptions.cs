@@ -33,6 +33,12 @@ public sealed record ConnectOptions
         ["postgres"] = context => new Postgres.PostgresSource(context),
         ["sql"] = context => new Sql.SqlSink(context),
         ["lake"] = context => new Lake.LakeSink(context),
+        ["files"] = context => new Files.FileSource(context),
+        ["http-poll"] = context => new Http.PollSource(context),
+        ["http"] = context => new Http.WebhookSink(context),
+        ["elasticsearch"] = context => new Search.SearchSink(context),
+        ["opensearch"] = context => new Search.SearchSink(context),
+        ["mirror"] = context => new Mirror.MirrorSource(context),
     }.ToImmutableDictionary();
 
     /// <summary>With a kind of connector of one's own.</summary>
