@@ -21,9 +21,6 @@ public sealed class SourceBatch
     /// <summary>More would make it later, not cheaper.</summary>
     public bool IsFull => _records.Count + Rejections.Count >= RecordsEnough || _bytes >= BytesEnough;
 
-    /// <summary>Once it is stored: where each of <see cref="Records"/> is; null for a dead letter.</summary>
-    public IReadOnlyList<RecordMetadata?> Written { get; internal set; } = [];
-
     internal List<Rejection> Rejections { get; } = [];
 
     /// <param name="record">Its topic is created where it is missing.</param>

@@ -53,9 +53,8 @@ internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
         if (_description.Goal == ConnectorGoal.Pause) return;
         var (self, end) = (Self, _end.Token);
         Context.ActorOf(BackoffSupervisor.Props(Backoff
-            .OnFailure(Props.Create(() => new RunActor(_jobs, self, end)), "run", _site.Options.BackoffMin, _site.Options.BackoffMax, randomFactor: 0.2, maxNrOfRetries: -1)
-            .WithAutoReset(_site.Options.BackoffMax)
-            .WithSupervisorStrategy(new OneForOneStrategy(-1, -1, Decider.From(Directive.Restart), loggingEnabled: false))));
+            .OnStop(Props.Create(() => new RunActor(_jobs, self, end)), "run", _site.Options.BackoffMin, _site.Options.BackoffMax, randomFactor: 0.2, maxNrOfRetries: -1)
+            .WithAutoReset(_site.Options.BackoffMax)));
     }
 
     protected override void PostStop()

@@ -44,8 +44,7 @@ internal sealed class ConnectorLog(WorkerSite site, ConnectorDescription descrip
     }
 
     /// <param name="done">Records that the connector is further by.</param>
-    /// <returns>Where each of the records is.</returns>
-    public async Task<RecordMetadata[]> CommitAsync(
+    public async Task CommitAsync(
         IReadOnlyList<ProducerRecord<byte[], byte[]>> records, IReadOnlyList<Rejection> rejections, IDictionary<string, string?> positions, int done, CancellationToken ct)
     {
         List<ProducerRecord<byte[], byte[]>> all = [.. records];
@@ -57,16 +56,14 @@ internal sealed class ConnectorLog(WorkerSite site, ConnectorDescription descrip
             after = position is null ? after.Remove(name) : after.SetItem(name, position);
         }
 
-        RecordMetadata[] written = [];
         if (all.Count > 0)
         {
             await using var transaction = await _producer.BeginTransactionAsync(ct);
-            written = await Task.WhenAll(all.Select(record => _producer.SendAsync(record, ct))).WaitAsync(ct);
+            await Task.WhenAll(all.Select(record => _producer.SendAsync(record, ct))).WaitAsync(ct);
             await transaction.CommitAsync(ct);
         }
 
         tell(new Progressed(Positions = after, done, rejections.Count));
-        return written;
     }
 
     public ValueTask DisposeAsync() => _producer.DisposeAsync();

@@ -2,7 +2,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Connect.Running;
 
-/// <summary>One run of a connector. Fails when that does: its supervisor makes the next one.</summary>
+/// <summary>One run of a connector. Stops when that fails: its supervisor makes the next one.</summary>
 /// <param name="owner">The <see cref="ConnectorActor"/>.</param>
 internal sealed class RunActor(ConnectorJobs jobs, IActorRef owner, CancellationToken end) : UntypedActor
 {
@@ -18,7 +18,7 @@ internal sealed class RunActor(ConnectorJobs jobs, IActorRef owner, Cancellation
         if (message is RunFailed failed && !end.IsCancellationRequested)
         {
             owner.Tell(failed);
-            throw new ConnectorException(failed.Reason);
+            Context.Stop(Self);
         }
     }
 }

@@ -10,27 +10,26 @@ internal static class SourceRun
         await foreach (var batch in source.ReadAsync(log.Positions, ct))
         {
             var records = new List<ProducerRecord<byte[], byte[]>>(batch.Records.Count);
-            var places = new List<int?>(batch.Records.Count);
             foreach (var record in batch.Records)
             {
                 var (topic, key, value) = (transforms.Route(record.Topic), record.Key, record.Value);
                 var isForAll = record.Partition == SourceBatch.AllPartitions;
-                var (partitions, bytesMax) = await log.TopicAsync(topic, isFresh: isForAll, ct);
                 var problem = transforms.Apply(ref key, ref value);
-                if (SourceBatch.BytesOf(key, value, record.Headers) is var bytes && bytes > bytesMax)
+                var bytes = SourceBatch.BytesOf(key, value, record.Headers);
+                var (partitions, bytesMax) = await log.TopicAsync(topic, isFresh: isForAll, ct);
+                if (bytes > bytesMax) bytesMax = (await log.TopicAsync(topic, isFresh: true, ct)).BytesMax;
+                if (bytes > bytesMax)
                 {
                     problem ??= $"it has {bytes} bytes, and the topic takes {bytesMax} (max.message.bytes)";
                 }
 
-                places.Add(problem is null ? records.Count : null);
                 var changed = record with { Topic = topic, Key = key, Value = value };
                 if (problem is not null) batch.Rejections.Add(new Rejection(key, value, record.Headers ?? [], topic, problem));
                 else if (isForAll) records.AddRange(Enumerable.Range(0, partitions).Select(partition => changed with { Partition = partition }));
                 else records.Add(changed);
             }
 
-            var written = await log.CommitAsync(records, batch.Rejections, batch.Positions, records.Count, ct);
-            batch.Written = places.ConvertAll(place => place is { } index ? written[index] : (RecordMetadata?)null);
+            await log.CommitAsync(records, batch.Rejections, batch.Positions, records.Count, ct);
         }
     }
 }

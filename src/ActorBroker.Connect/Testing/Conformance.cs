@@ -62,7 +62,6 @@ public static class Conformance
         {
             await foreach (var batch in source.ReadAsync(positions.ToDictionary(), ct))
             {
-                batch.Written = [.. batch.Records.Select((record, place) => new RecordMetadata(new(record.Topic, 0), new Offset(records.Count + place), 0))];
                 records.AddRange(batch.Records.Select(record => $"{record.Topic} {Convert.ToHexString(record.Key ?? [])} {Convert.ToHexString(record.Value ?? [])}"));
                 foreach (var (name, position) in batch.Positions)
                 {
