@@ -6,11 +6,14 @@ public sealed record StreamOptions
     /// <summary>From one commit to the next. With <see cref="Topology.ExactlyOnce"/>, others see results that much later.</summary>
     public TimeSpan CommitInterval { get; init; } = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>A name that this process keeps over restarts, and no other one has. In reports it is known by it.</summary>
+    /// <summary>A name that this process keeps over restarts, and no other one has. In reports it is known by it. When another one starts with the same, this one ends with a <see cref="Client.ProducerFencedException"/>.</summary>
     public string? InstanceId { get; init; }
 
     /// <summary>How long a transaction may take: longer than the processing of one record and a commit.</summary>
     public TimeSpan TransactionTimeout { get; init; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>An operator that has one record for so long is given up: the run ends with a <see cref="StreamException"/>, and others get its partitions. Once the run is asked to stop, five seconds at most.</summary>
+    public TimeSpan OperatorTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>Where stores are kept: in RocksDB, with no more in memory than is used, and a process that starts again reads only what has changed since. A folder of this process' own. Null: in memory.</summary>
     public string? StateFolder { get; init; }

@@ -7,8 +7,6 @@ namespace ActorBroker.Streams.Running;
 /// <summary>Runs a topology, and begins again from the last commit after what may pass.</summary>
 internal static class StreamRunner
 {
-    private const int ContestMax = 4;
-    private static readonly TimeSpan ContestTime = TimeSpan.FromMinutes(2);
     private static readonly BackoffSettings Pauses = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(10));
 
     public static async Task RunAsync(Topology topology, ActorSystem system, StreamOptions options, CancellationToken ct)
@@ -24,33 +22,9 @@ internal static class StreamRunner
             }
 
             await using var stores = options.Stores?.Open(topology, topics, client, options.Clock);
-            var fencedAt = new Queue<long>();
-            for (var pause = Pauses.Min; ; pause = Pauses.After(pause))
-            {
-                var began = options.Clock.GetTimestamp();
-                try
-                {
-                    await using var worker = new StreamWorker(topology, topics, client, options, log);
-                    await worker.RunAsync(ct).ConfigureAwait(false);
-                    return;
-                }
-                catch (BrokerException passing) when (passing.IsRetriable || passing is ProducerFencedException)
-                {
-                    if (passing is ProducerFencedException && options.InstanceId is { } id && IsContested(fencedAt, options.Clock))
-                    {
-                        throw new ProducerFencedException($"Topology {topology.Name}: another process has InstanceId '{id}', too, or transactions take longer than {options.TransactionTimeout}. {passing.Message}", passing);
-                    }
+            await (options.InstanceId is { } id ? new InstanceClaim(topology, id, client, options.Clock).HoldAsync(Work, ct) : Work(ct)).ConfigureAwait(false);
 
-                    log.Warning("{0} begins again from its last commit: {1}", topology.Name, passing.Message);
-                }
-
-                if (options.Clock.GetElapsedTime(began) > Pauses.Max)
-                {
-                    pause = Pauses.Min;    // it has worked since the last failure
-                }
-
-                await Task.Delay(pause, options.Clock, ct).ConfigureAwait(false);
-            }
+            Task Work(CancellationToken end) => WorkAsync(() => new StreamWorker(topology, topics, client, options, log, end), topology.Name, options.Clock, log, end);
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {
@@ -58,15 +32,28 @@ internal static class StreamRunner
         }
     }
 
-    /// <summary>Once in a while a transaction takes too long. Two processes of one name shut each other out again and again.</summary>
-    private static bool IsContested(Queue<long> fencedAt, TimeProvider clock)
+    private static async Task WorkAsync(Func<StreamWorker> newWorker, string name, TimeProvider clock, ILoggingAdapter log, CancellationToken ct)
     {
-        fencedAt.Enqueue(clock.GetTimestamp());
-        while (clock.GetElapsedTime(fencedAt.Peek()) > ContestTime)
+        for (var pause = Pauses.Min; ; pause = Pauses.After(pause))
         {
-            fencedAt.Dequeue();
-        }
+            var began = clock.GetTimestamp();
+            try
+            {
+                await using var worker = newWorker();
+                await worker.RunAsync().ConfigureAwait(false);
+                return;
+            }
+            catch (BrokerException passing) when (passing.IsRetriable || passing is ProducerFencedException)
+            {
+                log.Warning("{0} begins again from its last commit: {1}", name, passing.Message);
+            }
 
-        return fencedAt.Count >= ContestMax;
+            if (clock.GetElapsedTime(began) > Pauses.Max)
+            {
+                pause = Pauses.Min;    // it has worked since the last failure
+            }
+
+            await Task.Delay(pause, clock, ct).ConfigureAwait(false);
+        }
     }
 }

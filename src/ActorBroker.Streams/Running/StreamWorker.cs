@@ -53,9 +53,10 @@ internal sealed class StreamWorker : IAsyncDisposable
     private readonly CancellationTokenSource _ended = new();
     private readonly TaskCompletionSource _over = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Func<TopicPartition, bool> _isAtEnd;
+    private readonly CancellationToken _stopping;
     private RecordFeed? _feed;
     private Task? _called;
-    private CancellationToken _stopping;
+    private Task _loop = Task.CompletedTask;
     private long _committedAt;
     private int _turns;
 
@@ -63,9 +64,9 @@ internal sealed class StreamWorker : IAsyncDisposable
     private bool _hasManyChanges;
 
     /// <param name="topics">Of stores.</param>
-    public StreamWorker(Topology topology, IReadOnlyDictionary<string, TopicDescription> topics, BrokerClient client, StreamOptions options, ILoggingAdapter log)
+    public StreamWorker(Topology topology, IReadOnlyDictionary<string, TopicDescription> topics, BrokerClient client, StreamOptions options, ILoggingAdapter log, CancellationToken stopping)
     {
-        (_topology, _topics, _client, _options, _log) = (topology, topics, client, options, log);
+        (_topology, _topics, _client, _options, _log, _stopping) = (topology, topics, client, options, log, stopping);
         var member = options.InstanceId ?? options.NewId().ToString("N");
         _folder = options.StateFolder is { } path ? StateFolder.Open(path, options.Clock) : null;
         _globals = new GlobalFeed(client, topology.Globals);
@@ -73,7 +74,7 @@ internal sealed class StreamWorker : IAsyncDisposable
         _standby = options.IsStandby ? new StandbyFeed(client, options.Clock, log) : null;
         _formerOwners = topology.IsExactlyOnce ? new FormerOwners(topology, client, member, options.Clock, log) : null;
         _outlet = new StreamOutlet(topology, member, client, options);
-        _watch = new HangWatch(log, options.Clock);
+        _watch = new HangWatch(log, options, stopping);
         _sweep = new ReadRecordsSweep(topology, client, options, log);
         _reporter = new MemberReporter(topology, member, client, options, log);
         _consumer = client.CreateConsumer(new ConsumerOptions<byte[], byte[]>
@@ -93,9 +94,11 @@ internal sealed class StreamWorker : IAsyncDisposable
 
     private long NowMs => (long)_options.Clock.GetElapsedTime(0).TotalMilliseconds;
 
-    public async Task RunAsync(CancellationToken ct)
+    /// <summary>Until it is stopped, or fails, or an operator holds its loop for too long.</summary>
+    public Task RunAsync() => Task.WhenAny(_watch.GivenUp, _loop = LoopAsync(_stopping)).Unwrap();
+
+    private async Task LoopAsync(CancellationToken ct)
     {
-        _stopping = ct;
         await _outlet.BeginAsync(ct).ConfigureAwait(false);
         await _globals.BeginAsync(apply => CallAsync(() =>
         {
@@ -160,8 +163,15 @@ internal sealed class StreamWorker : IAsyncDisposable
             await _standby.DisposeAsync().ConfigureAwait(false);
         }
 
-        _folder?.Dispose();
+        _ = CloseFolderAsync();
         _ended.Dispose();
+    }
+
+    /// <summary>At once, unless an operator was given up: that one may yet return, and look into its stores.</summary>
+    private async Task CloseFolderAsync()
+    {
+        await _loop.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _folder?.Dispose();
     }
 
     private async Task WatchSendersAsync()
@@ -240,8 +250,11 @@ internal sealed class StreamWorker : IAsyncDisposable
             for (; count < RoundMax && !(count > 0 && IsCommitDue) && run.Next(_isAtEnd, now) is { } inbox; count++)
             {
                 var record = inbox.Records.Dequeue();
-                _watch.Begin(run.Task);
-                run.Task.Process(record);
+                using (_watch.Begin(run.Task))
+                {
+                    run.Task.Process(record);
+                }
+
                 _oversize.Processed(run.Task, record);
                 inbox.Next = record.Offset + 1;
                 _hasManyChanges |= run.Task.ChangeCount >= ChangesMax;
@@ -260,12 +273,15 @@ internal sealed class StreamWorker : IAsyncDisposable
             }
             else if (run.Task.HasClocks && run.IsIdle && Array.TrueForAll(run.Inboxes, inbox => _isAtEnd(inbox.Partition)))
             {
-                run.Clock.Idle(run.Task, NowMs);
+                using (_watch.Begin(run.Task))
+                {
+                    run.Clock.Idle(run.Task, NowMs);
+                }
+
                 Send(run.Task);
             }
         }
 
-        _watch.End();
         return isBusy;
     }
 

@@ -31,7 +31,7 @@ internal sealed class TopicPlan
             .Select(store => new NewTopic(store.Topic, CountOf(store.Part.Root), Configs: new Dictionary<string, string> { ["cleanup.policy"] = "compact" }));
         var forms = new NewTopic(_topology.FormsTopic, 1, Configs: new Dictionary<string, string> { ["cleanup.policy"] = "compact" });
         var members = new NewTopic(_topology.MembersTopic, 1, Configs: new Dictionary<string, string> { ["cleanup.policy"] = "compact,delete", ["retention.ms"] = "3600000" });
-        return keyed.Append(members).Concat(changelogs).Concat(_topology.OwnSinks.Select(topic => new NewTopic(topic))).Concat(_topology.Stores.Exists(store => !store.IsSource) ? [forms] : []);
+        return keyed.Append(members).Concat(changelogs).Concat(_topology.OwnSinks.Select(topic => new NewTopic(topic))).Append(forms);
     }
 
     /// <returns>The topics of stores.</returns>

@@ -16,7 +16,6 @@ internal sealed class StreamTask
     private readonly TaskScope _scope;
     private readonly Dictionary<string, (Action<Arrived> Take, Sender Self, bool IsOwn)> _sources;
     private readonly Dictionary<string, SenderTimes> _senders = [];
-    private (TopicPartition Partition, Offset Offset) _inHand;
     private (Arrived Record, Exception Cause)? _refused;
     private long _aheadFromMs = long.MinValue;
 
@@ -45,7 +44,10 @@ internal sealed class StreamTask
     public bool HasClocks => _scope.Clocks.Count > 0;
 
     /// <summary>Where it is, for people; from any thread, and then perhaps not quite true.</summary>
-    public string Whereabouts => $"{_scope.Operator}, {_inHand.Partition} at offset {_inHand.Offset}";
+    public (string Operator, TopicPartition Partition, Offset Offset) Whereabouts => (_scope.Operator, _scope.InHand.Partition, _scope.InHand.Offset);
+
+    /// <summary>Grows as long as its operators return; from any thread.</summary>
+    public long StepCount => _scope.StepCount;
 
     /// <summary>What is to be written, in order. Who has written it clears the list.</summary>
     public List<Outgoing> Output => _scope.Output;
@@ -96,7 +98,6 @@ internal sealed class StreamTask
     /// <exception cref="StreamException">An operator does not take it, and the topology has no dead letters. Nothing of it stays.</exception>
     public void Process(Arrived record)
     {
-        _inHand = (record.From, record.Offset);
         _scope.Begin();
         _scope.Operator = record.From.Topic;
         var source = _sources[record.From.Topic];

@@ -46,6 +46,12 @@ internal sealed class TaskScope(Topology topology, int partition, Func<StoreNode
     /// <summary>Where the event in hand is.</summary>
     public string Operator { get; set; } = "";
 
+    /// <summary>Where it has come from. A result that time has brought has its store, and no offset.</summary>
+    public (TopicPartition Partition, Offset Offset) InHand { get; set; }
+
+    /// <summary>Grows with each record, and each result that time brings.</summary>
+    public long StepCount { get; private set; }
+
     public StateStore Store(StoreNode node)
     {
         if (!Stores.TryGetValue(node, out var store))
@@ -81,6 +87,7 @@ internal sealed class TaskScope(Topology topology, int partition, Func<StoreNode
     /// <summary>Before a record, or time that passes, and all that either brings about.</summary>
     public void Begin()
     {
+        StepCount++;
         _before = (Output.Count, TimeMs);
         foreach (var store in Stores.Values)
         {
@@ -92,6 +99,8 @@ internal sealed class TaskScope(Topology topology, int partition, Func<StoreNode
     /// <exception cref="StreamException">The topology has no dead letters. Nothing has happened since <see cref="Begin"/>: windows that have closed are open again, for who comes next.</exception>
     public void Attempt(in Arrived record, Action<Arrived> work)
     {
+        StepCount++;
+        InHand = (record.From, record.Offset);
         var written = Output.Count;
         if (topology.DeadLetterTopic is not null)
         {

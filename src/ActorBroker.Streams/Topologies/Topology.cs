@@ -46,7 +46,7 @@ public sealed partial class Topology
     /// <summary>Topics that it writes for others.</summary>
     internal HashSet<string> Sinks { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Says in which form the content of stores is.</summary>
+    /// <summary>Says in which form the content of stores is, and which run is the newest of its name.</summary>
     internal string FormsTopic => $"{Name}-topology";
 
     /// <summary>Says who runs it, and what they have.</summary>
@@ -121,13 +121,15 @@ public sealed partial class Topology
     /// <summary>Runs it, until it is stopped. All who run the same topology, in this process or in others, share its partitions: to use more cores, run it several times.</summary>
     /// <param name="system">Its client has the addresses of the brokers.</param>
     /// <param name="ct">Stops it in order: what is processed is committed.</param>
-    /// <exception cref="StreamException">An operator does not take a record, and there are no dead letters. It begins with this record when it is run again.</exception>
+    /// <exception cref="StreamException">An operator does not take a record, and there are no dead letters; or it does not return. The record comes again in the next run.</exception>
     /// <exception cref="BrokerException">A topic does not exist, or the brokers refuse what it needs. What may pass is tried again.</exception>
     /// <exception cref="InvalidOperationException">Topics that are joined have different numbers of partitions.</exception>
     public Task RunAsync(ActorSystem system, StreamOptions? options = null, CancellationToken ct = default)
     {
         ArgumentNullException.ThrowIfNull(system);
-        return StreamRunner.RunAsync(this, system, options ?? new StreamOptions(), ct);
+        options ??= new StreamOptions();
+        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(options.OperatorTimeout, TimeSpan.Zero);
+        return StreamRunner.RunAsync(this, system, options, ct);
     }
 
     /// <summary>The operators, one a line, in the order in which they were built.</summary>

@@ -36,6 +36,59 @@ public sealed class TakeoverTests(StreamNode node) : IClassFixture<StreamNode>
         await Outcome(running);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_operator_that_does_not_return_is_named_and_another_member_goes_on(bool isStopped)
+    {
+        var (from, to) = (await node.NewTopicAsync(), await node.NewTopicAsync());
+        using var release = new ManualResetEventSlim();
+        var hangs = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var topology = new Topology($"hangs-{from}").ExactlyOnce();
+        topology.Stream<string, string>(from).Where(e => e.Value != "3" || !hangs.TrySetResult() || release.Wait(Timeout.Infinite)).Count("counted").To(to);
+        await node.FillAsync(from, 5);
+        var folder = Directory.CreateTempSubdirectory("actorbroker-state-").FullName;
+        using var stopFirst = new CancellationTokenSource();
+        var first = topology.RunAsync(node.System, new StreamOptions { StateFolder = folder, OperatorTimeout = TimeSpan.FromSeconds(isStopped ? 3600 : 5) }, stopFirst.Token);
+        await Outcome(hangs.Task);
+        await (isStopped ? stopFirst.CancelAsync() : Task.CompletedTask);
+
+        var failure = await Assert.ThrowsAsync<StreamException>(() => Outcome(first));
+        Assert.Equal(("where", new TopicPartition(from, 0), new Offset(3)), (failure.Operator, failure.Partition, failure.Offset));
+        using var stop = new CancellationTokenSource();
+        var running = topology.RunAsync(node.System, ct: stop.Token);
+        await Eventually.TrueAsync(async () => (await node.ReadAsync<string, long>(to)).Length >= 5);
+
+        release.Set();    // it goes on into its store, and no further
+        await Eventually.TrueAsync(() => Xunit.Record.Exception(() => StateFolder.Open(folder, TimeProvider.System).Dispose()) is null);
+        await stop.CancelAsync();
+        await Outcome(running);
+        Assert.Equal([1, 1, 1, 1, 1], (await node.ReadAsync<string, long>(to)).Select(count => count.Value));
+        Directory.Delete(folder, recursive: true);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Of_two_with_one_instance_id_the_older_one_ends(bool isExactlyOnce)
+    {
+        var (from, to) = (await node.NewTopicAsync(2), await node.NewTopicAsync());
+        var topology = isExactlyOnce ? new Topology($"twice-{from}").ExactlyOnce() : new Topology($"twice-{from}");
+        topology.Stream<string, string>(from).To(to);
+        using var stop = new CancellationTokenSource();
+        var older = topology.RunAsync(node.System, new StreamOptions { InstanceId = "one" }, stop.Token);
+        await node.FillAsync(from, 10, i => i % 2);
+        await Eventually.TrueAsync(async () => await node.CommittedAsync(topology.Name, from) == 10);
+
+        var newer = topology.RunAsync(node.System, new StreamOptions { InstanceId = "one" }, stop.Token);
+        Assert.Contains("InstanceId 'one'", (await Assert.ThrowsAsync<ProducerFencedException>(() => Outcome(older))).Message, StringComparison.Ordinal);
+        var other = topology.RunAsync(node.System, new StreamOptions { InstanceId = "other" }, stop.Token);
+        await node.FillAsync(from, 10, i => i % 2);
+        await Eventually.TrueAsync(async () => await node.CommittedAsync(topology.Name, from) == 20);
+        await stop.CancelAsync();
+        await Outcome(Task.WhenAll(newer, other));
+    }
+
     [Fact]
     public async Task A_standby_follows_a_store_until_it_is_told_to_let_go()
     {
