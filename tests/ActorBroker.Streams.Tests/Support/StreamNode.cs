@@ -38,9 +38,11 @@ public sealed class StreamNode : IAsyncLifetime
     }
 
     /// <summary>Another application.</summary>
-    public ActorSystem NewSystem(string clientId = "app") => ActorSystem.Create("app", $$"""
+    public ActorSystem NewSystem(string clientId = "app") => NewSystem(Bootstrap, clientId);
+
+    public static ActorSystem NewSystem(string bootstrap, string clientId) => ActorSystem.Create("app", $$"""
         akka { loglevel = OFF, stdout-loglevel = OFF }
-        actorbroker.client { client-id = {{clientId}}, contact-points = ["{{_node!.Bootstrap}}"], consumer { heartbeat-interval = 50ms } }
+        actorbroker.client { client-id = {{clientId}}, contact-points = ["{{bootstrap}}"], consumer { heartbeat-interval = 50ms } }
         """);
 
     public static Task<T> Outcome<T>(Task<T> task) => task.WaitAsync(Patience);
