@@ -86,6 +86,38 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
     public EventTable<TKey, TOut> LeftJoin<TOtherKey, TOther, TOut>(string name, EventTable<TOtherKey, TOther> other, Func<TValue, TOtherKey?> key, Func<TValue, TOther?, TOut> join) =>
         Join(name, other, key, join, isLeft: true);
 
+    /// <summary>Brings its values together by another key, by way of a topic of the topology's own: users by their city, who may move.</summary>
+    /// <param name="group">Of a key and its value, the same each time; null: they are in none.</param>
+    /// <param name="name">Of that topic, TOPOLOGY-NAME-repartition: one that stays when the topology grows. Null: its number.</param>
+    public GroupedTable<TGroup, TValue> GroupBy<TGroup>(Func<TKey, TValue, TGroup?> group, string? name = null)
+    {
+        var topology = Changes.Topology;
+        var what = topology.Tell($"group {Store.Name}");
+        var moves = new EventStream<TGroup, GroupChange>(topology, Changes.Part, topology.SerdeOf<TGroup>());
+        _followers.Add(scope =>
+        {
+            var next = moves.Open(scope);
+            return (byte[] _, byte[]? before, byte[]? value, in Event<TKey, TValue> e) =>
+            {
+                scope.Operator = what;
+                var (from, to) = (GroupOf(e.Key, before), GroupOf(e.Key, value));
+                var stays = from is not null && to is not null && from.AsSpan().SequenceEqual(to);
+                if (from is not null && !stays)
+                {
+                    next(new(moves.Key.Read(from), new GroupChange(before, null), e.TimestampMs) { Headers = e.Headers });
+                }
+
+                if (to is not null)
+                {
+                    next(new(moves.Key.Read(to), new GroupChange(stays ? before : null, value), e.TimestampMs) { Headers = e.Headers });
+                }
+            };
+        });
+        return new GroupedTable<TGroup, TValue>(moves.KeyBy(move => move.Key, name), Value);
+
+        byte[]? GroupOf(TKey key, byte[]? value) => value is null ? null : moves.Key.Write(group(key, Value.Read(value))!);
+    }
+
     /// <summary>Deletes keys that have not changed for so long, by the time of the events, or a little later: a table of what comes and goes does not grow for ever.</summary>
     /// <exception cref="InvalidOperationException">The table is a topic: it has what that has.</exception>
     public EventTable<TKey, TValue> Expire(TimeSpan after)

@@ -3,7 +3,8 @@ using ActorBroker.Streams.Windows;
 namespace ActorBroker.Streams;
 
 /// <summary>Events that are collected by key and session.</summary>
-/// <remarks>A session tells its result once, when it is over; as its <see cref="Windowed{TKey}.End"/> it has the time of its last event. For time and late events, see <see cref="WindowedStream{TKey, TValue}"/>.</remarks>
+/// <remarks>A session tells its result once, when it is over; as its <see cref="Windowed{TKey}.End"/> it has the time of its last event. With <see cref="Emit.OnUpdate"/> it tells
+/// one with each event instead, which replaces all earlier ones of the key that lie within its time. For time and late events, see <see cref="WindowedStream{TKey, TValue}"/>.</remarks>
 public sealed class SessionStream<TKey, TValue>
 {
     private readonly EventStream<TKey, TValue> _events;
@@ -16,21 +17,21 @@ public sealed class SessionStream<TKey, TValue>
     }
 
     /// <summary>How many events each session has.</summary>
-    /// <inheritdoc cref="Aggregate{TState}(string, TState, Func{TState, TValue, TState}, Func{TState, TState, TState})"/>
-    public EventStream<Windowed<TKey>, long> Count(string name) => Aggregate(name, 0L, static (count, _) => count + 1, static (one, other) => one + other);
+    /// <inheritdoc cref="Aggregate{TState}(string, TState, Func{TState, TValue, TState}, Func{TState, TState, TState}, Emit)"/>
+    public EventStream<Windowed<TKey>, long> Count(string name, Emit emit = Emit.OnClose) => Aggregate(name, 0L, static (count, _) => count + 1, static (one, other) => one + other, emit);
 
     /// <summary>Brings all values of a session together in one.</summary>
-    /// <inheritdoc cref="Aggregate{TState}(string, TState, Func{TState, TValue, TState}, Func{TState, TState, TState})"/>
-    public EventStream<Windowed<TKey>, TValue> Reduce(string name, Func<TValue, TValue, TValue> reduce) => Aggregate(name, reduce, reduce, static value => value);
+    /// <inheritdoc cref="Aggregate{TState}(string, TState, Func{TState, TValue, TState}, Func{TState, TState, TState}, Emit)"/>
+    public EventStream<Windowed<TKey>, TValue> Reduce(string name, Func<TValue, TValue, TValue> reduce, Emit emit = Emit.OnClose) => Aggregate(name, reduce, reduce, static value => value, emit);
 
     /// <summary>Collects the events of each session, one after the other.</summary>
     /// <param name="name">Of the store, which keeps its content when the topology changes.</param>
     /// <param name="seed">Of a session that begins.</param>
     /// <param name="merge">Makes one result of two, the older one first: an event has come late, and closed the gap between two sessions.</param>
-    public EventStream<Windowed<TKey>, TState> Aggregate<TState>(string name, TState seed, Func<TState, TValue, TState> add, Func<TState, TState, TState> merge) =>
-        Aggregate(name, add, merge, _events.Topology.SerdeOf<TState>().First(seed, add));
+    public EventStream<Windowed<TKey>, TState> Aggregate<TState>(string name, TState seed, Func<TState, TValue, TState> add, Func<TState, TState, TState> merge, Emit emit = Emit.OnClose) =>
+        Aggregate(name, add, merge, _events.Topology.SerdeOf<TState>().First(seed, add), emit);
 
-    private EventStream<Windowed<TKey>, TState> Aggregate<TState>(string name, Func<TState, TValue, TState> add, Func<TState, TState, TState> merge, Func<TValue, TState> first)
+    private EventStream<Windowed<TKey>, TState> Aggregate<TState>(string name, Func<TState, TValue, TState> add, Func<TState, TState, TState> merge, Func<TValue, TState> first, Emit emit)
     {
         var topology = _events.Topology;
         var store = topology.AddStore(name, _events.Part, "session", $"sessions, with one {topology.SerdeOf<TState>().Form} for each {_events.Key.Form}", isOrdered: true);
@@ -38,7 +39,7 @@ public sealed class SessionStream<TKey, TValue>
         var results = new EventStream<Windowed<TKey>, TState>(topology, _events.Part, topology.SerdeOf<Windowed<TKey>>());
         _events.AddWithLate(name, scope =>
         {
-            var sessions = new SessionMachine<TKey, TValue, TState>(scope, scope.Store(store), _window, _events.Key, collecting, merge, results.Open(scope));
+            var sessions = new SessionMachine<TKey, TValue, TState>(scope, scope.Store(store), _window, _events.Key, collecting, merge, results.Open(scope)) { Emit = emit };
             return sessions.Take;
         });
         return results;

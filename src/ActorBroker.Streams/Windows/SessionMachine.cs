@@ -34,6 +34,8 @@ internal sealed class SessionMachine<TKey, TValue, TState>
         StoredTime.Keep(scope, store, Load);
     }
 
+    public required Emit Emit { get; init; }
+
     /// <returns>False: its session is closed.</returns>
     public bool Take(byte[] key, in Event<TKey, TValue> e)
     {
@@ -56,8 +58,14 @@ internal sealed class SessionMachine<TKey, TValue, TState>
         }
 
         var to = KeyThenTime(key, start);
-        _store.Put(to, ValueOf(end, _collecting.Write(near.Count == 0 ? _collecting.First(e.Value) : _collecting.Add(joined!, e.Value))));
+        var result = near.Count == 0 ? _collecting.First(e.Value) : _collecting.Add(joined!, e.Value);
+        _store.Put(to, ValueOf(end, _collecting.Write(result)));
         _ends.Enqueue(to, end);
+        if (Emit == Emit.OnUpdate)
+        {
+            _next(new Event<Windowed<TKey>, TState>(new Windowed<TKey>(e.Key, start, end), result, end) { Headers = e.Headers });
+        }
+
         return true;
     }
 
@@ -72,6 +80,11 @@ internal sealed class SessionMachine<TKey, TValue, TState>
             }
 
             _store.Put(at, null);
+            if (Emit == Emit.OnUpdate)
+            {
+                continue;
+            }
+
             _scope.Operator = _store.Name;
             var ((key, start), result) = (Split(at), value[sizeof(long)..]);
             _scope.AttemptResult(_store.Name, key, result, end, () =>

@@ -36,6 +36,20 @@ public sealed class SessionTests
         Assert.Equal("a c b", Assert.Single(driver.Read<Windowed<string>, string>("sessions")).Value);
     }
 
+    [Fact]
+    public void With_each_event_a_session_tells_its_result_so_far_and_nothing_when_it_is_over()
+    {
+        var topology = new Topology("visits");
+        topology.Stream<string, string>("pages").Window(Sessions.Of(TimeSpan.FromSeconds(30)).Grace(TimeSpan.FromSeconds(60))).Count("counted", Emit.OnUpdate).To("sessions");
+        var driver = new TopologyDriver(topology, start: Start);
+        Visit(driver, 0, "a");
+        Visit(driver, 50, "c");
+        driver.Restart();
+        Visit(driver, 25, "b");
+        driver.Advance(TimeSpan.FromHours(1));
+        Assert.Equal([(0, 0, 1L), (50, 50, 1L), (0, 50, 3L)], driver.Read<Windowed<string>, long>("sessions").Select(e => (e.Key.Start.Second, e.Key.End.Second, e.Value)));
+    }
+
     /// <summary>Any order within the grace period gives what a plain calculation gives.</summary>
     [Fact]
     public void Sessions_are_those_that_a_plain_calculation_finds()
