@@ -18,5 +18,6 @@ public readonly record struct Event<TKey, TValue>(TKey Key, TValue Value, long T
 
     public DateTimeOffset Timestamp => DateTimeOffset.FromUnixTimeMilliseconds(TimestampMs);
 
-    internal Event<TKey, T> With<T>(T value) => new(Key, value, TimestampMs) { Headers = Headers };
+    /// <summary>Another value, with the key, time and headers of this one.</summary>
+    public Event<TKey, T> With<T>(T value) => new(Key, value, TimestampMs) { Headers = Headers };
 }

@@ -24,7 +24,7 @@ internal static class StreamRunner
             await using var stores = options.Stores?.Open(topology, topics, client, options.Clock);
             await (options.InstanceId is { } id ? new InstanceClaim(topology, id, client, options.Clock).HoldAsync(Work, ct) : Work(ct)).ConfigureAwait(false);
 
-            Task Work(CancellationToken end) => WorkAsync(() => new StreamWorker(topology, topics, client, options, log, end), topology.Name, options.Clock, log, end);
+            Task Work(CancellationToken end) => WorkAsync(() => new StreamWorker(topology, topics, system, options, log, end), topology.Name, options.Clock, log, end);
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {

@@ -7,7 +7,9 @@ using ActorBroker.Streams.Queries;
 using ActorBroker.Streams.State;
 using ActorBroker.Streams.Tasks;
 using ActorBroker.Streams.Topologies;
+using Akka.Actor;
 using Akka.Event;
+using Akka.Streams;
 
 namespace ActorBroker.Streams.Running;
 
@@ -31,6 +33,7 @@ internal sealed class StreamWorker : IAsyncDisposable
     private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(5);
 
     private readonly Topology _topology;
+    private readonly ActorSystem _system;
     private readonly BrokerClient _client;
     private readonly StreamOptions _options;
     private readonly ILoggingAdapter _log;
@@ -60,13 +63,17 @@ internal sealed class StreamWorker : IAsyncDisposable
     private long _committedAt;
     private int _turns;
 
-    /// <summary>Of a task's stores. They are sent with the next commit, and all at once.</summary>
+    /// <summary>Of a task's stores, or events for its flows. They are sent with the next commit, and all at once.</summary>
     private bool _hasManyChanges;
 
+    /// <summary>Positions are ahead of results: nothing may be committed if the flow fails.</summary>
+    private bool _isInFlow;
+
     /// <param name="topics">Of stores.</param>
-    public StreamWorker(Topology topology, IReadOnlyDictionary<string, TopicDescription> topics, BrokerClient client, StreamOptions options, ILoggingAdapter log, CancellationToken stopping)
+    public StreamWorker(Topology topology, IReadOnlyDictionary<string, TopicDescription> topics, ActorSystem system, StreamOptions options, ILoggingAdapter log, CancellationToken stopping)
     {
-        (_topology, _topics, _client, _options, _log, _stopping) = (topology, topics, client, options, log, stopping);
+        var client = BrokerClient.Get(system);
+        (_topology, _topics, _system, _client, _options, _log, _stopping) = (topology, topics, system, client, options, log, stopping);
         var member = options.InstanceId ?? options.NewId().ToString("N");
         _folder = options.StateFolder is { } path ? StateFolder.Open(path, options.Clock) : null;
         _globals = new GlobalFeed(client, topology.Globals);
@@ -134,7 +141,7 @@ internal sealed class StreamWorker : IAsyncDisposable
                 }
             }
         }
-        catch (StreamException)
+        catch (StreamException) when (!_isInFlow)
         {
             await StopAsync().ConfigureAwait(false);    // it begins with the record that has failed, and not before
             throw;
@@ -257,7 +264,7 @@ internal sealed class StreamWorker : IAsyncDisposable
 
                 _oversize.Processed(run.Task, record);
                 inbox.Next = record.Offset + 1;
-                _hasManyChanges |= run.Task.ChangeCount >= ChangesMax;
+                _hasManyChanges |= run.Task.ChangeCount >= ChangesMax || run.Task.HasFlowBatch;
                 Send(run.Task);
                 if (inbox.IsPaused && inbox.Records.Count <= WaitingMax / 2)
                 {
@@ -301,6 +308,14 @@ internal sealed class StreamWorker : IAsyncDisposable
     /// <summary>All that a task has written and changed. A window that closes may have a million results.</summary>
     private async Task SendAllAsync(TaskRun run, CancellationToken ct)
     {
+        if (run.Task.HasFlowEvents)
+        {
+            using var turn = _watch.Begin(run.Task);
+            _isInFlow = true;
+            await run.Task.PassFlowsAsync(_system.Materializer()).ConfigureAwait(false);
+            _isInFlow = false;
+        }
+
         for (; run.Task.Output.Count > 0; await _outlet.FlushAsync(ct).ConfigureAwait(false))
         {
             Send(run.Task);

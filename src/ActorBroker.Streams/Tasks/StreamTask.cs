@@ -2,6 +2,7 @@ using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Streams.State;
 using ActorBroker.Streams.Topologies;
+using Akka.Streams;
 
 namespace ActorBroker.Streams.Tasks;
 
@@ -51,6 +52,12 @@ internal sealed class StreamTask
 
     /// <summary>What is to be written, in order. Who has written it clears the list.</summary>
     public List<Outgoing> Output => _scope.Output;
+
+    /// <summary>Events wait for <see cref="PassFlowsAsync"/>.</summary>
+    public bool HasFlowEvents => _scope.Flowing.Count > 0;
+
+    /// <summary>As many as a flow takes at once.</summary>
+    public bool HasFlowBatch => _scope.Flowing is [.., var last] && _scope.Flowing.Count >= last.Flow.BatchMax;
 
     /// <summary>Changes of its stores since the last commit.</summary>
     public int ChangeCount
@@ -141,6 +148,18 @@ internal sealed class StreamTask
         MoveOn(timeMs);
     }
 
+    /// <summary>Before a commit: events that wait go through their flows, and what comes out is in <see cref="Output"/>.</summary>
+    /// <inheritdoc cref="FlowPassage.PassAsync" path="/exception"/>
+    public async Task PassFlowsAsync(IMaterializer materializer)
+    {
+        var batches = _scope.Flowing.GroupBy(each => each.Flow).SelectMany(events => events.Chunk(events.Key.BatchMax)).ToArray();
+        _scope.Flowing.Clear();
+        foreach (var batch in batches)
+        {
+            await batch[0].Flow.PassAsync(_scope, batch, materializer).ConfigureAwait(false);
+        }
+    }
+
     /// <summary>Looks at the clock only when there is something to find out: it costs as much as many a record.</summary>
     private bool IsAhead(long timeMs)
     {
@@ -198,6 +217,7 @@ internal sealed class StreamTask
     public void Rollback()
     {
         _scope.Output.Clear();
+        _scope.Flowing.Clear();
         foreach (var store in _scope.Stores.Values)
         {
             store.Rollback();

@@ -18,10 +18,13 @@ internal sealed class TaskScope(Topology topology, int partition, Func<StoreNode
     private const int SignEvery = 13;
 
     private readonly Dictionary<object, object> _opened = [];
-    private (int Written, long TimeMs) _before;
+    private (int Written, int Flowing, long TimeMs) _before;
     private int _sent;
 
     public List<Outgoing> Output { get; } = [];
+
+    /// <summary>Events that wait for flows, in order.</summary>
+    public List<FlowEvent> Flowing { get; } = [];
 
     public Dictionary<StoreNode, StateStore> Stores { get; } = [];
 
@@ -82,13 +85,16 @@ internal sealed class TaskScope(Topology topology, int partition, Func<StoreNode
 
     /// <summary>To another part, by way of a topic of the topology's own.</summary>
     public void Send(string topic, byte[]? key, byte[]? value, long timestampMs, IReadOnlyList<RecordHeader> headers) =>
-        Write(topic, key, value, timestampMs, _sent++ % SignEvery == 0 ? Self.Sign(headers, TimeMs) : headers);
+        Send(new Outgoing(topic, key, value, timestampMs, headers), TimeMs);
+
+    /// <param name="timeMs">How far the task was when it had sent all before this one.</param>
+    public void Send(in Outgoing record, long timeMs) => Output.Add(_sent++ % SignEvery == 0 ? record with { Headers = Self.Sign(record.Headers, timeMs) } : record);
 
     /// <summary>Before a record, or time that passes, and all that either brings about.</summary>
     public void Begin()
     {
         StepCount++;
-        _before = (Output.Count, TimeMs);
+        _before = (Output.Count, Flowing.Count, TimeMs);
         foreach (var store in Stores.Values)
         {
             store.BeginRecord();
@@ -101,7 +107,7 @@ internal sealed class TaskScope(Topology topology, int partition, Func<StoreNode
     {
         StepCount++;
         InHand = (record.From, record.Offset);
-        var written = Output.Count;
+        var (written, flowing) = (Output.Count, Flowing.Count);
         if (topology.DeadLetterTopic is not null)
         {
             foreach (var store in Stores.Values)
@@ -123,15 +129,21 @@ internal sealed class TaskScope(Topology topology, int partition, Func<StoreNode
 
             if (topology.DeadLetterTopic is not { } deadLetters)
             {
-                (written, TimeMs) = _before;
-                Output.RemoveRange(written, Output.Count - written);
+                (written, flowing, TimeMs) = _before;
+                TakeBack(written, flowing);
                 Loaders.ForEach(load => load());
                 throw new StreamException(Operator, record.From, record.Offset, cause);
             }
 
-            Output.RemoveRange(written, Output.Count - written);
+            TakeBack(written, flowing);
             Write(deadLetters, record.Key, record.Value, record.TimestampMs, Explained(record, cause));
         }
+    }
+
+    private void TakeBack(int written, int flowing)
+    {
+        Output.RemoveRange(written, Output.Count - written);
+        Flowing.RemoveRange(flowing, Flowing.Count - flowing);
     }
 
     /// <summary>Has the operators behind one take a result that time has brought, and no record.</summary>

@@ -3,11 +3,12 @@ using ActorBroker.Messages;
 using ActorBroker.Streams.State;
 using ActorBroker.Streams.Tasks;
 using ActorBroker.Streams.Topologies;
+using Akka.Streams;
 
 namespace ActorBroker.Streams;
 
 /// <summary>Runs a topology in a test, in milliseconds: no broker, no port, and a clock that the test moves. The operators are those that run live, on records of the same bytes.</summary>
-/// <remarks>One thread at a time. Each call has all its effects before it returns.</remarks>
+/// <remarks>One thread at a time. Each call has all its effects before it returns; but events wait before a <c>Via</c> until <see cref="PassFlowsAsync"/>.</remarks>
 public sealed class TopologyDriver
 {
     private readonly Topology _topology;
@@ -74,6 +75,18 @@ public sealed class TopologyDriver
         Work();
     }
 
+    /// <summary>Passes the events that wait before each <c>Via</c> through its flow, as a commit does, and processes what comes out.</summary>
+    /// <exception cref="StreamException">A flow or an operator does not take one, and the topology has no dead letters.</exception>
+    public async Task PassFlowsAsync(IMaterializer materializer)
+    {
+        while (_runs.Values.FirstOrDefault(run => run.Task.HasFlowEvents) is { Task: var task })
+        {
+            await task.PassFlowsAsync(materializer).ConfigureAwait(false);
+            Commit(task);
+            Work();
+        }
+    }
+
     /// <summary>What the topology has written to a topic since it was read last, partition by partition.</summary>
     public IReadOnlyList<Event<TKey, TValue>> Read<TKey, TValue>(string topic)
     {
@@ -95,8 +108,14 @@ public sealed class TopologyDriver
     }
 
     /// <summary>Goes on as another process would that takes over: with what is in the topics, and nothing else.</summary>
+    /// <exception cref="InvalidOperationException">Events wait for a flow.</exception>
     public void Restart()
     {
+        if (_runs.Values.Any(run => run.Task.HasFlowEvents))
+        {
+            throw new InvalidOperationException($"Events wait before a Via: call {nameof(PassFlowsAsync)} first.");
+        }
+
         _runs.Clear();
         Start();
         foreach (var (node, store, partition) in _runs.SelectMany(run => run.Value.Task.Stores, (run, store) => (store.Key, store.Value, run.Key.Partition)))

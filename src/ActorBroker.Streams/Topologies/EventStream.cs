@@ -1,10 +1,11 @@
 using ActorBroker.Streams.Tasks;
 using ActorBroker.Streams.Topologies;
 using ActorBroker.Streams.Windows;
+using Akka.Streams.Dsl;
 
 namespace ActorBroker.Streams;
 
-/// <summary>Events on their way through a <see cref="Topology"/>. Those of one key come one after the other, in the order of their partition. A key is changed by <see cref="KeyBy{T}"/> alone, which sends each event
+/// <summary>Events on their way through a <see cref="Topology"/>. Those of one key come one after the other, in the order of their partition. A key is changed by <see cref="KeyBy{T}"/> and <c>Via</c> alone, which send each event
 /// to the partition of its new one: so whatever counts, joins or collects by key finds all of that key.</summary>
 public sealed class EventStream<TKey, TValue>
 {
@@ -69,15 +70,39 @@ public sealed class EventStream<TKey, TValue>
         var topic = $"{Topology.Name}-{name ?? $"key-{Topology.Sources.Count}"}-repartition";
         var (serde, value) = (Topology.SerdeOf<T>(), Topology.SerdeOf<TValue>());
         var what = Topology.Tell($"key by {topic}");
-        Topology.Partitioner.Note(topic, serde.SuffixBytes);
         _next.Add(scope => (in Event<TKey, TValue> e) =>
         {
             scope.Operator = what;
             scope.Send(topic, serde.Write(key(e)), value.Write(e.Value), e.TimestampMs, e.Headers);
         });
-        var keyed = new EventStream<T, TValue>(Topology, new Part(), serde);
-        Topology.AddSource(keyed, topic, Part);
-        return keyed;
+        return Behind<T, TValue>(topic, serde);
+    }
+
+    /// <summary>Passes the events through a flow of Akka.Streams, and sends what comes out to the partition of its key, as <see cref="KeyBy{T}"/> does.</summary>
+    /// <param name="name">Of the topic behind it, TOPOLOGY-NAME-repartition.</param>
+    /// <param name="flow">Begins anew for each batch of a partition's events, and must end when its input does. If it fails, they go through it again one by one.</param>
+    /// <param name="batchMax">Events in a batch: so few that the flow is through with them well within <see cref="StreamOptions.TransactionTimeout"/>.</param>
+    public EventStream<TOutKey, TOut> Via<TOutKey, TOut, TMat>(string name, Flow<Event<TKey, TValue>, Event<TOutKey, TOut>, TMat> flow, int batchMax = 500)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        ArgumentNullException.ThrowIfNull(flow);
+        ArgumentOutOfRangeException.ThrowIfLessThan(batchMax, 1);
+        var (topic, what) = ($"{Topology.Name}-{name}-repartition", Topology.Tell($"via {name}"));
+        var (value, outKey, outValue) = (Topology.SerdeOf<TValue>(), Topology.SerdeOf<TOutKey>(), Topology.SerdeOf<TOut>());
+        var passage = new FlowPassage(what, batchMax, async (records, materializer) =>
+        [
+            .. await Source.From(records)
+                .Select(record => new Event<TKey, TValue>(Key.Read(record.Key), value.Read(record.Value), record.TimestampMs) { Headers = record.Headers })
+                .Via(flow)
+                .Select(e => new Outgoing(topic, outKey.Write(e.Key), outValue.Write(e.Value), e.TimestampMs, e.Headers))
+                .RunWith(Sink.Seq<Outgoing>(), materializer).ConfigureAwait(false),
+        ]);
+        _next.Add(scope => (in Event<TKey, TValue> e) =>
+        {
+            scope.Operator = what;
+            scope.Flowing.Add(new FlowEvent(passage, new Arrived(scope.InHand.Partition, scope.InHand.Offset, e.TimestampMs, Key.Write(e.Key), value.Write(e.Value), e.Headers), scope.TimeMs));
+        });
+        return Behind<TOutKey, TOut>(topic, outKey);
     }
 
     /// <summary>Puts to each event what a table has of its key, at that time; events without leave here.</summary>
@@ -185,6 +210,15 @@ public sealed class EventStream<TKey, TValue>
                 }
             };
         });
+    }
+
+    /// <summary>The events that this part sends to a topic of the topology's own.</summary>
+    private EventStream<TOutKey, TOut> Behind<TOutKey, TOut>(string topic, Serde<TOutKey> key)
+    {
+        var keyed = new EventStream<TOutKey, TOut>(Topology, new Part(), key);
+        Topology.Partitioner.Note(topic, key.SuffixBytes);
+        Topology.AddSource(keyed, topic, Part);
+        return keyed;
     }
 
     private byte[] KeyOf(in Event<TKey, TValue> e) => Key.Write(e.Key) ?? throw new InvalidOperationException("the event has no key: KeyBy gives it one, and Where leaves it out");

@@ -1,0 +1,55 @@
+using System.Text;
+using ActorBroker.Kafka;
+using ActorBroker.Streams.Tests.Support;
+using ActorBroker.Tests.Support;
+using Akka.Streams.Dsl;
+using static ActorBroker.Streams.Tests.Support.StreamNode;
+
+namespace ActorBroker.Streams.Tests.Running;
+
+/// <summary>Flows of Akka.Streams between the operators of a topology.</summary>
+public sealed class ViaTests(StreamNode node) : IClassFixture<StreamNode>
+{
+    [Fact]
+    public async Task What_comes_out_of_a_flow_is_there_once_and_in_order_though_the_flow_and_a_commit_fail()
+    {
+        var (from, to, bad) = (await node.NewTopicAsync(), await node.NewTopicAsync(), "42");
+        var topology = new Topology($"via-{from}").ExactlyOnce();
+        topology.Stream<string, string>(from).Via("asked", Flow.Create<Event<string, string>>().SelectAsync(8, async e =>
+        {
+            await Task.Yield();
+            return e.Value == bad ? throw new FormatException("no answer") : e with { Key = "all" };
+        }), batchMax: 25).Aggregate("sum", 0, (sum, value) => sum + int.Parse(value)).To(to);
+        await node.FillAsync(from, 100);
+
+        var failure = await Assert.ThrowsAsync<StreamException>(() => Outcome(topology.RunAsync(node.System)));
+        Assert.Equal($"via asked failed at {from}-0, offset 42: no answer", failure.Message);
+
+        bad = "";
+        using var refused = node.Faults.Refuse(ApiKey.TxnOffsetCommit, ErrorCode.IllegalGeneration, times: 1);
+        using var stop = new CancellationTokenSource();
+        var running = topology.RunAsync(node.System, ct: stop.Token);
+        await Eventually.TrueAsync(async () => running.IsCompleted || (await node.ReadAsync<string, int>(to)).Length >= 100);
+        await stop.CancelAsync();
+        await Outcome(running);
+        Assert.Equal(Enumerable.Range(0, 100).Select(last => last * (last + 1) / 2), (await node.ReadAsync<string, int>(to)).Select(sum => sum.Value));
+    }
+
+    [Fact]
+    public async Task An_event_that_fails_in_a_flow_or_beside_it_is_a_dead_letter_and_the_others_go_on()
+    {
+        var topology = new Topology("via").WithDeadLetters();
+        var words = topology.Stream<string, string>("in");
+        words.Via("parsed", Flow.Create<Event<string, string>>().Select(e => e.With(int.Parse(e.Value)))).To("out");
+        words.Peek(e => Assert.NotEqual("3", e.Value));
+        var driver = new TopologyDriver(topology);
+        Array.ForEach(["1", "two", "3", "4"], word => driver.Pipe("in", "k", word));
+        Assert.Throws<InvalidOperationException>(driver.Restart);
+
+        await Outcome(driver.PassFlowsAsync(node.Materializer));
+
+        Assert.Equal([1, 4], driver.Read<string, int>("out").Select(e => e.Value));
+        Assert.Equal(["3 in-0@2", "two in-0@1"], driver.Read<string, string>("via-dead-letters")
+            .Select(e => $"{e.Value} {Encoding.UTF8.GetString(e.Headers.Single(header => header.Key == "dead-letter.origin").Value!)}"));
+    }
+}
