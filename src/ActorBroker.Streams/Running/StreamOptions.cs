@@ -18,6 +18,9 @@ public sealed record StreamOptions
     /// <summary>Where stores are kept: in RocksDB, with no more in memory than is used, and a process that starts again reads only what has changed since. A folder of this process' own. Null: in memory.</summary>
     public string? StateFolder { get; init; }
 
+    /// <summary>Memory for keys of the <see cref="StateFolder"/> that are in use, which its stores share: about 100 bytes for each, and its own and those of its value.</summary>
+    public long StateCacheBytes { get; init; } = State.StateFolder.KeyCacheBytesDefault;
+
     /// <summary>Keeps the state of partitions that others have up to date here, too: if one of them dies, this process goes on in seconds, however much there is. It takes the space of all partitions.</summary>
     public bool IsStandby { get; init; }
 

@@ -75,7 +75,7 @@ internal sealed class StreamWorker : IAsyncDisposable
         var client = BrokerClient.Get(system);
         (_topology, _topics, _system, _client, _options, _log, _stopping) = (topology, topics, system, client, options, log, stopping);
         var member = options.InstanceId ?? options.NewId().ToString("N");
-        _folder = options.StateFolder is { } path ? StateFolder.Open(path, options.Clock) : null;
+        _folder = options.StateFolder is { } path ? StateFolder.Open(path, options.Clock, options.StateCacheBytes) : null;
         _globals = new GlobalFeed(client, topology.Globals);
         _tasks = new TaskTable(topology, (node, partition) => _tables.TryGetValue(new TopicPartition(node.Topic, partition), out var known) ? known.Table : OpenTable(node, partition), _globals.Store, options.Clock);
         _standby = options.IsStandby ? new StandbyFeed(client, options.Clock, log) : null;

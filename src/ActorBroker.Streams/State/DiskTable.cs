@@ -15,10 +15,11 @@ internal sealed class DiskTable : IStateTable
     private readonly TimeProvider _clock;
     private readonly byte[] _name;
     private readonly ColumnFamilyHandle _family;
+    private readonly KeyCache _cache;
 
-    public DiskTable(RocksDb db, string name, ColumnFamilyHandle family, TimeProvider clock)
+    public DiskTable(RocksDb db, string name, ColumnFamilyHandle family, KeyCache cache, TimeProvider clock)
     {
-        (_db, _name, _family, _clock) = (db, Encoding.UTF8.GetBytes(name), family, clock);
+        (_db, _name, _family, _cache, _clock) = (db, Encoding.UTF8.GetBytes(name), family, cache, clock);
         if (db.Get(_name) is { Length: 2 * sizeof(long) } known)
         {
             var written = DateTimeOffset.FromUnixTimeMilliseconds(BinaryPrimitives.ReadInt64BigEndian(known.AsSpan(sizeof(long))));
@@ -34,7 +35,16 @@ internal sealed class DiskTable : IStateTable
 
     public Offset? Next { get; private set; }
 
-    public byte[]? Get(byte[] key) => _db.Get(key, _family);
+    public byte[]? Get(byte[] key)
+    {
+        if (!_cache.TryGet(key, out var value))
+        {
+            value = _db.Get(key, _family);
+            _cache.Offer(key, value);
+        }
+
+        return value;
+    }
 
     public IEnumerable<KeyValuePair<byte[], byte[]>> Range(byte[] from, byte[]? end)
     {
@@ -54,7 +64,7 @@ internal sealed class DiskTable : IStateTable
     public void Write(IReadOnlyCollection<KeyValuePair<byte[], byte[]?>> changes, Offset? next)
     {
         using var batch = new WriteBatch();
-        foreach (var (key, value) in changes)
+        foreach (var (key, value) in NearlyInOrder(changes))
         {
             if (value is null)
             {
@@ -76,11 +86,16 @@ internal sealed class DiskTable : IStateTable
         }
 
         _db.Write(batch);
+        foreach (var (key, value) in changes)
+        {
+            _cache.Written(key, value);
+        }
     }
 
     public void Clear()
     {
         Next = null;
+        _cache.Clear();
         using var batch = new WriteBatch();
         batch.Delete(_name);
         foreach (var (key, _) in Range([], null))
@@ -89,5 +104,20 @@ internal sealed class DiskTable : IStateTable
         }
 
         _db.Write(batch);
+    }
+
+    /// <summary>RocksDB finds the place of a key much sooner near that of the one before. By the first eight bytes in which keys differ, as numbers are quickly sorted.</summary>
+    private static KeyValuePair<byte[], byte[]?>[] NearlyInOrder(IReadOnlyCollection<KeyValuePair<byte[], byte[]?>> changes)
+    {
+        var sorted = changes.ToArray();
+        var commonBytes = sorted.Length == 0 ? 0 : sorted.Min(change => change.Key.AsSpan().CommonPrefixLength(sorted[0].Key));
+        var ranks = Array.ConvertAll(sorted, change =>
+        {
+            Span<byte> head = stackalloc byte[sizeof(ulong)];
+            change.Key.AsSpan(commonBytes, Math.Min(head.Length, change.Key.Length - commonBytes)).CopyTo(head);
+            return BinaryPrimitives.ReadUInt64BigEndian(head);
+        });
+        Array.Sort(ranks, sorted);
+        return sorted;
     }
 }

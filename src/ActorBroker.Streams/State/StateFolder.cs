@@ -7,15 +7,18 @@ namespace ActorBroker.Streams.State;
 /// made anew from its topics: so nothing is forced to the disk, and a damaged folder is deleted.</remarks>
 internal sealed class StateFolder : IDisposable
 {
+    public const long KeyCacheBytesDefault = 128 << 20;
     private const int BloomBitsEach = 10;
     private const long CacheBytes = 64 << 20;
     private readonly RocksDb _db;
     private readonly ColumnFamilyOptions _options = new();
     private readonly TimeProvider _clock;
+    private readonly HashSet<string> _opened = [];
+    private readonly long _keyCacheBytes;
 
-    private StateFolder(string path, TimeProvider clock)
+    private StateFolder(string path, TimeProvider clock, long keyCacheBytes)
     {
-        _clock = clock;
+        (_clock, _keyCacheBytes) = (clock, keyCacheBytes);
         _options.SetCompression(Compression.No);
         _options.SetBlockBasedTableFactory(new BlockBasedTableOptions().SetFilterPolicy(BloomFilterPolicy.Create(BloomBitsEach, false)).SetBlockCache(Cache.CreateLru(CacheBytes)));
         var options = new DbOptions().SetCreateIfMissing(true);
@@ -32,7 +35,7 @@ internal sealed class StateFolder : IDisposable
     }
 
     /// <exception cref="InvalidOperationException">Another run uses it, or it cannot be made.</exception>
-    public static StateFolder Open(string path, TimeProvider clock)
+    public static StateFolder Open(string path, TimeProvider clock, long keyCacheBytes = KeyCacheBytesDefault)
     {
         try
         {
@@ -45,7 +48,7 @@ internal sealed class StateFolder : IDisposable
 
         try
         {
-            return new StateFolder(path, clock);
+            return new StateFolder(path, clock, keyCacheBytes);
         }
         catch (RocksDbException locked) when (locked.Message.Contains("lock", StringComparison.OrdinalIgnoreCase))
         {
@@ -55,7 +58,7 @@ internal sealed class StateFolder : IDisposable
         {
             Directory.Delete(path, recursive: true);
             Directory.CreateDirectory(path);
-            return new StateFolder(path, clock);
+            return new StateFolder(path, clock, keyCacheBytes);
         }
     }
 
@@ -67,7 +70,8 @@ internal sealed class StateFolder : IDisposable
             family = _db.CreateColumnFamily(_options, name);
         }
 
-        return new DiskTable(_db, name, family, _clock);
+        _opened.Add(name);
+        return new DiskTable(_db, name, family, new KeyCache(() => _keyCacheBytes / _opened.Count), _clock);
     }
 
     public void Dispose() => _db.Dispose();

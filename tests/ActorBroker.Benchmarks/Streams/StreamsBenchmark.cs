@@ -46,11 +46,12 @@ internal static class StreamsBenchmark
             ("copy", () => RunAsync(system, "copy", topology => topology.Stream<byte[], byte[]>("in").Where(e => e.Value.Length > 0).To("out"))),
             ("count", () => RunAsync(system, "count", topology => topology.Stream<int, byte[]>("in").Count("counted"))),
             ("count-once", () => RunAsync(system, "count-once", topology => topology.ExactlyOnce().Stream<int, byte[]>("in").Count("counted"))),
-            ("count-disk", () => RunAsync(system, "count-disk", topology => topology.Stream<int, byte[]>("in").Count("counted"), folder)),
+            ("count-disk", () => RunAsync(system, "count-disk", topology => topology.Stream<int, byte[]>("in").Count("counted"), new() { StateFolder = Path.Combine(folder, "cached") })),
+            ("count-uncached", () => RunAsync(system, "count-uncached", topology => topology.Stream<int, byte[]>("in").Count("counted"), new() { StateFolder = Path.Combine(folder, "uncached"), StateCacheBytes = 0 })),
             ("streamiz", () => StreamizAsync(client, words[0], folder)),
         ])
         {
-            if (only is null || only == what)
+            if (only is null || only.Split(',').Contains(what))
             {
                 await MeasureAsync(client, what, run);
             }
@@ -136,12 +137,12 @@ internal static class StreamsBenchmark
         await running;
     }
 
-    private static async Task RunAsync(ActorSystem system, string name, Action<Topology> build, string? stateFolder = null)
+    private static async Task RunAsync(ActorSystem system, string name, Action<Topology> build, StreamOptions? options = null)
     {
         var topology = new Topology(name);
         build(topology);
         using var stop = new CancellationTokenSource();
-        var running = topology.RunAsync(system, new StreamOptions { StateFolder = stateFolder }, stop.Token);
+        var running = topology.RunAsync(system, options, stop.Token);
         await ReachAsync(BrokerClient.Get(system), name, Records, running);
         await stop.CancelAsync();
         await running;
@@ -155,6 +156,7 @@ internal static class StreamsBenchmark
             BootstrapServers = bootstrap,
             StateDir = Path.Combine(folder, "streamiz"),
             AutoOffsetReset = Confluent.Kafka.AutoOffsetReset.Earliest,
+            CommitIntervalMs = 1000,    // its commits tell how far it is
         };
         var builder = new StreamBuilder();
         builder.Stream<int, byte[]>("in").GroupByKey().Count(InMemory.As<int, long>("counted"));

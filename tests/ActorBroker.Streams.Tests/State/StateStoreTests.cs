@@ -11,13 +11,15 @@ public sealed class StateStoreTests : IDisposable
 
     public void Dispose() => Directory.Delete(_path, recursive: true);
 
-    /// <summary>Against a plain dictionary, in memory and on disk.</summary>
+    /// <summary>Against a plain dictionary, in memory and on disk, with room in the cache for no key, for some and for all.</summary>
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_store_does_what_a_dictionary_does(bool isOnDisk)
+    [InlineData(false, 0)]
+    [InlineData(true, 0)]
+    [InlineData(true, 10_000)]
+    [InlineData(true, 1_000_000)]
+    public void A_store_does_what_a_dictionary_does(bool isOnDisk, int cacheBytes)
     {
-        using var folder = isOnDisk ? StateFolder.Open(_path, _clock) : null;
+        using var folder = isOnDisk ? StateFolder.Open(_path, _clock, cacheBytes) : null;
         var store = new StateStore("s", folder?.Table("s") ?? new MemoryTable(isOrdered: true), isOrdered: true);
         var random = new Random(5);
         var (now, committed) = (new SortedDictionary<string, byte>(StringComparer.Ordinal), new SortedDictionary<string, byte>(StringComparer.Ordinal));
@@ -62,6 +64,8 @@ public sealed class StateStoreTests : IDisposable
         }
 
         Assert.Equal(now.Keys, store.All.Select(entry => Text(entry.Key)));
+        store.Clear();
+        Assert.All(now.Keys, key => Assert.Null(store.Get(Bytes(key))));
 
         string Key() => $"{(char)random.Next('a', 'z')}{random.Next(20)}";
 
