@@ -6,12 +6,13 @@ using Akka.Actor;
 
 namespace ActorBroker.Simulation.Workload;
 
-/// <summary>A topology counts the changes of each account, for ever and in windows of time: exactly once, whichever of its members comes or goes.</summary>
+/// <summary>A topology counts the changes of each account, for ever and in windows of time, and joins each count with the next one: exactly once, whichever of its members comes or goes.</summary>
 internal sealed class Tally(VirtualWorld world, BrokerClient client, ActorSystem system)
 {
     private const string Name = "tally";
     private const string Counts = "counts";
     private const string Windows = "windows";
+    private const string Pairs = "pairs";
     private const int Members = 2;
     private static readonly TimeSpan LifeMax = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
@@ -30,6 +31,7 @@ internal sealed class Tally(VirtualWorld world, BrokerClient client, ActorSystem
     {
         await client.Admin.CreateTopicAsync(new NewTopic(Counts, 1, replicas));
         await client.Admin.CreateTopicAsync(new NewTopic(Windows, 1, replicas));
+        await client.Admin.CreateTopicAsync(new NewTopic(Pairs, 1, replicas));
         var tally = new Tally(world, client, system);
         _ = tally.CountAsync();
         return tally;
@@ -52,7 +54,8 @@ internal sealed class Tally(VirtualWorld world, BrokerClient client, ActorSystem
             var counts = (await ReadAsync<string, long>(Counts, 0)).ToLookup(count => count.Key, count => count.Value);
             var windows = await ReadAsync<Windowed<string>, long>(Windows, 0);
             var late = await ReadAsync<string, string>($"{Name}-{Windows}-late", 0);
-            if (_problems.Count > 0 || (changes.Values.Sum() <= counts.Sum(each => each.Count()) && changes.Values.Sum() <= windows.Sum(window => window.Value) + late.Count))
+            var pairs = (await ReadAsync<string, long>(Pairs, 0)).ToLookup(pair => pair.Key, pair => pair.Value);
+            if (_problems.Count > 0 || (changes.Values.Sum() - changes.Count <= pairs.Sum(each => each.Count()) && changes.Values.Sum() <= counts.Sum(each => each.Count()) && changes.Values.Sum() <= windows.Sum(window => window.Value) + late.Count))
             {
                 (_isComplete, Counted) = (true, changes.Values.Sum());
                 return [.. _problems,
@@ -60,6 +63,8 @@ internal sealed class Tally(VirtualWorld world, BrokerClient client, ActorSystem
                         .Select(each => $"account {each.Key} has changed {each.Value} times, and was counted {string.Join(", ", counts[each.Key])}"),
                     .. changes.Select(each => (Account: each.Key, Changes: each.Value, Counted: windows.Where(window => window.Key.Key == each.Key).Sum(window => window.Value) + late.Count(change => change.Key == each.Key)))
                         .Where(each => each.Changes != each.Counted).Select(each => $"account {each.Account} has changed {each.Changes} times, and {each.Counted} times in all windows"),
+                    .. changes.Where(each => !pairs[each.Key].Order().SequenceEqual(Enumerable.Range(1, each.Value - 1).Select(count => (long)count)))
+                        .Select(each => $"account {each.Key} has changed {each.Value} times, and these were joined with the next: {string.Join(", ", pairs[each.Key])}"),
                     .. windows.CountBy(window => window.Key).Where(window => window.Value > 1).Select(window => $"{window.Key} was closed {window.Value} times")];
             }
 
@@ -71,7 +76,10 @@ internal sealed class Tally(VirtualWorld world, BrokerClient client, ActorSystem
     {
         var topology = new Topology(Name).ExactlyOnce();
         var changes = topology.Stream<string, string>(Accounts.Topic).KeyBy(change => change.Key, "by-account");
-        changes.Count("changes").To(Counts);
+        var counts = changes.Count("changes");
+        counts.To(Counts);
+        var (odd, even) = counts.ToStream().Split(count => count.Value % 2 == 1);
+        odd.Join(Pairs, even, Within.Of(TimeSpan.FromDays(365)), (one, other) => Math.Abs(one - other) == 1 ? Math.Min(one, other) : 0).Where(pair => pair.Value > 0).To(Pairs);
         changes.Window(Tumbling.Of(TimeSpan.FromSeconds(5))).Count(Windows, Emit.OnClose).To(Windows);
         return topology;
     }
