@@ -1,4 +1,5 @@
 using System.Text;
+using ActorBroker.Client;
 using ActorBroker.Kafka;
 using ActorBroker.Streams.Tests.Support;
 using ActorBroker.Tests.Support;
@@ -17,7 +18,7 @@ public sealed class ViaTests(StreamNode node) : IClassFixture<StreamNode>
         var topology = new Topology($"via-{from}").ExactlyOnce();
         topology.Stream<string, string>(from).Via("asked", Flow.Create<Event<string, string>>().SelectAsync(8, async e =>
         {
-            await Task.Yield();
+            await node.Client.Admin.DescribeTopicsAsync([from]);    // as a call to some service
             return e.Value == bad ? throw new FormatException("no answer") : e with { Key = "all" };
         }), batchMax: 25).Aggregate("sum", 0, (sum, value) => sum + int.Parse(value)).To(to);
         await node.FillAsync(from, 100);

@@ -1,0 +1,48 @@
+namespace ActorBroker.Streams.Tests.Topologies;
+
+/// <summary>The same awkward events for each operator that remembers: all of one time, one without a value, one without a key, and a restart behind each.</summary>
+public sealed class EdgeTests
+{
+    private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
+
+    [Theory]
+    [InlineData("aggregate", "b b- b-a")]
+    [InlineData("reduce", "b b- b-a")]
+    [InlineData("tumbling", "b-a")]
+    [InlineData("hopping", "b-a b-a")]
+    [InlineData("sliding", "b-a")]
+    [InlineData("session", "b-a")]
+    [InlineData("join", "xb x- xa")]
+    [InlineData("left join", "xb x- xa")]
+    [InlineData("outer join", "xb x- xa")]
+    public void Events_of_one_time_keep_their_order_a_null_value_counts_and_a_null_key_is_a_dead_letter(string @operator, string results)
+    {
+        var topology = new Topology("edges").WithDeadLetters();
+        var (events, others) = (topology.Stream<string, string>("in"), topology.Stream<string, string>("other"));
+        var driver = new TopologyDriver(@operator switch
+        {
+            "aggregate" => events.Aggregate("s", "", Add).To("out"),
+            "reduce" => events.Reduce("s", Add).To("out"),
+            "tumbling" => events.Window(Tumbling.Of(Minute)).Aggregate("s", "", Add, Emit.OnClose).To("out"),
+            "hopping" => events.Window(Hopping.Of(2 * Minute, Minute)).Aggregate("s", "", Add, Emit.OnClose).To("out"),
+            "sliding" => events.Window(Sliding.Of(Minute)).Aggregate("s", "", Add, Emit.OnClose).To("out"),
+            "session" => events.Window(Sessions.Of(Minute)).Aggregate("s", "", Add, Add).To("out"),
+            "join" => others.Join("s", events, Within.Of(Minute), Add).To("out"),
+            "left join" => others.LeftJoin("s", events, Within.Of(Minute), Add).To("out"),
+            _ => others.OuterJoin("s", events, Within.Of(Minute), Add).To("out"),
+        });
+        foreach (var (key, value) in ((string?, string?)[])[("k", "b"), ("k", null), (null, "keyless"), ("k", "a")])
+        {
+            driver.Pipe("in", key, value);
+            driver.Restart();
+        }
+
+        driver.Pipe("other", "k", "x");
+        driver.Advance(TimeSpan.FromHours(1));
+
+        Assert.Equal(results, string.Join(' ', driver.Read<byte[], string>("out").Select(e => e.Value)));
+        Assert.Equal("keyless", Assert.Single(driver.Read<string, string>("edges-dead-letters")).Value);
+    }
+
+    private static string Add(string? all, string? value) => all + (value ?? "-");
+}
