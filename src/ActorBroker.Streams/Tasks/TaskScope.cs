@@ -1,5 +1,4 @@
-using System.Globalization;
-using System.Text;
+using ActorBroker.Client;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Streams.State;
@@ -150,13 +149,9 @@ internal sealed class TaskScope(Topology topology, int partition, Func<StoreNode
     public void AttemptResult(string store, byte[]? key, byte[]? value, long timestampMs, Action work) =>
         Attempt(new Arrived(new TopicPartition(store, partition), Offset.None, timestampMs, key, value, []), _ => work());
 
-    /// <summary>The record's own headers, then where it failed and why: the form of every dead letter.</summary>
-    private IReadOnlyList<RecordHeader> Explained(in Arrived record, Exception cause) =>
-    [
-        .. record.Headers,
-        new("dead-letter.reason", Encoding.UTF8.GetBytes($"{Operator}: {cause.Message}")),
-        new("dead-letter.origin", Encoding.UTF8.GetBytes(record.Offset == Offset.None ? $"{record.From}" : $"{record.From}@{record.Offset}")),
-        new("dead-letter.attempt", "1"u8.ToArray()),
-        new("dead-letter.time", Encoding.UTF8.GetBytes(DateTimeOffset.FromUnixTimeMilliseconds(wallNow()).ToString("O", CultureInfo.InvariantCulture))),
-    ];
+    private IReadOnlyList<RecordHeader> Explained(in Arrived record, Exception cause) => DeadLetter.Headers(
+        record.Headers,
+        $"{Operator}: {cause.Message}",
+        record.Offset == Offset.None ? $"{record.From}" : $"{record.From}@{record.Offset}",
+        DateTimeOffset.FromUnixTimeMilliseconds(wallNow()));
 }
