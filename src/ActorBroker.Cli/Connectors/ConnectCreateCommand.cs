@@ -1,6 +1,7 @@
 using System.CommandLine;
 using ActorBroker.Cli.Commands;
 using ActorBroker.Client.Connectors;
+using ActorBroker.Configuration;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
 
@@ -52,17 +53,8 @@ internal static class ConnectCreateCommand
 
     private static ConnectorDescription[] Read(string file)
     {
-        var text = File.ReadAllText(file);
-        Dictionary<string, Dictionary<string, string>> sections;
-        try
-        {
-            sections = ConfigurationFactory.ParseString(text).AsEnumerable().ToDictionary(each => each.Key, each => Flat("", each.Value).ToDictionary());
-        }
-        catch (Exception cause)    // the parser throws all kinds
-        {
-            throw new CliException($"{file} is no HOCON: put texts with : = * {{ }} in double quotes", cause);
-        }
-
+        var sections = new HoconDocument(HoconSource.Read(file, file), Config.Empty).Config.Root.GetObject().Items
+            .ToDictionary(each => each.Key, each => Flat("", each.Value).GroupBy(setting => setting.Key).ToDictionary(same => same.Key, same => same.Last().Value));
         return sections.Count == 0 ? throw new CliException($"{file} describes no connector") : [.. sections.Select(section => section.Value.Remove("kind", out var kind)
             ? new ConnectorDescription(section.Key, kind, section.Value)
             : throw new CliException($"{file}: {section.Key} is no section with a kind, like {section.Key} {{ kind = postgres, … }}"))];
