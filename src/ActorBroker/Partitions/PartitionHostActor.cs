@@ -158,10 +158,7 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
         }
 
         _seen[topic.Id] = topic;
-        if (command.WhenDone is { } answer)
-        {
-            answer.Client.Tell(answer.Reply);
-        }
+        if (command.WhenDone is { } answer) answer.Client.Tell(answer.Reply);
     }
 
     /// <summary>Sees to it that the node does for one partition what the metadata says.</summary>
@@ -345,11 +342,14 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
 
     private void OnRecovered(HostedPartition partition)
     {
-        if (!partition.IsLeaving)
+        if (partition.IsLeaving)
         {
-            _replicas.OnRecovered(partition);
-            Sender.Tell(partition.Assigned);
+            _turns.Delete(partition);    // it may have failed at that
+            return;
         }
+
+        _replicas.OnRecovered(partition);
+        Sender.Tell(partition.Assigned);
     }
 
     private void OnLeaderElected(HostedPartition partition, LeaderElected elected)
@@ -509,17 +509,21 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
 
         _idle.OnDecided(partition);
         partition.End();
-        if (partition.Closed is { } log)
+        if (partition.IsLeaving)
+        {
+            DeleteFolder(partition.Name);    // still there, if its actor has closed the log, or has failed
+        }
+        else if (partition.Closed is { } log)
         {
             OnLogClosed(partition, log);
         }
-        else if (partition is { IsChanging: true, Assigned.IsLeftAlone: true, IsLeaving: false } && _closedClient is null)
+        else if (partition is { IsChanging: true, Assigned.IsLeftAlone: true } && _closedClient is null)
         {
             Wake(partition);
         }
         else
         {
-            if (_closedClient is null && !partition.IsLeaving)
+            if (_closedClient is null)
             {
                 OnFailed(partition);
             }
@@ -539,11 +543,7 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
     /// <summary>The actor is gone, the log is as it should be.</summary>
     private void OnLogClosed(HostedPartition partition, SleepingLog log)
     {
-        if (partition.IsLeaving)
-        {
-            DeleteFolder(partition.Name);
-        }
-        else if (_closedClient is not null)
+        if (_closedClient is not null)
         {
             partition.Route.End();
         }

@@ -51,7 +51,7 @@ internal sealed class ReplicaGroups(NodeId self, IReadOnlyDictionary<IActorRef, 
                     actor.Tell(ReplicaTick.Instance);
                 }
             }
-            else if (partition is { Assigned.IsGroup: true, IsLeading: true, IsFallingAsleep: false, IsChanging: false, Closed: null } && partition.Route.TryClose())
+            else if (partition is { Assigned.IsGroup: true, IsLeading: true, IsLeaving: false, IsFallingAsleep: false, IsChanging: false, Closed: null } && partition.Route.TryClose())
             {
                 // Its replica gets others beside it: what comes from now on waits for the actor that can talk to them.
                 partition.IsChanging = true;

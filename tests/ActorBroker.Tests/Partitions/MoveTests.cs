@@ -88,6 +88,36 @@ public sealed class MoveTests
     }
 
     [Fact]
+    public async Task A_partition_that_is_deleted_just_before_its_move_would_begin_does_not_begin_it()
+    {
+        await using var trio = await ReplicaTrio.StartAsync([1]);
+        await trio.StoreAsync(1, "a");
+        trio[1].Files.Renaming = _ => trio[1].Partitions.Tell(ReplicaTick.Instance);
+        trio.Publish(trio.Partition with { Move = new PartitionMove(1, new NodeId(1), new NodeId(2)) });
+
+        await trio[1].Partitions.Ask<TopicDropped>(new DropTopic(trio.Topic), Patience);
+
+        Assert.False(HasFolder(trio, 1));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(4)]    // its supervisor gives up
+    public async Task A_partition_that_fails_while_it_is_deleted_is_deleted_all_the_same(int failures)
+    {
+        await using var trio = await ReplicaTrio.StartAsync([1]);
+        await trio.StoreAsync(1, "a");
+        trio[1].Files.Renaming = path =>
+        {
+            if (path == trio[1].Storage.FolderOf(ReplicaTrio.Name) && failures-- > 0) throw new InvalidOperationException("a bug (test)");
+        };
+
+        await trio[1].Partitions.Ask<TopicDropped>(new DropTopic(trio.Topic), Patience);
+
+        Assert.False(HasFolder(trio, 1));
+    }
+
+    [Fact]
     public async Task A_move_that_is_taken_back_leaves_the_partition_where_it_was()
     {
         await using var trio = await ReplicaTrio.StartAsync([1]);

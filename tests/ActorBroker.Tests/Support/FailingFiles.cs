@@ -45,6 +45,9 @@ internal sealed class FailingFiles : ILogFiles
     /// <summary>What the disk says of itself; null: the truth.</summary>
     public (long Total, long Usable)? Room { get; set; }
 
+    /// <summary>Hears of a path before it is renamed, and may throw what no disk does.</summary>
+    public Action<string>? Renaming { get; set; }
+
     /// <summary>How often somebody wanted to know.</summary>
     public int Measures { get; private set; }
 
@@ -68,7 +71,11 @@ internal sealed class FailingFiles : ILogFiles
 
     public void DeleteFolder(string path) => _disk.DeleteFolder(path);
 
-    public void Rename(string from, string to) => _disk.Rename(from, to);
+    public void Rename(string from, string to)
+    {
+        Renaming?.Invoke(from);
+        _disk.Rename(from, to);
+    }
 
     public void FlushFolder(string folder) => _disk.FlushFolder(folder);
 
