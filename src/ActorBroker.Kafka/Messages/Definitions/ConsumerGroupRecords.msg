@@ -36,6 +36,8 @@ data ConsumerGroupMemberMetadataValue versions=0 flexible=0+
       Name string 0+
       Metadata bytes 0+
   EndsWithConnection bool 0+ tag=1000:0+ default=false
+  ReaderPrincipal string 0+ tag=1001:0+
+  ReaderHost string 0+ tag=1002:0+
 
 data ConsumerGroupTargetAssignmentMetadataKey versions=6 flexible=none
   GroupId string 6

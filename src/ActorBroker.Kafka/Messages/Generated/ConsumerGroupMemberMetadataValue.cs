@@ -31,6 +31,10 @@ public sealed class ConsumerGroupMemberMetadataValue
 
     public bool EndsWithConnection { get; set; }
 
+    public string ReaderPrincipal { get; set; } = "";
+
+    public string ReaderHost { get; set; } = "";
+
     public static ConsumerGroupMemberMetadataValue Read(ref WireReader reader, short version)
     {
         if (version < 0 || version > 0)
@@ -86,6 +90,14 @@ public sealed class ConsumerGroupMemberMetadataValue
                     message.EndsWithConnection = reader.ReadBool();
                     reader.ExpectAt(end);
                     break;
+                case 1001:
+                    message.ReaderPrincipal = reader.ReadString(true);
+                    reader.ExpectAt(end);
+                    break;
+                case 1002:
+                    message.ReaderHost = reader.ReadString(true);
+                    reader.ExpectAt(end);
+                    break;
                 default:
                     reader.SkipTo(end);
                     break;
@@ -128,6 +140,16 @@ public sealed class ConsumerGroupMemberMetadataValue
             tags++;
         }
 
+        if (ReaderPrincipal.Length > 0)
+        {
+            tags++;
+        }
+
+        if (ReaderHost.Length > 0)
+        {
+            tags++;
+        }
+
         writer.WriteUnsignedVarInt(tags);
         if (ClassicMemberMetadata is not null)
         {
@@ -143,6 +165,22 @@ public sealed class ConsumerGroupMemberMetadataValue
             writer.WriteTag(1000, (Message: this, Version: version), static (inner, state) =>
             {
                 inner.WriteBool(state.Message.EndsWithConnection);
+            });
+        }
+
+        if (ReaderPrincipal.Length > 0)
+        {
+            writer.WriteTag(1001, (Message: this, Version: version), static (inner, state) =>
+            {
+                inner.WriteString(state.Message.ReaderPrincipal, true);
+            });
+        }
+
+        if (ReaderHost.Length > 0)
+        {
+            writer.WriteTag(1002, (Message: this, Version: version), static (inner, state) =>
+            {
+                inner.WriteString(state.Message.ReaderHost, true);
             });
         }
 

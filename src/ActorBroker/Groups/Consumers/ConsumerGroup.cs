@@ -155,10 +155,10 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
         member.Epoch < Epoch || member.State == MemberState.Unrevoked
         || (member.State == MemberState.Unreleased && member.Target.Without(member.Assigned).Any(partition => _holders.IsFree(partition, member.Id)));
 
-    /// <summary>Topics came, went or grew, or a pattern was compared with them.</summary>
+    /// <summary>Topics came, went or grew, a pattern was compared with them, or rights have changed.</summary>
     public void Refresh(ITopicView topics)
     {
-        if (_members.Count > 0 && !ShapesOf(_subscriptions.Resolve(topics)).SequenceEqual(Topics))
+        if (_members.Count > 0 && _subscriptions.Resolve(topics) is var resolved && (!ShapesOf(resolved).SequenceEqual(Topics) || _subscriptions.HaveOtherRights(resolved)))
         {
             Raise();
             Assign(topics);
@@ -313,9 +313,9 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
 
     private static MemberProfile ProfileOf(ConsumerHeartbeat command, MemberProfile? before)
     {
-        var subscription = command.Topics is null && command.Pattern is null && before is not null
+        var subscription = command.Topics is null && command.Pattern is null && before is { Subscription.Pattern: null }
             ? before.Subscription
-            : Subscription.To(command.Topics ?? before?.Subscription.Names ?? [], command.Pattern ?? before?.Subscription.Pattern);
+            : Subscription.To(command.Topics ?? before?.Subscription.Names ?? [], command.Pattern ?? before?.Subscription.Pattern, command.Reader);
         return new MemberProfile(
             command.InstanceId ?? before?.InstanceId,
             command.RackId ?? before?.RackId,
@@ -398,6 +398,7 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
     private void Assign(ITopicView topics)
     {
         var resolved = _subscriptions.Resolve(topics);
+        _subscriptions.Shared(resolved);
         var shapes = ShapesOf(resolved);
         if (!shapes.SequenceEqual(Topics))
         {

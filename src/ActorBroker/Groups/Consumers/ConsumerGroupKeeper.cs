@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ActorBroker.Cluster;
 using ActorBroker.Coordination;
+using ActorBroker.Security.Access;
 using Akka.Actor;
 
 namespace ActorBroker.Groups.Consumers;
@@ -23,6 +24,7 @@ internal sealed class ConsumerGroupKeeper(
     /// <summary>Where members were heard of last that are gone with their connection.</summary>
     private readonly Dictionary<(string Group, string Member), IActorRef> _connections = [];
     private ImmutableDictionary<string, TopicImage> _seen = ImmutableDictionary<string, TopicImage>.Empty;
+    private AccessBook _seenAccess = AccessBook.Empty;
 
     /// <summary>True while time matters to a group.</summary>
     public bool NeedsTicks => table.Consumers.Groups.Any(group => group.Members.Count > 0 || group.Unsaved.Count > 0);
@@ -158,13 +160,13 @@ internal sealed class ConsumerGroupKeeper(
         : new ConsumerGroupDescribed(command.Id, GroupError.None, group.State, group.Epoch, group.TargetEpoch, group.Assignor,
             [.. group.Members.Select(member => new DescribedConsumer(member.Id, member.Epoch, member.Profile, member.Assigned, member.Target))]));
 
-    /// <summary>Members that are late go; groups hear of topics that are new, gone or larger; and what could not be stored is tried again.</summary>
+    /// <summary>Members that are late go; groups hear of topics that are new, gone or larger, and of rights; and what could not be stored is tried again.</summary>
     public void Tick()
     {
-        var hasChanged = !ReferenceEquals(_seen, metadata.Current.Topics);
+        var hasChanged = !ReferenceEquals(_seen, metadata.Current.Topics) || !ReferenceEquals(_seenAccess, metadata.Current.Access);
         if (hasChanged)
         {
-            _seen = metadata.Current.Topics;
+            (_seen, _seenAccess) = (metadata.Current.Topics, metadata.Current.Access);
             LookAtPatterns();
         }
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Messages;
+using ActorBroker.Security.Access;
 
 namespace ActorBroker.Groups.Consumers;
 
@@ -26,6 +27,9 @@ internal sealed record ConsumerHeartbeat(
 {
     /// <summary>The member is gone when its connection has ended and it does not come back through another one at once; a static one is for a while.</summary>
     public bool EndsWithConnection { get; init; }
+
+    /// <inheritdoc cref="Subscription.Reader"/>
+    public BoundClient? Reader { get; init; }
 
     public const int Join = 0;
     public const int Leave = -1;

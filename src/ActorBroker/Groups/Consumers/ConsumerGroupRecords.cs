@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Kafka.Wire;
+using ActorBroker.Security.Access;
 
 namespace ActorBroker.Groups.Consumers;
 
@@ -156,6 +157,8 @@ internal static class ConsumerGroupRecords
         ClientHost = profile.ClientHost,
         SubscribedTopicNames = [.. profile.Subscription.Names],
         SubscribedTopicRegex = profile.Subscription.Pattern,
+        ReaderPrincipal = profile.Subscription.Reader?.Principal ?? "",
+        ReaderHost = profile.Subscription.Reader?.Host ?? "",
         RebalanceTimeoutMs = (int)profile.RebalanceTimeout.TotalMilliseconds,
         ServerAssignor = profile.Assignor,
         EndsWithConnection = profile.EndsWithConnection,
@@ -209,7 +212,7 @@ internal static class ConsumerGroupRecords
         value.RackId,
         value.ClientId,
         value.ClientHost,
-        Subscription.To(value.SubscribedTopicNames, value.SubscribedTopicRegex),
+        Subscription.To(value.SubscribedTopicNames, value.SubscribedTopicRegex, value.ReaderPrincipal.Length > 0 ? new BoundClient(value.ReaderPrincipal, value.ReaderHost) : null),
         TimeSpan.FromMilliseconds(value.RebalanceTimeoutMs),
         value.ServerAssignor,
         value.ClassicMemberMetadata is not { } classic ? null : new ClassicProfile(

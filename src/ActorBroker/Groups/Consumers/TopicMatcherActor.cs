@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.RegularExpressions;
+using ActorBroker.Security;
 using Akka.Actor;
 
 namespace ActorBroker.Groups.Consumers;
@@ -13,7 +14,7 @@ internal sealed class TopicMatcherActor : ReceiveActor
     {
         Receive<MatchTopics>(command =>
         {
-            if (TopicPattern.Read(command.Pattern, out _) is { } pattern)
+            if (WholePattern.Read(command.Pattern, out _) is { } pattern)
             {
                 Compare(new Comparison(Sender, pattern, command, 0, []));
             }

@@ -9,7 +9,8 @@ internal sealed class TopicView(ClusterImage image, TopicPatterns patterns) : IT
     public ImmutableArray<TopicShape> TopicsOf(Subscription subscription) =>
     [
         .. subscription.Names.Select(image.Topic)
-            .Concat((subscription.Pattern is { } pattern ? patterns.TopicsFitting(pattern) : []).Select(image.Topic).Where(topic => topic is { IsInternal: false }))
+            .Concat((subscription.Pattern is { } pattern ? patterns.TopicsFitting(pattern) : [])
+                .Where(name => subscription.Reader?.MayRead(name, image.Access) != false).Select(image.Topic).Where(topic => topic is { IsInternal: false }))
             .OfType<TopicImage>()
             .Select(topic => new TopicShape(topic.Name, topic.Id, topic.Partitions.Length))
             .Distinct()

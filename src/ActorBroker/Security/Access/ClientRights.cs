@@ -37,6 +37,9 @@ internal sealed class ClientRights(AccessSettings settings, Func<AccessBook> boo
     /// <summary>Whether rules are kept for this client; false: it may do everything.</summary>
     public bool IsBound => _isBound;
 
+    /// <summary>Null: it may do everything.</summary>
+    public BoundClient? Bound => _isBound ? new BoundClient(Principal, host) : null;
+
     public bool Allows(AccessOperation operation, ResourceKind resource, string name)
     {
         if (!_isBound)

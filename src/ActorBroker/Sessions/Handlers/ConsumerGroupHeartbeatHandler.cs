@@ -1,6 +1,7 @@
 using ActorBroker.Groups.Consumers;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
+using ActorBroker.Security;
 
 namespace ActorBroker.Sessions.Handlers;
 
@@ -17,7 +18,7 @@ internal sealed class ConsumerGroupHeartbeatHandler() : RequestHandler<ConsumerG
             return;
         }
 
-        if (body.SubscribedTopicRegex is { Length: > 0 } pattern && TopicPattern.Read(pattern, out var error) is null)
+        if (body.SubscribedTopicRegex is { Length: > 0 } pattern && WholePattern.Read(pattern, out var error) is null)
         {
             Refuse(request, ErrorCode.InvalidRegularExpression, error!);
             return;
@@ -42,6 +43,7 @@ internal sealed class ConsumerGroupHeartbeatHandler() : RequestHandler<ConsumerG
                     : null)
             {
                 EndsWithConnection = body.EndsWithConnection,
+                Reader = request.Login.Rights.Bound,
             });
     }
 

@@ -1,10 +1,10 @@
 using System.Text.RegularExpressions;
 
-namespace ActorBroker.Groups.Consumers;
+namespace ActorBroker.Security;
 
-/// <summary>A regular expression that the whole name of a topic has to fit. Its time rises with the length of the name alone, and its size has a limit: clients
+/// <summary>A regular expression that a whole name has to fit. Its time rises with the length of the name alone, and its size has a limit: clients
 /// write such patterns, and must not hold the broker up with them.</summary>
-internal static class TopicPattern
+internal static class WholePattern
 {
     /// <param name="error">For people; null when there is none.</param>
     /// <returns>Null when it is no pattern, or one that takes too much.</returns>
