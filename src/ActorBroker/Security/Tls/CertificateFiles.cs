@@ -28,14 +28,16 @@ internal sealed record CertificateFiles(X509Certificate2 Certificate, SslStreamC
         return new CertificateFiles(certificate, SslStreamCertificateContext.Create(certificate, others, offline: true), authorities);
     }
 
-    /// <summary>What a certificate of somebody else is held against.</summary>
-    /// <returns>Null: what this machine believes.</returns>
-    public X509ChainPolicy? Policy() => Authorities.Count == 0 ? null : PolicyOf(Authorities);
-
-    public static X509ChainPolicy PolicyOf(X509Certificate2Collection authorities)
+    /// <summary>What a certificate of somebody else is held against. Nothing is fetched from addresses in it: anybody can show one.</summary>
+    public X509ChainPolicy Policy()
     {
-        var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
-        policy.CustomTrustStore.AddRange(authorities);
+        var policy = new X509ChainPolicy
+        {
+            TrustMode = Authorities.Count == 0 ? X509ChainTrustMode.System : X509ChainTrustMode.CustomRootTrust,
+            RevocationMode = X509RevocationMode.NoCheck,
+            DisableCertificateDownloads = true,
+        };
+        policy.CustomTrustStore.AddRange(Authorities);
         return policy;
     }
 

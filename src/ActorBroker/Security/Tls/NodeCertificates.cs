@@ -70,7 +70,7 @@ internal sealed class NodeCertificates
             return false;
         }
 
-        using var chain = new X509Chain { ChainPolicy = Latest().Policy() ?? new X509ChainPolicy { RevocationMode = X509RevocationMode.NoCheck } };
+        using var chain = new X509Chain { ChainPolicy = Latest().Policy() };
         return chain.Build(certificate);
     }
 

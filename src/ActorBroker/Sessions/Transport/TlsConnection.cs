@@ -15,7 +15,7 @@ internal sealed class TlsConnection(Socket socket, Func<SslStream, CancellationT
 
     private static readonly TimeSpan HandshakeMax = TimeSpan.FromSeconds(10);
 
-    private readonly SslStream _stream = new(new NetworkStream(socket, ownsSocket: true));
+    private readonly SslStream _stream = new(Under(socket));
     private byte[]? _buffer;
     private int _start;
     private int _end;
@@ -123,6 +123,12 @@ internal sealed class TlsConnection(Socket socket, Func<SslStream, CancellationT
     {
         await _stream.WriteAsync(bytes).ConfigureAwait(false);
         Volatile.Write(ref _taken, _taken + bytes.Length);
+    }
+
+    private static NetworkStream Under(Socket socket)
+    {
+        socket.NoDelay = true;
+        return new NetworkStream(socket, ownsSocket: true);
     }
 
     private static bool IsLoss(Exception cause) => cause is IOException or AuthenticationException or ObjectDisposedException or SocketException or OperationCanceledException or InvalidOperationException;

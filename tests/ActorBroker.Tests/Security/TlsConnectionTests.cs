@@ -1,0 +1,86 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using ActorBroker.Security.Tls;
+using ActorBroker.Sessions.Transport;
+using ActorBroker.Tests.Support;
+
+namespace ActorBroker.Tests.Security;
+
+/// <summary>A node's end of a connection with TLS.</summary>
+public sealed class TlsConnectionTests : IDisposable
+{
+    private readonly TemporaryFolder _folder = new();
+    private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
+    private readonly ECDsa _key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+    private readonly NodeCertificates _certificates;
+
+    public TlsConnectionTests()
+    {
+        using var own = Issue("CN=localhost");
+        var (certificate, key) = (Path.Combine(_folder.Path, "node.crt"), Path.Combine(_folder.Path, "node.key"));
+        File.WriteAllText(certificate, own.ExportCertificatePem());
+        File.WriteAllText(key, _key.ExportPkcs8PrivateKeyPem());
+        _certificates = new NodeCertificates(new TlsSettings(certificate, key, certificate, []), TimeProvider.System, _ => { });
+        _listener.Start();
+    }
+
+    [Theory]
+    [InlineData(nameof(SslProtocols.Tls12))]
+    [InlineData(nameof(SslProtocols.Tls13))]
+    public async Task Bytes_arrive_whole_both_ways_and_small_answers_are_not_held_back(string version)
+    {
+        using var tcp = new TcpClient();
+        await tcp.ConnectAsync((IPEndPoint)_listener.LocalEndpoint);
+        var socket = await _listener.AcceptSocketAsync();
+        using var node = new TlsConnection(socket, (stream, end) => stream.AuthenticateAsServerAsync(_certificates.ForClients(ClientCertificates.None), end), TimeProvider.System);
+        await using var client = new SslStream(tcp.GetStream());
+        var options = _certificates.ForNode("localhost");
+        options.EnabledSslProtocols = Enum.Parse<SslProtocols>(version);
+        await Task.WhenAll(node.OpenAsync(CancellationToken.None), client.AuthenticateAsClientAsync(options));
+        var random = new Random(1);
+        var (sent, received, back) = (new byte[3_000_001], new byte[3_000_001], new byte[3_000_001]);
+        random.NextBytes(sent);
+
+        var sending = client.WriteAsync(sent).AsTask();
+        for (var at = 0; at < sent.Length;)
+        {
+            await node.WaitAsync();
+            var count = node.Receive(received.AsSpan(at, Math.Min(sent.Length - at, random.Next(1, 100_000))));
+            Assert.NotEqual(ReceiveOutcome.End, count);
+            at += count;
+        }
+
+        await Task.WhenAll(sending, node.SendAsync([received.AsMemory(0, 5), received.AsMemory(5)]).AsTask(), client.ReadExactlyAsync(back).AsTask());
+        Assert.True(sent.AsSpan().SequenceEqual(back));
+        Assert.True(socket.NoDelay);
+    }
+
+    /// <summary>A certificate may say where its issuer's is to be had (RFC 5280, 4.2.2.1), and anybody can show one.</summary>
+    [Fact]
+    public void A_strangers_certificate_sends_the_node_nowhere()
+    {
+        using var stranger = Issue("CN=unknown", new X509AuthorityInformationAccessExtension(null, [$"http://{_listener.LocalEndpoint}/issuer.crt"]));
+        using var chain = new X509Chain { ChainPolicy = _certificates.ForClients(ClientCertificates.Required).CertificateChainPolicy! };
+
+        Assert.False(chain.Build(stranger));
+        Assert.False(_listener.Pending());
+    }
+
+    public void Dispose()
+    {
+        _listener.Dispose();
+        _key.Dispose();
+        _folder.Dispose();
+    }
+
+    private X509Certificate2 Issue(string issuer, params X509Extension[] extensions)
+    {
+        var request = new CertificateRequest("CN=localhost", _key, HashAlgorithmName.SHA256);
+        Array.ForEach(extensions, request.CertificateExtensions.Add);
+        return request.Create(new X500DistinguishedName(issuer), X509SignatureGenerator.CreateForECDsa(_key), DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddYears(1), [1]);
+    }
+}
