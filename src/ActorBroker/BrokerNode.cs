@@ -336,7 +336,7 @@ public sealed class BrokerNode : IAsyncDisposable
         IReadOnlyList<IClientListener> served = listeners;
         broker = system.ActorOf(Props.Create(() => new BrokerActor(settings, storage, served, address, views, surroundings)), "broker");
         security.TellOfNames(listeners.Where(listener => listener.IsTls).Select(listener => listener.AdvertisedHost));
-        security.TellIfOpen(listeners.Select(listener => listener.Host));
+        security.TellIfOpen(settings);
         return new BrokerNode(system, settings, data, broker, views, listeners, security);
     }
 

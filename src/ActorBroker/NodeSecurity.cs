@@ -68,7 +68,7 @@ internal sealed class NodeSecurity
     {
         _image = image;
         _desk = new LoginDesk(_settings.Logins, user => image.Current.Users.GetValueOrDefault(user)?.Credentials ?? [], RandomNumberGenerator.GetBytes, ReadKeysAsync, clock);
-        return new ClientSecurity(_settings.Access, _settings.CertificateUser, _desk);
+        return new ClientSecurity(_settings.Access, _settings.CertificateUser, _desk) { CertificateRules = _settings.CertificateRules };
     }
 
     /// <inheritdoc cref="BrokerNode.MayLook"/>
@@ -108,21 +108,40 @@ internal sealed class NodeSecurity
         }
     }
 
-    /// <summary>Says in one line where everybody can do everything who reaches the node from elsewhere.</summary>
-    /// <param name="hosts">That the node listens on for Kafka clients.</param>
-    public void TellIfOpen(IEnumerable<string> hosts)
+    /// <summary>What is open to whoever reaches the node from elsewhere, or looks closed and is not: a line for each.</summary>
+    public static IEnumerable<string> Openings(BrokerSettings settings, Config config)
     {
-        var tcp = _system!.Settings.Config.GetConfig("akka.remote.dot-netty.tcp");
-        var (akkaHost, usesTls) = (tcp.GetString("hostname"), tcp.GetBoolean("enable-ssl"));
-        var reached = hosts.Append(akkaHost).Where(host => !HostAddress.IsLocal(host)).Distinct().ToArray();
-        if (_settings.Access.IsOn && !usesTls && reached.Contains(akkaHost))
+        var tcp = config.GetConfig("akka.remote.dot-netty.tcp");
+        var (akkaHost, keepsRights) = (tcp.GetString("hostname"), settings.Security.Access.IsOn);
+        var reached = settings.Kafka.Listeners.Select(listener => listener.Host).Append(akkaHost).Where(host => !HostAddress.IsLocal(host)).Distinct().ToArray();
+        if (keepsRights && !tcp.GetBoolean("enable-ssl") && reached.Contains(akkaHost))
         {
-            _system.Log.Warning("Whoever reaches the Akka port of this node at {0} can join the cluster, and do everything: set akka.remote.dot-netty.tcp.enable-ssl = on, or close it by a firewall", akkaHost);
+            yield return $"Whoever reaches the Akka port of this node at {akkaHost} can join the cluster, and do everything: set akka.remote.dot-netty.tcp.enable-ssl = on, or close it by a firewall";
         }
 
-        if (!_settings.Access.IsOn && reached.Length > 0)
+        if (!keepsRights && reached.Length > 0)
         {
-            _system.Log.Warning("Whoever reaches this node at {0} may read, write and delete everything: `actorbroker security init` makes what closes it (broker.security.authorization)", string.Join(", ", reached));
+            yield return $"Whoever reaches this node at {string.Join(", ", reached)} may read, write and delete everything: `actorbroker security init` makes what closes it (broker.security.authorization)";
+        }
+        else if (!keepsRights && !settings.Security.Access.SuperUsers.IsEmpty)
+        {
+            yield return "Every user may do everything, not only the administrators: set broker.security.authorization = on";
+        }
+
+        if (settings.HttpPort >= 0 && !HostAddress.IsLocal(settings.HttpHost) && !(keepsRights && settings.HttpUsesTls))
+        {
+            yield return keepsRights
+                ? $"Passwords for the HTTP port at {settings.HttpHost} can be read on their way: set broker.http.tls = on"
+                : $"Whoever reaches the HTTP port at {settings.HttpHost} is served without a login: set broker.http.host = 127.0.0.1, or broker.security.authorization = on";
+        }
+    }
+
+    /// <inheritdoc cref="Openings"/>
+    public void TellIfOpen(BrokerSettings settings)
+    {
+        foreach (var line in Openings(settings, _system!.Settings.Config))
+        {
+            _system.Log.Warning("{0}", line);
         }
     }
 

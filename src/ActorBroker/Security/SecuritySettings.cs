@@ -12,6 +12,9 @@ namespace ActorBroker.Security;
 /// <param name="AuditTopic">Null: the audit log is in files only.</param>
 public sealed record SecuritySettings(TlsSettings? Tls, CertificateUser CertificateUser, AccessSettings Access, LoginSettings Logins, bool IsAudited, string? AuditTopic)
 {
+    /// <summary>What becomes of the name that <see cref="CertificateUser"/> has chosen.</summary>
+    public NameRules CertificateRules { get; init; } = NameRules.Default;
+
     public static SecuritySettings Read(SettingsReader at)
     {
         ArgumentNullException.ThrowIfNull(at);
@@ -21,8 +24,28 @@ public sealed record SecuritySettings(TlsSettings? Tls, CertificateUser Certific
         var superUsers = (at.OptionalText("super-users") ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).Concat(administrators.Keys)
             .Select(user => AccessRule.UserPrefix + user).ToImmutableHashSet();
         var access = new AccessSettings(at.Flag("authorization"), superUsers);
+        if (!access.IsOn && at.OptionalText("super-users") is not null)
+        {
+            throw at.Wrong("super-users", "means nothing while everybody may do everything: set broker.security.authorization = on, or name none.");
+        }
+
         return access is { IsOn: true, SuperUsers.IsEmpty: true }
             ? throw at.Wrong("authorization", "lets nobody do anything, since nobody could give rights: name super-users or administrators.")
-            : new SecuritySettings(TlsSettings.Read(at), at.Choice<CertificateUser>("certificate-user"), access, new LoginSettings(administrators, TokenSettings.Read(at.At("oauth"))), at.Flag("audit"), at.OptionalText("audit-topic"));
+            : new SecuritySettings(TlsSettings.Read(at), at.Choice<CertificateUser>("certificate-user"), access, new LoginSettings(administrators, TokenSettings.Read(at.At("oauth"))), at.Flag("audit"), at.OptionalText("audit-topic"))
+            {
+                CertificateRules = ReadRules(at, "certificate-user-rules"),
+            };
+    }
+
+    private static NameRules ReadRules(SettingsReader at, string name)
+    {
+        try
+        {
+            return at.OptionalText(name) is { } rules ? NameRules.Parse(rules) : NameRules.Default;
+        }
+        catch (FormatException cause)
+        {
+            throw at.Wrong(name, $"cannot be used: {cause.Message}", cause);
+        }
     }
 }

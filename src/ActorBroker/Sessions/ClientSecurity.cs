@@ -12,6 +12,9 @@ internal sealed record ClientSecurity(AccessSettings Access, CertificateUser Cer
     /// <summary>Whoever reaches a port may do everything.</summary>
     public static readonly ClientSecurity Open = new(AccessSettings.Off, CertificateUser.Cn, null);
 
+    /// <inheritdoc cref="Security.SecuritySettings.CertificateRules"/>
+    public NameRules CertificateRules { get; init; } = NameRules.Default;
+
     /// <summary>Null: nobody takes down who does what.</summary>
     public AuditTrail? Audit { get; init; }
 }

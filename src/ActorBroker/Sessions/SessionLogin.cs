@@ -53,9 +53,9 @@ internal sealed class SessionLogin(NodeServices node, IClientConnection connecti
             _hasLookedAtCertificate = true;
             if (_isIn && connection.Certificate is { } certificate)
             {
-                if (CertificateNames.UserOf(certificate, node.Security.CertificateUser) is not { } user)
+                if (CertificateNames.UserOf(certificate, node.Security.CertificateUser) is not { } name || node.Security.CertificateRules.UserOf(name) is not { } user)
                 {
-                    return $"its certificate names no user ({certificate.Subject}; broker.security.certificate-user)";
+                    return $"its certificate names no user ({certificate.Subject}; broker.security.certificate-user, certificate-user-rules)";
                 }
 
                 Rights.User = user;

@@ -20,6 +20,21 @@ public sealed class CertificateNamesTests
         Assert.Equal(whole, CertificateNames.UserOf(certificate, CertificateUser.Subject));
     }
 
+    [Theory]
+    [InlineData("RULE:^CN=(.*?),OU=services.*$/$1/L, DEFAULT", "CN=Shop, OU=services, O=Example", "shop")]
+    [InlineData("RULE:^CN=(.*?),OU=services.*$/$1/L, DEFAULT", "CN=Shop, OU=people", "CN=Shop,OU=people")]
+    [InlineData(@"RULE:CN=(\w+),OU=(\w{1,9})/$2\/$1/U,RULE:.*/other/", "CN=shop, OU=etl", "ETL/SHOP")]
+    [InlineData("RULE:CN=admin/root/", "CN=administrator", null)]
+    [InlineData("RULE:.*CN=([^,]+).*/$1/", "O=\"x,CN=admin\"", null)]
+    [InlineData("RULE:CN=guest//, DEFAULT", "CN=guest", null)]
+    [InlineData("RULE:CN=(a|aa|a+)+b/$1/", "CN=aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaab!", null)]    // years, with backtracking
+    public void The_first_rule_that_fits_a_whole_name_makes_the_user(string rules, string subject, string? user)
+    {
+        using var certificate = Make(new X500DistinguishedName(subject));
+
+        Assert.Equal(user, NameRules.Parse(rules).UserOf(CertificateNames.UserOf(certificate, CertificateUser.Subject)!));
+    }
+
     /// <summary>X.501 lets one part of a name have several elements.</summary>
     [Fact]
     public void Elements_that_stand_together_are_taken_apart()

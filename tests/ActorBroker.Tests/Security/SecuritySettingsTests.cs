@@ -23,12 +23,33 @@ public sealed class SecuritySettingsTests
     [InlineData("broker.security.authorization", "broker.security.authorization=on", "broker.kafka.protocol=sasl_plaintext")]
     [InlineData("broker.security.authorization", "broker.security.authorization=on", Administrator)]
     [InlineData("broker.security.administrators.admin", "broker.security.administrators.admin=secret")]
+    [InlineData("broker.security.super-users", "broker.security.super-users=root")]
+    [InlineData("broker.security.certificate-user-rules", "broker.security.certificate-user-rules=DEFAULT, RULE:a/b")]
+    [InlineData("broker.security.certificate-user-rules", @"broker.security.certificate-user-rules=RULE:(a+)\1/$1/")]
     public void What_is_missing_or_wrong_is_named(string key, params string[] settings)
     {
         var refused = Assert.Throws<SettingsException>(() => BrokerSettings.Read(NodeConfig.Build(new BrokerNodeOptions { Set = settings })));
 
         Assert.Equal(key, refused.Key);
         Assert.DoesNotContain("secret", refused.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(null, "broker.http.port=0")]
+    [InlineData(null, "broker.http.host=0.0.0.0")]    // there is no such port
+    [InlineData("may read, write and delete everything", "broker.kafka.host=0.0.0.0")]
+    [InlineData("not only the administrators", Administrator)]
+    [InlineData("without a login", "broker.http.host=0.0.0.0", "broker.http.port=0")]
+    [InlineData("broker.http.tls", "broker.http.host=0.0.0.0", "broker.http.port=0", Administrator, "broker.security.authorization=on", "broker.kafka.protocol=sasl_plaintext")]
+    [InlineData("can join the cluster", "akka.remote.dot-netty.tcp.hostname=0.0.0.0", Administrator, "broker.security.authorization=on", "broker.kafka.protocol=sasl_plaintext")]
+    public void What_is_left_open_is_said_in_one_line(string? said, params string[] settings)
+    {
+        var config = NodeConfig.Build(new BrokerNodeOptions { Set = settings });
+
+        var lines = NodeSecurity.Openings(BrokerSettings.Read(config), config);
+
+        if (said is null) Assert.Empty(lines);
+        else Assert.Contains(said, Assert.Single(lines), StringComparison.Ordinal);
     }
 
     [Fact]
