@@ -38,7 +38,9 @@ public sealed record ClientSecurity
     /// <summary>Reads settings by the names that librdkafka has for them: <c>security.protocol</c>, <c>sasl.mechanism</c>, <c>sasl.username</c>, <c>sasl.password</c>,
     /// <c>ssl.ca.location</c>, <c>ssl.certificate.location</c>, <c>ssl.key.location</c>. Others are passed over.</summary>
     /// <exception cref="ArgumentException">They do not fit together; the message says which.</exception>
-    public static ClientSecurity Of(IReadOnlyDictionary<string, string> settings)
+    public static ClientSecurity Of(IReadOnlyDictionary<string, string> settings) => Of(settings, token: null);
+
+    internal static ClientSecurity Of(IReadOnlyDictionary<string, string> settings, Func<CancellationToken, Task<string>>? token)
     {
         ArgumentNullException.ThrowIfNull(settings);
         var protocol = (Find("security.protocol") ?? Protocols[0]).ToLowerInvariant();
@@ -57,6 +59,7 @@ public sealed record ClientSecurity
             Mechanism = logsIn ? Find("sasl.mechanism") ?? Find("sasl.mechanisms") ?? Scram.NameOf(ScramMechanism.Sha256) : null,
             User = Find("sasl.username") ?? "",
             Password = Find("sasl.password") ?? "",
+            Token = token,
         }.Checked();
 
         string? Find(string name) => settings.TryGetValue(name, out var value) && value.Length > 0 ? value : null;

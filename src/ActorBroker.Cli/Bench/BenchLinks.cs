@@ -27,7 +27,9 @@ internal sealed class BenchLinks : IDisposable
                 int[] partitions = [.. led];
                 for (var i = 0; i < perLeader; i++)
                 {
-                    links._all.Add(new BenchLink(RawConnection.Open(known.Address, known.Versions, admin.Options, cancellationToken), i, partitions));
+                    var connection = RawConnection.Open(known.Address, known.Versions, admin.Options, cancellationToken);
+                    links._all.Add(new BenchLink(connection, i, partitions));
+                    await connection.ComeInAsync(admin.Options.Security, cancellationToken);
                 }
             }
 

@@ -1,9 +1,13 @@
 using System.Buffers.Binary;
+using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Authentication;
 using ActorBroker.Client;
 using ActorBroker.Client.Wire;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Frames;
+using ActorBroker.Kafka.Messages;
+using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Cli.Bench;
 
@@ -20,6 +24,7 @@ internal sealed class RawConnection : IDisposable
     private readonly Socket _socket;
     private readonly BrokerVersions _versions;
     private readonly TimeSpan _timeout;
+    private SslStream? _tls;
     private byte[] _buffer = new byte[FirstBufferBytes];
     private int _begin;   // what was received and not yet taken
     private int _end;
@@ -56,6 +61,21 @@ internal sealed class RawConnection : IDisposable
         }
     }
 
+    /// <summary>Shakes hands and logs in, where the broker wants that. Before anything else.</summary>
+    /// <exception cref="ConnectionException">It is not let in.</exception>
+    public async Task ComeInAsync(ClientSecurity security, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (security.UsesTls) ShakeHands(security);
+            if (security.Mechanism is not null) await ClientLogin.RunAsync(request => Task.FromResult(Ask(request)), security, cancellationToken);
+        }
+        catch (Exception failure) when (failure is IOException or AuthenticationException or ConnectionLostException)
+        {
+            throw Failed(failure);
+        }
+    }
+
     /// <exception cref="CliException">The broker does not serve it.</exception>
     public short VersionOf(ApiKey key) => _versions.Choose(key) ?? throw new CliException($"broker {Broker} does not serve {key} in a version known here");
 
@@ -64,9 +84,10 @@ internal sealed class RawConnection : IDisposable
     {
         try
         {
-            while (!frames.IsEmpty) frames = frames[_socket.Send(frames)..];
+            if (_tls is not null) _tls.Write(frames);
+            else while (!frames.IsEmpty) frames = frames[_socket.Send(frames)..];
         }
-        catch (Exception failure) when (failure is SocketException or ObjectDisposedException)
+        catch (Exception failure) when (failure is SocketException or IOException or ObjectDisposedException)
         {
             throw Failed(failure);
         }
@@ -118,6 +139,23 @@ internal sealed class RawConnection : IDisposable
     {
         _isDisposed = true;
         _socket.Dispose();
+        _tls?.Dispose();
+    }
+
+    private void ShakeHands(ClientSecurity security)
+    {
+        _tls = new SslStream(new NetworkStream(_socket));
+        _tls.AuthenticateAsClient(TlsSocket.OptionsFor(Broker.Host, security));
+    }
+
+    private IResponse Ask(IRequest request)
+    {
+        var version = VersionOf(request.Api);
+        using var writer = new WireWriter();
+        RequestEncoder.Encode(writer, version, 0, CommandLine.Name, request);
+        Send(writer.ToArray());
+        var reader = new WireReader(Receive());
+        return ResponseDecoder.Decode(request.Api, version, ref reader, out _) ?? throw new ConnectionException(Broker, $"its answer to {request.Api} cannot be read");
     }
 
     private void ReceiveMore()
@@ -125,11 +163,11 @@ internal sealed class RawConnection : IDisposable
         MakeRoom();
         try
         {
-            var count = _socket.Receive(_buffer.AsSpan(_end));
+            var count = _tls?.Read(_buffer.AsSpan(_end)) ?? _socket.Receive(_buffer.AsSpan(_end));
             if (count == 0) throw new ConnectionException(Broker, "it closed the connection");
             _end += count;
         }
-        catch (Exception failure) when (failure is SocketException or ObjectDisposedException)
+        catch (Exception failure) when (failure is SocketException or IOException or ObjectDisposedException)
         {
             throw Failed(failure);
         }
@@ -152,6 +190,7 @@ internal sealed class RawConnection : IDisposable
     private ConnectionException Failed(Exception failure) => failure switch
     {
         _ when _isDisposed => new ConnectionException(Broker, "the connection was closed", failure),
+        IOException { InnerException: SocketException cause } => Failed(cause),
         SocketException { SocketErrorCode: SocketError.TimedOut or SocketError.WouldBlock } =>
             new ConnectionException(Broker, $"no answer within {_timeout.TotalSeconds} s: raise --timeout, or look at the broker's log", failure),
         _ => new ConnectionException(Broker, failure.Message, failure),

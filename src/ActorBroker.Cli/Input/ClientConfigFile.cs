@@ -9,6 +9,9 @@ internal static class ClientConfigFile
 
     private const string Brokers = "bootstrap.servers";
 
+    /// <summary>As Kafka's own client has it (KIP-768).</summary>
+    private const string TokenAddress = "sasl.oauthbearer.token.endpoint.url";
+
     /// <param name="path">Null: the file that the environment names, if it does.</param>
     /// <exception cref="CliException">The file cannot be read, or says what does not fit together.</exception>
     /// <returns>Also where brokers are; null: the file does not say.</returns>
@@ -30,11 +33,18 @@ internal static class ClientConfigFile
                 settings[line[..equals].Trim()] = line[(equals + 1)..].Trim();
             }
 
-            return (ClientSecurity.Of(settings), settings.GetValueOrDefault(Brokers));
+            return (ClientSecurity.Of(settings, TokenOf(settings)), settings.GetValueOrDefault(Brokers));
         }
         catch (Exception cause) when (cause is ArgumentException or IOException or UnauthorizedAccessException)
         {
             throw new CliException($"{path}: {cause.Message}");
         }
     }
+
+    /// <summary>Read for each login: whoever gets tokens writes a new one there before the old one ends.</summary>
+    private static Func<CancellationToken, Task<string>>? TokenOf(Dictionary<string, string> settings) =>
+        (settings.GetValueOrDefault("sasl.mechanism") ?? settings.GetValueOrDefault("sasl.mechanisms")) != "OAUTHBEARER" ? null
+        : Uri.TryCreate(settings.GetValueOrDefault(TokenAddress), UriKind.Absolute, out var address) && address.IsFile && File.Exists(address.LocalPath)
+            ? async cancel => (await File.ReadAllTextAsync(address.LocalPath, cancel)).Trim()
+            : throw new ArgumentException($"a login by OAUTHBEARER needs a file with a token: {TokenAddress}=file:///PATH");
 }

@@ -15,9 +15,9 @@ internal static class ClientLogin
     private const int NonceBytes = 18;
 
     /// <exception cref="ConnectionLostException">The broker does not let the client in, or is not the one that knows its password.</exception>
-    public static async Task RunAsync(KafkaConnection connection, ClientSecurity security, CancellationToken cancel)
+    public static async Task RunAsync(Func<IRequest, Task<IResponse>> ask, ClientSecurity security, CancellationToken cancel)
     {
-        var handshake = await connection.AskAsync<SaslHandshakeResponse>(new SaslHandshakeRequest { Mechanism = security.Mechanism! }).ConfigureAwait(false);
+        var handshake = (SaslHandshakeResponse)await ask(new SaslHandshakeRequest { Mechanism = security.Mechanism! }).ConfigureAwait(false);
         if (handshake.ErrorCode != 0)
         {
             throw Refused(handshake.Mechanisms.Count == 0 ? "nobody logs in there: use security.protocol=PLAINTEXT or SSL" : $"it has no {security.Mechanism}, but {string.Join(", ", handshake.Mechanisms)}");
@@ -25,22 +25,22 @@ internal static class ClientLogin
 
         if (Scram.Find(security.Mechanism!) is { } mechanism)
         {
-            await RunScramAsync(connection, security, mechanism).ConfigureAwait(false);
+            await RunScramAsync(ask, security, mechanism).ConfigureAwait(false);
             return;
         }
 
         var message = security.Token is { } token && security.Mechanism == "OAUTHBEARER"
-            ? $"n,,\x01auth=Bearer {await token(cancel).ConfigureAwait(false)}\x01\x01"
+            ? $"n,,\u0001auth=Bearer {await token(cancel).ConfigureAwait(false)}\u0001\u0001"
             : $"\0{security.User}\0{security.Password}";
-        await TellAsync(connection, message).ConfigureAwait(false);
+        await TellAsync(ask, message).ConfigureAwait(false);
     }
 
-    private static async Task RunScramAsync(KafkaConnection connection, ClientSecurity security, ScramMechanism mechanism)
+    private static async Task RunScramAsync(Func<IRequest, Task<IResponse>> ask, ClientSecurity security, ScramMechanism mechanism)
     {
         var nonce = Convert.ToBase64String(RandomNumberGenerator.GetBytes(NonceBytes));
         var name = security.User.Replace("=", "=3D", StringComparison.Ordinal).Replace(",", "=2C", StringComparison.Ordinal);
         var first = $"n={name},r={nonce}";
-        var answer = await TellAsync(connection, $"n,,{first}").ConfigureAwait(false);
+        var answer = await TellAsync(ask, $"n,,{first}").ConfigureAwait(false);
         if (answer.Split(',') is not [['r', '=', .. var nonces], ['s', '=', .. var salt], ['i', '=', .. var count], ..]
             || !nonces.StartsWith(nonce, StringComparison.Ordinal) || nonces.Length == nonce.Length || !int.TryParse(count, NumberStyles.None, CultureInfo.InvariantCulture, out var iterations)
             || iterations < Scram.IterationsMin)
@@ -53,16 +53,16 @@ internal static class ClientLogin
         var said = Encoding.UTF8.GetBytes($"{first},{answer},{final}");
         var key = Scram.ClientKey(mechanism, salted);
         var proof = Scram.Combine(mechanism, key, Scram.Hash(mechanism, key), said);
-        var signature = await TellAsync(connection, $"{final},p={Convert.ToBase64String(proof)}").ConfigureAwait(false);
+        var signature = await TellAsync(ask, $"{final},p={Convert.ToBase64String(proof)}").ConfigureAwait(false);
         if (signature != $"v={Convert.ToBase64String(Scram.Hmac(mechanism, Scram.ServerKey(mechanism, salted), said))}")
         {
             throw Refused("it does not know the password that it has let in: it is somebody else");
         }
     }
 
-    private static async Task<string> TellAsync(KafkaConnection connection, string message)
+    private static async Task<string> TellAsync(Func<IRequest, Task<IResponse>> ask, string message)
     {
-        var answer = await connection.AskAsync<SaslAuthenticateResponse>(new SaslAuthenticateRequest { AuthBytes = Encoding.UTF8.GetBytes(message) }).ConfigureAwait(false);
+        var answer = (SaslAuthenticateResponse)await ask(new SaslAuthenticateRequest { AuthBytes = Encoding.UTF8.GetBytes(message) }).ConfigureAwait(false);
         return answer.ErrorCode == 0 ? Encoding.UTF8.GetString(answer.AuthBytes.Span) : throw Refused(answer.ErrorMessage ?? ((ErrorCode)answer.ErrorCode).ToString());
     }
 

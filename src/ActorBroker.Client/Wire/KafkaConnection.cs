@@ -63,7 +63,7 @@ internal sealed class KafkaConnection : IDisposable
             await connection.AgreeAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
             if (security.Mechanism is not null)
             {
-                await ClientLogin.RunAsync(connection, security, cancellationToken).WaitAsync(cancellationToken).ConfigureAwait(false);
+                await ClientLogin.RunAsync(request => connection.AskAsync<IResponse>(request), security, cancellationToken).WaitAsync(cancellationToken).ConfigureAwait(false);
             }
 
             return connection;

@@ -54,7 +54,7 @@ internal sealed class TlsSocket : IBrokerSocket
 
     public void Dispose() => _stream.Dispose();
 
-    private static SslClientAuthenticationOptions OptionsFor(string host, ClientSecurity security)
+    public static SslClientAuthenticationOptions OptionsFor(string host, ClientSecurity security)
     {
         var options = new SslClientAuthenticationOptions { TargetHost = host };
         if (security.Authorities is { } file)

@@ -23,6 +23,7 @@ public sealed class SecurityTests : IDisposable
 
         Assert.Contains("does it want TLS", (await CliRun.OfAsync("cluster", "nodes", "-b", node.Bootstrap)).FailedWith(1).Error, StringComparison.Ordinal);
         (await RunAsync(administrator, "", "topics", "create", "orders")).Ok();
+        (await RunAsync(administrator, "", "bench", "consume", "--records", "1000")).Ok();
         (await RunAsync(administrator, "open sesame\n", "users", "set", "shop")).Ok();
         Assert.Equal("shop", (await RunAsync(administrator, "", "users", "list", "--json")).Ok().Json[0].GetProperty("user").GetString());
 
