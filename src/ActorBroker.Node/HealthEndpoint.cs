@@ -133,10 +133,11 @@ internal sealed class HealthEndpoint : IAsyncDisposable
     }
 
     /// <summary>A browser asks for a page of another site, or under a name that somebody else has led here (DNS rebinding): the person at it has not asked.</summary>
+    /// <remarks>By the header as it came: <c>request.Host</c> throws at a name that only begins like punycode.</remarks>
     private bool IsForged(HttpRequest request) =>
         (request.Headers["Sec-Fetch-Site"] is [{ Length: > 0 } site] && site is not ("same-origin" or "none"))
-        || (request.Headers.Origin is [{ Length: > 0 } origin] && origin != $"{request.Scheme}://{request.Host}")
-        || (_isLocal && request.Host.Host is { Length: > 0 } host && host != "localhost" && !IPAddress.TryParse(host, out _));
+        || (request.Headers.Origin is [{ Length: > 0 } origin] && origin != $"{request.Scheme}://{request.Headers.Host}")
+        || (_isLocal && new HostString(request.Headers.Host.ToString()).Host is { Length: > 0 } host && host != "localhost" && !IPAddress.TryParse(host, out _));
 
     /// <summary>Before the node is there nobody knows who may.</summary>
     private bool MayLook(HttpContext context)

@@ -21,6 +21,9 @@ internal static class AllTargets
         ["node-batches"] = () => new NodeBatchTarget(),
         ["state-files"] = () => new StateFilesTarget(),
         ["logins"] = () => new LoginTarget(),
+        ["closed-port"] = () => new ClosedPortTarget(),
+        ["akka-port"] = () => new AkkaPortTarget(),
+        ["http-port"] = () => new HttpPortTarget(),
         ["metadata"] = () => new MetadataTarget(),
     };
 

@@ -25,7 +25,9 @@ internal sealed class DoorMessageTarget : FuzzTarget
     public override int Weight => 20;
 
     /// <summary>Each named by its manifest.</summary>
-    public override IReadOnlyList<FuzzSeed> Seeds { get; } = [.. Messages.Select(message => new FuzzSeed(Serializer.Manifest(message), Serializer.ToBinary(message)))];
+    public static IReadOnlyList<FuzzSeed> All { get; } = [.. Messages.Select(message => new FuzzSeed(Serializer.Manifest(message), Serializer.ToBinary(message)))];
+
+    public override IReadOnlyList<FuzzSeed> Seeds => All;
 
     public override void Try(FuzzSeed seed, byte[] input)
     {

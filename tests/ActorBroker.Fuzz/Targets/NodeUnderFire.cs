@@ -14,14 +14,18 @@ namespace ActorBroker.Fuzz.Targets;
 /// <remarks>Blocks: a target is tried by one thread, one input after the other.</remarks>
 internal sealed class NodeUnderFire : IDisposable
 {
-    private const string Kept = "kept-by-a-healthy-client";
+    public const string Kept = "kept-by-a-healthy-client";
+
+    /// <summary>The setting of a user whose password nobody knows.</summary>
+    public const string Administrator = "broker.security.administrators.admin=SCRAM-SHA-256$4096:AQIDBA==$gf1y+TUqZgNiWClGuHGKEpMBv2CUrDLvYcRRUpNGoDQ=:gf1y+TUqZgNiWClGuHGKEpMBv2CUrDLvYcRRUpNGoDQ=";
+
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(25);
 
     private readonly ConcurrentQueue<string> _errors = new();
     private readonly BrokerNode _node;
     private int _records;
 
-    public NodeUnderFire()
+    public NodeUnderFire(params string[] settings)
     {
         _node = BrokerNode.StartAsync(new BrokerNodeOptions
         {
@@ -33,14 +37,22 @@ internal sealed class NodeUnderFire : IDisposable
                   topics { auto-create = off, partitions-max = 16, partitions-total-max = 400 }
                 }
                 """,
+            Set = settings,
             Seed = 1,
         }).GetAwaiter().GetResult();
-        var listener = _node.System.ActorOf(Props.Create(() => new Listener(_errors)));
+        var listener = _node.System.ActorOf(Props.Create(() => new Listener(this)));
         _node.System.EventStream.Subscribe(listener, typeof(Error));
-        CreateTopic(Kept);
+        With(client => client.CreateTopicAsync(Kept, 1, ("retention.ms", "-1")));    // its records are dated long ago
     }
 
-    public void CreateTopic(string name) => With(client => client.CreateTopicAsync(name));
+    /// <summary>Part of the paths of the actors whose errors count.</summary>
+    public string Watched { get; init; } = "";
+
+    public string AkkaAddress => _node.AkkaAddress;
+
+    public int PortOf(string listener) => _node.Advertised.Single(address => address.Listener == listener).Port;
+
+    public void CreateTopic(string name, int partitions = 1) => With(client => client.CreateTopicAsync(name, partitions));
 
     public T Ask<T>(IRequest request, short version) where T : IResponse => With(client => client.AskAsync<T>(request, version));
 
@@ -154,6 +166,7 @@ internal sealed class NodeUnderFire : IDisposable
 
     private sealed class Listener : ReceiveActor
     {
-        public Listener(ConcurrentQueue<string> errors) => Receive<Error>(error => errors.Enqueue($"{error.LogSource}: {error.Message} {error.Cause}"));
+        public Listener(NodeUnderFire node) =>
+            Receive<Error>(error => error.LogSource.Contains(node.Watched, StringComparison.Ordinal), error => node._errors.Enqueue($"{error.LogSource}: {error.Message} {error.Cause}"));
     }
 }

@@ -1,0 +1,103 @@
+using System.Text;
+using ActorBroker.Fuzz.Running;
+using Akka.Actor;
+using Akka.Serialization;
+
+namespace ActorBroker.Fuzz.Targets;
+
+/// <summary>The Akka port of a node that runs: messages for its door, one after the other through one association, and handshakes, each on a connection of its own.
+/// The door goes on answering, and no actor of the broker fails.</summary>
+internal sealed class AkkaPortTarget : FuzzTarget
+{
+    private const string Handshake = "handshake";
+    private static readonly HashSet<string> Topics = ["orders"];
+    private NodeUnderFire? _node;
+    private Strangers? _strangers;
+    private ActorSystem? _system;
+    private IActorRef? _door;
+
+    public override string Name => "akka-port";
+
+    public override int Weight => 2;
+
+    /// <summary>An association costs as much as many messages, and so there are few.</summary>
+    public override IReadOnlyList<FuzzSeed> Seeds { get; } = [.. Enumerable.Repeat(DoorMessageTarget.All, 7).SelectMany(seeds => seeds), new(Handshake, Associate())];
+
+    public override long AllocatedMax(FuzzSeed seed, int inputBytes) => 1 << 20;
+
+    /// <summary>Mostly with a length that fits, so that the node reads on.</summary>
+    public override byte[] Repair(FuzzSeed seed, byte[] input, Random random) =>
+        seed.Name == Handshake && input.Length >= sizeof(int) && random.Next(8) > 0 ? Frame(input[sizeof(int)..]) : input;
+
+    public override void Try(FuzzSeed seed, byte[] input)
+    {
+        _door ??= Start();
+        if (seed.Name == Handshake)
+        {
+            _strangers!.Send(input);
+        }
+        else
+        {
+            _door.Tell(new Unread(seed.Name, input), ActorRefs.NoSender);
+        }
+    }
+
+    public override void Inspect()
+    {
+        _strangers!.HearAll();
+        _door.Ask<ActorIdentity>(new Identify(0), FuzzRun.Patience).GetAwaiter().GetResult();    // behind all that was sent
+        _node!.Inspect(Topics);
+    }
+
+    public override void Dispose()
+    {
+        _strangers?.Dispose();
+        _system?.Dispose();
+        _node?.Dispose();
+        base.Dispose();
+    }
+
+    /// <summary>Akka.Remote's WireFormats.proto: an instruction to associate, with the origin's system, host, port and protocol, and its uid.</summary>
+    private static byte[] Associate()
+    {
+        byte[] origin = [.. Text(1, "other"), .. Text(2, "127.0.0.1"), 3 << 3, 1, .. Text(4, "akka.tcp")];
+        return Frame(Field(2, [1 << 3, 1, .. Field(2, [.. Field(1, origin), (2 << 3) | 1, .. BitConverter.GetBytes(7L)])]));
+
+        static byte[] Text(int number, string text) => Field(number, Encoding.UTF8.GetBytes(text));
+        static byte[] Field(int number, byte[] bytes) => [(byte)((number << 3) | 2), (byte)bytes.Length, .. bytes];
+    }
+
+    private static byte[] Frame(byte[] bytes) => [.. BitConverter.GetBytes(bytes.Length), .. bytes];
+
+    private IActorRef Start()
+    {
+        _node = new NodeUnderFire { Watched = "/user/" };    // Akka tells of each frame that it cannot read
+        _node.CreateTopic("orders", partitions: 4);
+        _strangers = new Strangers(Address.Parse(_node.AkkaAddress).Port!.Value);
+        _system = ActorSystem.Create("stranger", $$"""
+            akka {
+              loglevel = OFF
+              stdout-loglevel = OFF
+              actor.provider = remote
+              actor.serializers.unread = "{{typeof(UnreadSerializer).AssemblyQualifiedName}}"
+              actor.serialization-bindings { "{{typeof(Unread).FullName}}, ActorBroker.Fuzz" = unread }
+              remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 }
+            }
+            """);
+        return _system.ActorSelection(_node.AkkaAddress + "/user/broker/door").ResolveOne(FuzzRun.Patience).GetAwaiter().GetResult();
+    }
+
+    private sealed record Unread(string Manifest, byte[] Bytes);
+
+    /// <summary>Passes any bytes off as those of the door's serializer.</summary>
+    private sealed class UnreadSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
+    {
+        public override int Identifier => 4712;
+
+        public override string Manifest(object o) => ((Unread)o).Manifest;
+
+        public override byte[] ToBinary(object obj) => ((Unread)obj).Bytes;
+
+        public override object FromBinary(byte[] bytes, string manifest) => new Unread(manifest, bytes);
+    }
+}
