@@ -5,6 +5,8 @@ using ActorBroker.Client;
 using ActorBroker.Clients.Acceptance.Drivers;
 using ActorBroker.Clients.Acceptance.Programs;
 using ActorBroker.Messages;
+using ActorBroker.Tests.Support;
+using Confluent.Kafka;
 
 namespace ActorBroker.Clients.Acceptance;
 
@@ -31,6 +33,88 @@ public sealed class SecurityTests(ClosedNode closed) : IClassFixture<ClosedNode>
         Assert.All(topics, line => Assert.StartsWith("topic app-", line, StringComparison.Ordinal));
 
         string Login(string password) => $"login={mechanism},{ClosedNode.User},{password},{closed.Authority}";
+    }
+
+    [SkippableTheory]
+    [InlineData("kcat")]
+    [InlineData("confluent-net")]
+    [InlineData("kafkajs")]
+    [InlineData("@platformatic/kafka")]
+    public async Task Each_mechanism_lets_in_who_has_the_right_secret_and_nobody_else(string client)
+    {
+        var attempts = new LoginAttempts(closed, await CreateTopicAsync());
+        (Login Login, string Outcome)[] all =
+        [
+            .. new[] { "PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512" }.SelectMany(mechanism => new[]
+            {
+                (new Login(closed.Node.Broker, mechanism, ClosedNode.Password), "^ok$"),
+                (new Login(closed.Node.Broker, mechanism, "guess"), "wrong user or password"),
+            }),
+            (new(closed.Node.Broker, "OAUTHBEARER", closed.Token()), "^ok$"),
+            (new(closed.Node.Broker, "OAUTHBEARER", closed.Token(audience: "others")), "not logged in"),
+            (new(closed.MutualBroker, "SSL", closed.Certificate("App@services", hours: 1)), "^ok$"),
+            (new(closed.MutualBroker, "SSL", closed.Certificate("App@services", hours: -1)), "^(?!ok$)"),
+            (new(closed.MutualBroker, "SSL", closed.Certificate("app", hours: 1)), "^(?!ok$)"),    // no rule fits
+        ];
+        var tried = all.Where(each => (client, each.Login.Mechanism) != ("kcat", "OAUTHBEARER")).ToArray();    // it cannot be handed a token
+
+        var outcomes = await attempts.RunAsync(client, [.. tried.Select(each => each.Login)]);
+
+        Assert.All(tried, (each, i) => Assert.Matches(each.Outcome, outcomes[i]));
+        Assert.All(tried, each => Assert.DoesNotContain(each.Login.Secret, closed.Node.Output, StringComparison.Ordinal));
+    }
+
+    [SkippableFact]
+    public async Task Clients_refuse_a_node_whose_certificate_has_ended_until_it_is_renewed()
+    {
+        string[] clients = ["kcat", "confluent-net", "kafkajs", "@platformatic/kafka"];
+        var file = closed.Certificate("node", hours: -1, "127.0.0.1");
+        await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions
+        {
+            Config = $$"""broker { kafka.listeners.tls { host = "127.0.0.1", protocol = ssl }, security { certificate = "{{file}}", certificate-key = "{{file}}" } }""",
+        });
+        using var admin = new BrokerAdmin(node.Bootstrap);
+        await admin.CreateTopicAsync(new NewTopic("t", 1));
+        var (attempts, login) = (new LoginAttempts(closed, "t"), new Login($"127.0.0.1:{node.Advertised[1].Port}", "SSL", closed.Certificate("app", hours: 1)));
+
+        Assert.All(await AttemptAsync(), outcome => Assert.Matches("certificate has expired|certificate verify failed", outcome[0]));
+        File.Move(closed.Certificate("node", hours: 1, "127.0.0.1"), file, overwrite: true);
+        await Eventually.TrueAsync(async () => await attempts.RunAsync("confluent-net", login) is [LoginAttempts.Ok]);
+        Assert.All(await AttemptAsync(), outcome => Assert.Equal([LoginAttempts.Ok], outcome));
+
+        Task<string[][]> AttemptAsync() => Task.WhenAll(clients.Select(client => attempts.RunAsync(client, login)));
+    }
+
+    [Fact]
+    public async Task Rights_that_are_taken_back_stop_a_producer_and_a_consumer_at_work()
+    {
+        var topic = await CreateTopicAsync();
+        var settings = new LoginAttempts(closed, topic).SettingsOf(new Login(closed.Node.Broker, "PLAIN", ClosedNode.Password));
+        using var admin = closed.Administrator();
+        using var producer = new ProducerBuilder<Null, string>(settings).Build();
+        using var consumer = new ConsumerBuilder<Null, string>(settings.Append(new("group.id", "app")).Append(new("enable.auto.commit", "false"))).Build();
+        consumer.Assign(new Confluent.Kafka.TopicPartitionOffset(topic, 0, 0));
+        await producer.ProduceAsync(topic, new() { Value = "before" });
+        Assert.Equal("before", consumer.Consume(Patience).Message.Value);
+
+        await admin.AddAccessAsync([.. new[] { AccessOperation.Read, AccessOperation.Write }.Select(what => new AccessRule(ResourceKind.Topic, topic, false, $"User:{ClosedNode.User}", "*", what, false))]);
+
+        Assert.Equal(ErrorCode.TopicAuthorizationFailed, (await Assert.ThrowsAnyAsync<KafkaException>(() => producer.ProduceAsync(topic, new() { Value = "after" }))).Error.Code);
+        Assert.Equal(ErrorCode.TopicAuthorizationFailed, Assert.ThrowsAny<KafkaException>(() => consumer.Consume(Patience)).Error.Code);
+    }
+
+    [Fact]
+    public async Task The_command_line_tool_comes_in_with_a_token_and_with_a_certificate()
+    {
+        var topic = await CreateTopicAsync();
+        var attempts = new LoginAttempts(closed, topic);
+        string[] files =
+        [
+            attempts.FileOf(new Login(closed.Node.Broker, "OAUTHBEARER", ""), $"sasl.oauthbearer.token.endpoint.url=file://{closed.Write(closed.Token() + "\n")}"),
+            attempts.FileOf(new Login(closed.MutualBroker, "SSL", closed.Certificate("app@services", hours: 1))),
+        ];
+
+        await Task.WhenAll(files.Select(file => ClosedNode.RunAsync("topics", "describe", topic, "-F", file)));
     }
 
     [SkippableFact]
@@ -67,7 +151,17 @@ public sealed class SecurityTests(ClosedNode closed) : IClassFixture<ClosedNode>
         http.DefaultRequestHeaders.Add("Sec-Fetch-Site", "cross-site");
         Assert.Equal(HttpStatusCode.Forbidden, (await http.GetAsync("/metrics")).StatusCode);
         http.DefaultRequestHeaders.Remove("Sec-Fetch-Site");
+        http.DefaultRequestHeaders.Host = "xn--bchev-k";
+        Assert.Equal(HttpStatusCode.Forbidden, (await http.GetAsync("/health")).StatusCode);
         http.DefaultRequestHeaders.Host = "evil.example.com";
         Assert.Equal(HttpStatusCode.Forbidden, (await http.GetAsync("/health")).StatusCode);
+    }
+
+    private async Task<string> CreateTopicAsync()
+    {
+        var topic = $"app-{Guid.NewGuid():N}";
+        using var admin = closed.Administrator();
+        await admin.CreateTopicAsync(new NewTopic(topic, 1));
+        return topic;
     }
 }

@@ -10,6 +10,9 @@ internal static class ClientPrograms
     public const string SystemPython = "/usr/bin/python3";
     public const string RequireVariable = "ACTORBROKER_REQUIRE_CLIENTS";
 
+    /// <summary>Both at once: npm removes what it is not told.</summary>
+    private const string NpmInstall = "npm install --prefix artifacts/clients --no-save --no-package-lock kafkajs @platformatic/kafka@1";
+
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
     private static readonly Lazy<string> Installed = new(FindInstalled);
 
@@ -22,9 +25,9 @@ internal static class ClientPrograms
     public static ClientProgram ConfluentPython { get; } = new("confluent-kafka", "apt-get install -y python3-confluent-kafka",
         () => SucceedsAsync(SystemPython, "-c", "import confluent_kafka"));
 
-    public static ClientProgram KafkaJs { get; } = new("kafkajs",
-        "npm install --prefix artifacts/clients --no-save --no-package-lock kafkajs",
-        () => SucceedsAsync("node", "-e", "require('kafkajs')"));
+    public static ClientProgram KafkaJs { get; } = new("kafkajs", NpmInstall, () => SucceedsAsync("node", "-e", "require('kafkajs')"));
+
+    public static ClientProgram Platformatic { get; } = new("@platformatic/kafka", NpmInstall, () => SucceedsAsync("node", "-e", "require.resolve('@platformatic/kafka')"));
 
     /// <summary>With its promtool.</summary>
     public static ClientProgram Prometheus { get; } = new("Prometheus", "apt-get install -y prometheus", () => SucceedsAsync("promtool", "--version"));

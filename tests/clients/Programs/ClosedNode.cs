@@ -1,5 +1,10 @@
+using System.Security.Cryptography;
+using ActorBroker.Cli.Security;
 using ActorBroker.Client;
 using ActorBroker.Messages;
+using ActorBroker.MultiNode.Support;
+using Microsoft.IdentityModel.JsonWebTokens;
+using Microsoft.IdentityModel.Tokens;
 
 namespace ActorBroker.Clients.Acceptance.Programs;
 
@@ -10,6 +15,8 @@ public sealed class ClosedNode : IAsyncLifetime, IDisposable
     public const string Password = "open sesame";
 
     private readonly TemporaryFolder _folder = new();
+    private readonly RSA _issuer = RSA.Create(2048);
+    private readonly int _mutualPort = FreePorts.Take();
     private NodeProcess? _node;
 
     internal NodeProcess Node => _node!;
@@ -17,13 +24,21 @@ public sealed class ClosedNode : IAsyncLifetime, IDisposable
     /// <summary>File with what its certificate is believed by.</summary>
     internal string Authority => Path.Combine(Folder, "authority.crt");
 
+    /// <summary>Where clients show a certificate instead of logging in: one for NAME@services is that of the user NAME.</summary>
+    internal string MutualBroker => $"127.0.0.1:{_mutualPort}";
+
     private string Folder => Path.Combine(_folder.Path, "closed");
 
     public async Task InitializeAsync()
     {
         await RunAsync("security", "init", Folder);
         _node = await NodeProcess.StartAsync(
-            $"--config={Path.Combine(Folder, "node-1", "node.hocon")}", "broker.kafka.mechanisms=PLAIN, SCRAM-SHA-256, SCRAM-SHA-512", "broker.kafka.client-certificates=wanted");
+            $"--config={Path.Combine(Folder, "node-1", "node.hocon")}",
+            "broker.kafka.mechanisms=PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER",
+            "broker.kafka.client-certificates=wanted",
+            $$"""broker.kafka.listeners.mutual={ host = "127.0.0.1", port = {{_mutualPort}}, protocol = ssl, client-certificates = required }""",
+            "broker.security.certificate-user-rules=RULE:(.+)@services/$1/L",
+            $$"""broker.security.oauth={ keys = "{{PublishKey()}}", issuer = issuer, audience = brokers }""");
         using var admin = Administrator();
         await admin.SetPasswordAsync(User, Password);
         await admin.AddAccessAsync(
@@ -39,14 +54,50 @@ public sealed class ClosedNode : IAsyncLifetime, IDisposable
         return new BrokerAdmin(new AdminOptions(Node.Broker) { Security = ClientSecurity.Of(settings) });
     }
 
+    /// <summary>For <see cref="User"/>, by the issuer that the node believes.</summary>
+    internal string Token(string audience = "brokers") => new JsonWebTokenHandler().CreateToken(new SecurityTokenDescriptor
+    {
+        Issuer = "issuer",
+        Audience = audience,
+        Claims = new Dictionary<string, object> { ["sub"] = User },
+        SigningCredentials = new SigningCredentials(new RsaSecurityKey(_issuer) { KeyId = "1" }, SecurityAlgorithms.RsaSha256),
+    });
+
+    /// <returns>A file with a certificate of the node's authority, and its key.</returns>
+    internal string Certificate(string name, int hours, params string[] hosts)
+    {
+        using var authority = PrivateAuthority.Read(File.ReadAllText(Authority), File.ReadAllText(Path.Combine(Folder, "authority.key")), DateTimeOffset.UtcNow);
+        var (certificate, key) = authority.Issue(name, TimeSpan.FromHours(hours), hosts);
+        return Write($"{certificate}\n{key}\n");
+    }
+
+    /// <returns>A new file with this in it.</returns>
+    internal string Write(string text)
+    {
+        var file = Path.Combine(Folder, Path.GetRandomFileName());
+        File.WriteAllText(file, text);
+        return file;
+    }
+
     public async Task DisposeAsync()
     {
         if (_node is not null) await _node.DisposeAsync();
     }
 
-    public void Dispose() => _folder.Dispose();
+    public void Dispose()
+    {
+        _issuer.Dispose();
+        _folder.Dispose();
+    }
 
-    private static async Task RunAsync(params string[] arguments)
+    private string PublishKey()
+    {
+        var key = _issuer.ExportParameters(includePrivateParameters: false);
+        return Write($$"""{"keys":[{"kty":"RSA","kid":"1","n":"{{Base64UrlEncoder.Encode(key.Modulus)}}","e":"{{Base64UrlEncoder.Encode(key.Exponent)}}"}]}""");
+    }
+
+    /// <summary>The command line tool, which has to succeed.</summary>
+    internal static async Task RunAsync(params string[] arguments)
     {
         var (exitCode, output) = await ChildProcess.RunAsync("dotnet", [Path.Combine(AppContext.BaseDirectory, "ActorBroker.Cli.dll"), .. arguments], TimeSpan.FromSeconds(60));
         Assert.True(exitCode == 0, output);
