@@ -13,6 +13,9 @@ internal sealed class TlsConnection(Socket socket, Func<SslStream, CancellationT
 {
     private const int BufferBytes = 64 * ByteSizes.KiB;
 
+    /// <summary>With its header and what encryption adds (RFC 5246, 6.2.3).</summary>
+    private const int RecordBytesMax = TlsRecords.BytesMax + 2048 + 5;
+
     private static readonly TimeSpan HandshakeMax = TimeSpan.FromSeconds(10);
 
     private readonly SslStream _stream = new(Under(socket));
@@ -69,6 +72,13 @@ internal sealed class TlsConnection(Socket socket, Func<SslStream, CancellationT
             _buffer ??= ArrayPool<byte>.Shared.Rent(BufferBytes);
             (_start, _end) = (0, await _stream.ReadAsync(_buffer).ConfigureAwait(false));
             _isEnded = _end == 0;
+
+            // Records that are there already go along: each turn of the session wakes a thread.
+            while (!_isEnded && _end is >= TlsRecords.BytesMax and < BufferBytes && socket.Available >= RecordBytesMax)
+            {
+                var count = await _stream.ReadAsync(_buffer.AsMemory(_end)).ConfigureAwait(false);
+                (_end, _isEnded) = (_end + count, count == 0);
+            }
         }
         catch (Exception cause) when (IsLoss(cause))
         {
