@@ -126,6 +126,10 @@ int main(int argc, char **argv) {
     char error[512];
     rd_kafka_conf_t *conf = rd_kafka_conf_new();
     set(conf, "bootstrap.servers", argv[2]);
+    if (getenv("TLS_AUTHORITY")) {    /* the file by which a broker with TLS is believed */
+        set(conf, "security.protocol", "ssl");
+        set(conf, "ssl.ca.location", getenv("TLS_AUTHORITY"));
+    }
     if (producing) {
         set(conf, "linger.ms", one ? "0" : "5");
         set(conf, "acks", argv[7]);

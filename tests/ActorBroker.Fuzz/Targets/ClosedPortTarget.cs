@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
 using ActorBroker.Fuzz.Running;
-using ActorBroker.Kafka;
 using ActorBroker.Kafka.Frames;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Kafka.Wire;
