@@ -41,19 +41,12 @@ internal sealed class TopicPlan
         var described = await DescribeAsync(topology, admin, read, ct).ConfigureAwait(false);
         foreach (var topic in new TopicPlan(topology, described.ToDictionary(topic => topic.Name, topic => topic.Partitions.Length)).OwnTopics())
         {
-            try
+            var count = (await admin.EnsureTopicAsync(topic, ct).ConfigureAwait(false)).Partitions.Length;
+            if (topic.Partitions > 0 && count != topic.Partitions)
             {
-                await admin.CreateTopicAsync(topic, ct: ct).ConfigureAwait(false);
-            }
-            catch (TopicExistsException)
-            {
-                var count = (await admin.DescribeTopicsAsync([topic.Name], ct: ct).ConfigureAwait(false))[0].Partitions.Length;
-                if (topic.Partitions > 0 && count != topic.Partitions)
-                {
-                    throw new InvalidOperationException(
-                        $"Topic '{topic.Name}' of topology {topology.Name} has {count} partitions, and {topic.Partitions} are needed: those of a topic that it reads have changed. "
-                        + BeginAnew);
-                }
+                throw new InvalidOperationException(
+                    $"Topic '{topic.Name}' of topology {topology.Name} has {count} partitions, and {topic.Partitions} are needed: those of a topic that it reads have changed. "
+                    + BeginAnew);
             }
         }
 
