@@ -113,14 +113,15 @@ public sealed class ShopTests(PostgresServer server) : IClassFixture<PostgresSer
         var random = new Random(half);
         while (!end.IsCancellationRequested)
         {
-            await Eventually.TrueAsync(() => TryAsync(database, $"""
+            var transaction = $"""
                 BEGIN;
                 UPDATE orders SET version = DEFAULT, title = 'pears {Id()}' WHERE id % {(half == 0 ? 400 : 40)} = {Id() % 40};
                 DELETE FROM orders WHERE id = {Id()};
                 SELECT pg_sleep({(half == 0 ? 0.05 : 0.5)});
                 INSERT INTO orders (id, title, body) VALUES ({Id()}, 'plums', repeat('{Id()} ', 1000)) ON CONFLICT (id) DO UPDATE SET version = DEFAULT, body = excluded.body;
                 {(random.Next(5) == 0 ? "ROLLBACK" : "COMMIT")}
-                """), ConnectBed.Patience);
+                """;
+            await Eventually.TrueAsync(() => TryAsync(database, transaction), ConnectBed.Patience);
         }
 
         int Id() => (2 * random.Next(1, 1200)) + half;

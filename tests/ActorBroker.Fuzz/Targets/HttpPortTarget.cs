@@ -32,6 +32,8 @@ internal sealed class HttpPortTarget : FuzzTarget
             "GET http://[::1]:9644/health/../metrics HTTP/1.1\r\nHost: [::1]:9644\r\n\r\n",
             "GET /health/live HTTP/1.1\r\nHost: xn--bcher-kva.example\r\n\r\n",
             $"GET /health/ready HTTP/1.1\r\n{Host}\r\nHEAD /metrics HTTP/1.1\r\n{Host}\r\nGET /health HTTP/1.1\r\n{Host}\r\n",
+            $"POST /topics/orders?key=1&header=a:b HTTP/1.1\r\n{Host}Content-Length: 2\r\n\r\n{{}}",
+            $"GET /subjects/orders-value/versions/1 HTTP/1.1\r\n{Host}\r\n",
             $"POST /health HTTP/1.1\r\n{Host}Transfer-Encoding: chunked\r\n\r\n2\r\n{{}}\r\n0\r\n\r\n",
         }.Select(request => new FuzzSeed(request.Split('\r')[0], Encoding.ASCII.GetBytes(request))),
     ];

@@ -11,7 +11,7 @@ internal static class ClientPrograms
     public const string RequireVariable = "ACTORBROKER_REQUIRE_CLIENTS";
 
     /// <summary>Both at once: npm removes what it is not told.</summary>
-    private const string NpmInstall = "npm install --prefix artifacts/clients --no-save --no-package-lock kafkajs @platformatic/kafka@1";
+    private const string NpmInstall = "npm install --prefix artifacts/clients --no-save --no-package-lock kafkajs @platformatic/kafka@1 s3rver";
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
     private static readonly Lazy<string> Installed = new(FindInstalled);
@@ -33,7 +33,7 @@ internal static class ClientPrograms
     public static ClientProgram Prometheus { get; } = new("Prometheus", "apt-get install -y prometheus", () => SucceedsAsync("promtool", "--version"));
 
     /// <summary>A server that speaks like S3.</summary>
-    public static ClientProgram S3rver { get; } = new("s3rver", "npm install --prefix artifacts/clients --no-package-lock s3rver", () => SucceedsAsync("node", "-e", "require('s3rver')"));
+    public static ClientProgram S3rver { get; } = new("s3rver", NpmInstall, () => SucceedsAsync("node", "-e", "require('s3rver')"));
 
     /// <summary>Comes with the repository.</summary>
     public static ClientProgram Native { get; } = new("native", "nothing", () => Task.FromResult(true));
