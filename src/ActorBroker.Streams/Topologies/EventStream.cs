@@ -1,3 +1,4 @@
+using ActorBroker.Streams.State;
 using ActorBroker.Streams.Tasks;
 using ActorBroker.Streams.Topologies;
 using ActorBroker.Streams.Windows;
@@ -81,7 +82,7 @@ public sealed class EventStream<TKey, TValue>
     /// <summary>Passes the events through a flow of Akka.Streams, and sends what comes out to the partition of its key, as <see cref="KeyBy{T}"/> does.</summary>
     /// <param name="name">Of the topic behind it, TOPOLOGY-NAME-repartition.</param>
     /// <param name="flow">Begins anew for each batch of a partition's events, and must end when its input does. If it fails, they go through it again one by one.</param>
-    /// <param name="batchMax">Events in a batch: so few that the flow is through with them well within <see cref="StreamOptions.TransactionTimeout"/>.</param>
+    /// <param name="batchMax">Events in a batch. A slow flow gets fewer, so that it is through with them well within <see cref="StreamOptions.TransactionTimeout"/>.</param>
     public EventStream<TOutKey, TOut> Via<TOutKey, TOut, TMat>(string name, Flow<Event<TKey, TValue>, Event<TOutKey, TOut>, TMat> flow, int batchMax = 500)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
@@ -210,6 +211,18 @@ public sealed class EventStream<TKey, TValue>
                 }
             };
         });
+    }
+
+    /// <summary>Makes another value of each event, with a store and the bytes of its key.</summary>
+    internal EventStream<TKey, T> Remembering<T>(string name, string form, Func<StateStore, byte[], TValue, T> select)
+    {
+        var (store, made) = (Topology.AddStore(name, Part, "remember", form), new EventStream<TKey, T>(Topology, Part, Key));
+        _next.Add(scope =>
+        {
+            var (state, next) = (scope.Store(store), made.Open(scope));
+            return (in Event<TKey, TValue> e) => next(e.With(select(state, KeyOf(e), e.Value)));
+        });
+        return made;
     }
 
     /// <summary>The events that this part sends to a topic of the topology's own.</summary>

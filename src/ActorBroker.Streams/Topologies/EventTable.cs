@@ -97,19 +97,19 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
         _followers.Add(scope =>
         {
             var next = moves.Open(scope);
-            return (byte[] _, byte[]? before, byte[]? value, in Event<TKey, TValue> e) =>
+            return (byte[] row, byte[]? before, byte[]? value, in Event<TKey, TValue> e) =>
             {
                 scope.Operator = what;
                 var (from, to) = (GroupOf(e.Key, before), GroupOf(e.Key, value));
                 var stays = from is not null && to is not null && from.AsSpan().SequenceEqual(to);
                 if (from is not null && !stays)
                 {
-                    next(new(moves.Key.Read(from), new GroupChange(before, null), e.TimestampMs) { Headers = e.Headers });
+                    next(new(moves.Key.Read(from), new GroupChange(row, null), e.TimestampMs) { Headers = e.Headers });
                 }
 
                 if (to is not null)
                 {
-                    next(new(moves.Key.Read(to), new GroupChange(stays ? before : null, value), e.TimestampMs) { Headers = e.Headers });
+                    next(new(moves.Key.Read(to), new GroupChange(row, value), e.TimestampMs) { Headers = e.Headers });
                 }
             };
         });

@@ -3,6 +3,23 @@ namespace ActorBroker.Streams.Tests.Topologies;
 public sealed class GroupTests
 {
     [Fact]
+    public void A_value_that_became_a_dead_letter_is_never_taken_out_of_its_group()
+    {
+        var topology = new Topology("sums").WithDeadLetters();
+        topology.Table<string, string>("in").GroupBy((_, _) => "all")
+            .Aggregate("sum", 0, (sum, value) => sum + int.Parse(value), (sum, value) => sum - int.Parse(value)).To("out");
+        var driver = new TopologyDriver(topology);
+
+        foreach (var (key, value) in new[] { ("a", "1"), ("b", "10"), ("a", "bad"), ("c", "bad"), ("a", "2"), ("c", null), ("a", null), ("b", null) })
+        {
+            driver.Pipe("in", key, value);
+            driver.Restart();
+        }
+
+        Assert.Equal([1, 11, 12, 10, 0], driver.Read<string, int>("out").Select(sum => sum.Value));
+    }
+
+    [Fact]
     public void A_value_that_changes_or_is_deleted_leaves_its_group()
     {
         var driver = new TopologyDriver(Cities());
