@@ -39,6 +39,7 @@ internal sealed class StreamWorker : IAsyncDisposable
     private readonly ILoggingAdapter _log;
     private readonly Consumer<byte[], byte[]> _consumer;
     private readonly StreamOutlet _outlet;
+    private readonly FlowPace _pace;
     private readonly HangWatch _watch;
     private readonly ReadRecordsSweep _sweep;
     private readonly OversizeSearch _oversize = new();
@@ -81,6 +82,7 @@ internal sealed class StreamWorker : IAsyncDisposable
         _standby = options.IsStandby ? new StandbyFeed(client, options.Clock, log) : null;
         _formerOwners = topology.IsExactlyOnce ? new FormerOwners(topology, client, member, options.Clock, log) : null;
         _outlet = new StreamOutlet(topology, member, client, options);
+        _pace = new FlowPace(options.TransactionTimeout);
         _watch = new HangWatch(log, options, stopping);
         _sweep = new ReadRecordsSweep(topology, client, options, log);
         _reporter = new MemberReporter(topology, member, client, options, log);
@@ -193,7 +195,7 @@ internal sealed class StreamWorker : IAsyncDisposable
                     {
                         var inbox = Array.Find(run.Inboxes, inbox => inbox.Partition.Topic == topic)!;
                         var next = inbox.Records.TryPeek(out var waiting) ? waiting.Offset : _consumer.Position(inbox.Partition) ?? Offset.Zero;
-                        senders.Know(report.Senders[topic], report.Ends[inbox.Partition], next);
+                        senders.Know(report.Senders[topic], report.Ends[inbox.Partition], next, run.Task.NewestMs);
                     }
                 }
 
@@ -256,7 +258,7 @@ internal sealed class StreamWorker : IAsyncDisposable
             var (count, now) = (0, NowMs);
             for (; count < RoundMax && !(count > 0 && IsCommitDue) && run.Next(_isAtEnd, now) is { } inbox; count++)
             {
-                var record = inbox.Records.Dequeue();
+                var (record, flowing) = (inbox.Records.Dequeue(), run.Task.FlowCount);
                 using (_watch.Begin(run.Task))
                 {
                     run.Task.Process(record);
@@ -264,7 +266,8 @@ internal sealed class StreamWorker : IAsyncDisposable
 
                 _oversize.Processed(run.Task, record);
                 inbox.Next = record.Offset + 1;
-                _hasManyChanges |= run.Task.ChangeCount >= ChangesMax || run.Task.HasFlowBatch;
+                _pace.Waiting += run.Task.FlowCount - flowing;
+                _hasManyChanges |= run.Task.ChangeCount >= ChangesMax || run.Task.HasFlowBatch || _pace.IsEnough;
                 Send(run.Task);
                 if (inbox.IsPaused && inbox.Records.Count <= WaitingMax / 2)
                 {
@@ -357,6 +360,12 @@ internal sealed class StreamWorker : IAsyncDisposable
                     positions.Add(inbox.Partition, next);
                 }
             }
+        }
+
+        if (_pace.Waiting > 0)
+        {
+            _pace.Passed(NowMs - _committedAt);
+            _committedAt = NowMs;    // or after a slow flow the next commit would be due with the first event
         }
 
         if (positions.Count == 0 && !_outlet.HasSent)

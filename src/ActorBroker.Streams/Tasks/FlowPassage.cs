@@ -14,7 +14,7 @@ internal sealed class FlowPassage(string name, int batchMax, Func<IEnumerable<Ar
     {
         var first = batch[0];
         scope.Begin();
-        (scope.Operator, scope.InHand) = (name, (first.Record.From, first.Record.Offset));
+        (scope.Operator, scope.InHand) = (batch.Length == 1 ? name : $"{name}, by one of {batch.Length} events of which the first is named,", (first.Record.From, first.Record.Offset));
         try
         {
             foreach (var result in await run(batch.Select(each => each.Record), materializer).ConfigureAwait(false))

@@ -11,25 +11,27 @@ internal sealed class SenderTimes
 
     /// <summary>Those who are behind, or were, each with the offset in the topic from which on nothing comes of that time.</summary>
     private readonly Dictionary<Sender, Offset> _waitedFor = [];
+    private Sender[] _all = [];
+    private VouchedTime _vouched = new();
     private bool _isKnown;
 
-    /// <summary>Time goes no further, in milliseconds since 1970; <see cref="long.MaxValue"/>: nobody is behind.</summary>
+    /// <summary>Time goes no further, in milliseconds since 1970.</summary>
     public long LimitMs { get; private set; } = long.MinValue;
 
     public void Heard(Sender sender, long timeMs)
     {
         _heard[sender] = Math.Max(timeMs, _heard.GetValueOrDefault(sender, long.MinValue));
-        if (_waitedFor.ContainsKey(sender))
-        {
-            FindLimit();
-        }
+        FindLimit();
     }
 
     /// <summary>This is known of all who send.</summary>
     /// <param name="end">Of the topic's partition, later than that.</param>
     /// <param name="next">The record that the task takes next.</param>
-    public void Know(IReadOnlyCollection<(Sender Sender, bool IsBehind)> senders, Offset end, Offset next)
+    /// <param name="newestMs">Of the task's newest event.</param>
+    public void Know(IReadOnlyCollection<(Sender Sender, bool IsBehind)> senders, Offset end, Offset next, long newestMs)
     {
+        _all = [.. senders.Select(each => each.Sender)];
+        _vouched.Look(end, next, newestMs);
         foreach (var (sender, isBehind) in senders)
         {
             if (isBehind)
@@ -59,7 +61,7 @@ internal sealed class SenderTimes
     {
         _heard.Clear();
         _waitedFor.Clear();
-        (_isKnown, LimitMs) = (false, long.MinValue);
+        (_isKnown, LimitMs, _vouched) = (false, long.MinValue, new());
     }
 
     private void FindLimit()
@@ -70,9 +72,10 @@ internal sealed class SenderTimes
         }
 
         LimitMs = long.MaxValue;
-        foreach (var sender in _waitedFor.Keys)
+        foreach (var sender in _all)
         {
-            LimitMs = Math.Min(LimitMs, _heard.GetValueOrDefault(sender, long.MinValue));
+            var heard = _heard.GetValueOrDefault(sender, long.MinValue);
+            LimitMs = Math.Min(LimitMs, _waitedFor.ContainsKey(sender) ? heard : Math.Max(heard, _vouched.TimeMs));
         }
     }
 }

@@ -54,7 +54,9 @@ internal sealed class StreamTask
     public List<Outgoing> Output => _scope.Output;
 
     /// <summary>Events wait for <see cref="PassFlowsAsync"/>.</summary>
-    public bool HasFlowEvents => _scope.Flowing.Count > 0;
+    public bool HasFlowEvents => FlowCount > 0;
+
+    public int FlowCount => _scope.Flowing.Count;
 
     /// <summary>As many as a flow takes at once.</summary>
     public bool HasFlowBatch => _scope.Flowing is [.., var last] && _scope.Flowing.Count >= last.Flow.BatchMax;

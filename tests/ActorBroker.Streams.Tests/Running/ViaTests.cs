@@ -12,6 +12,23 @@ namespace ActorBroker.Streams.Tests.Running;
 public sealed class ViaTests(StreamNode node) : IClassFixture<StreamNode>
 {
     [Fact]
+    public async Task A_slow_flow_gets_no_more_of_a_backlog_than_fits_in_a_transaction()
+    {
+        var (from, to) = (await node.NewTopicAsync(), await node.NewTopicAsync());
+        var topology = new Topology($"slow-{from}").ExactlyOnce();
+        topology.Stream<string, string>(from)
+            .Via("slow", Flow.Create<Event<string, string>>().Throttle(10, TimeSpan.FromSeconds(1), 1, Akka.Streams.ThrottleMode.Shaping)).To(to);
+        await node.FillAsync(from, 1000);
+
+        using var stop = new CancellationTokenSource();
+        var running = topology.RunAsync(node.System, ct: stop.Token);
+        await Eventually.TrueAsync(async () => running.IsCompleted || (await node.ReadAsync<string, string>(to)).Length >= 10, TimeSpan.FromSeconds(45));
+        await stop.CancelAsync();
+        await Task.WhenAny(running);
+        Assert.InRange((await node.ReadAsync<string, string>(to)).Length, 10, 499);
+    }
+
+    [Fact]
     public async Task What_comes_out_of_a_flow_is_there_once_and_in_order_though_the_flow_and_a_commit_fail()
     {
         var (from, to, bad) = (await node.NewTopicAsync(), await node.NewTopicAsync(), "42");

@@ -16,7 +16,21 @@ public sealed class SenderTimesTests
         Assert.Equal(long.MinValue, _times.LimitMs);
 
         Know(isSlowBehind: false, end: 0, next: 0);
-        Assert.Equal(long.MaxValue, _times.LimitMs);
+        Know(isSlowBehind: false, end: 0, next: 0);
+        Assert.Equal(900, _times.LimitMs);
+    }
+
+    [Fact]
+    public void Time_does_not_pass_a_sender_that_has_died_before_that_is_found_out()
+    {
+        Know(isSlowBehind: false, end: 0, next: 0, newestMs: 1000);
+        _times.Heard(Slow, 1100);
+        _times.Heard(Quick, 3000);
+        Know(isSlowBehind: false, end: 9, next: 9, newestMs: 3000);
+        Assert.Equal(1100, _times.LimitMs);
+
+        Know(isSlowBehind: true, end: 9, next: 9, newestMs: 4000);
+        Assert.Equal(1100, _times.LimitMs);
     }
 
     [Fact]
@@ -37,7 +51,7 @@ public sealed class SenderTimesTests
         Know(isSlowBehind: false, end: 70, next: 49);
         Assert.Equal(400, _times.LimitMs);
         Know(isSlowBehind: false, end: 90, next: 50);
-        Assert.Equal(long.MaxValue, _times.LimitMs);
+        Assert.Equal(900, _times.LimitMs);
 
         Know(isSlowBehind: true, end: 95, next: 95);
         Assert.Equal(400, _times.LimitMs);
@@ -45,5 +59,5 @@ public sealed class SenderTimesTests
         Assert.Equal(long.MinValue, _times.LimitMs);
     }
 
-    private void Know(bool isSlowBehind, long end, long next) => _times.Know([(Quick, false), (Slow, isSlowBehind)], new Offset(end), new Offset(next));
+    private void Know(bool isSlowBehind, long end, long next, long newestMs = 900) => _times.Know([(Quick, false), (Slow, isSlowBehind)], new Offset(end), new Offset(next), newestMs);
 }
