@@ -23,7 +23,7 @@ public sealed record SecuritySettings(TlsSettings? Tls, CertificateUser Certific
                 $"broker.security.administrators.{each.Name}", $"broker.security.administrators.{each.Name} is no password as it is kept: `actorbroker users hash` makes one."));
         var superUsers = (at.OptionalText("super-users") ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).Concat(administrators.Keys)
             .Select(user => AccessRule.UserPrefix + user).ToImmutableHashSet();
-        var access = new AccessSettings(at.Flag("authorization"), superUsers);
+        var access = new AccessSettings(at.Flag("authorization"), superUsers) { AuditTopic = at.Flag("audit") ? at.OptionalText("audit-topic") : null };
         if (!access.IsOn && at.OptionalText("super-users") is not null)
         {
             throw at.Wrong("super-users", "means nothing while everybody may do everything: set broker.security.authorization = on, or name none.");

@@ -13,6 +13,16 @@ public sealed class AccessBookTests
     private const string Alice = "User:alice";
 
     [Fact]
+    public void No_rule_allows_more_with_the_audit_topic_than_to_read_it()
+    {
+        var book = new AccessBook([new(ResourceKind.Topic, "*", false, Alice, "*", AccessOperation.All, true)]);
+        var rights = new ClientRights(new AccessSettings(true, []) { AuditTopic = "audit" }, () => book, "1.1.1.1") { User = "alice" };
+
+        Assert.True(rights.Allows(AccessOperation.Read, ResourceKind.Topic, "audit"));
+        Assert.All([AccessOperation.Write, AccessOperation.Delete, AccessOperation.AlterConfigs], operation => Assert.False(rights.Allows(operation, ResourceKind.Topic, "audit")));
+    }
+
+    [Fact]
     public void Nothing_is_allowed_that_no_rule_allows()
     {
         var book = Book(new AccessRule(Topic, "orders", false, Alice, "*", Read, true));

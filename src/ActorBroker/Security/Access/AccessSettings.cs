@@ -8,4 +8,7 @@ namespace ActorBroker.Security.Access;
 public sealed record AccessSettings(bool IsOn, ImmutableHashSet<string> SuperUsers)
 {
     public static readonly AccessSettings Off = new(false, []);
+
+    /// <summary>Rules let users read it, and no more; null: there is none.</summary>
+    public string? AuditTopic { get; init; }
 }

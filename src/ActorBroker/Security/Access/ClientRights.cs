@@ -47,6 +47,11 @@ internal sealed class ClientRights(AccessSettings settings, Func<AccessBook> boo
             return true;
         }
 
+        if (resource == ResourceKind.Topic && name == settings.AuditTopic && operation is not (AccessOperation.Read or AccessOperation.Describe or AccessOperation.DescribeConfigs))
+        {
+            return false;
+        }
+
         var current = book();
         if (name.Length > RememberedLettersMax)
         {
