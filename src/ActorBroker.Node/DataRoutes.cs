@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using ActorBroker.Client;
 using ActorBroker.Connect.Schemas;
 using Akka.Configuration;
@@ -12,6 +13,7 @@ internal sealed class DataRoutes(BrokerNode node, OwnClient client) : IAsyncDisp
 {
     private const int BodyBytesMax = ByteSizes.MiB;
     private const int RequestsMax = 64;
+    private const int UserRequestsMax = 16;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan EndPatience = TimeSpan.FromSeconds(2);
 
@@ -21,6 +23,7 @@ internal sealed class DataRoutes(BrokerNode node, OwnClient client) : IAsyncDisp
     private readonly Lazy<RegistryRoute> _registry = new(() => new RegistryRoute(client));
     private readonly CancellationTokenSource _end = new();
     private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ConcurrentDictionary<string, int> _requestsByUser = [];
     private int _requests;
     private bool _isEnding;
 
@@ -78,11 +81,12 @@ internal sealed class DataRoutes(BrokerNode node, OwnClient client) : IAsyncDisp
 
     private async Task ServeAsync(HttpContext context, HttpCaller caller)
     {
+        var ofUser = Count(caller, 1);
         try
         {
-            if (Interlocked.Increment(ref _requests) > RequestsMax)
+            if (Interlocked.Increment(ref _requests) > RequestsMax || ofUser > UserRequestsMax)
             {
-                throw new HttpRefusal(StatusCodes.Status429TooManyRequests, $"The node has {RequestsMax} requests under way, which is its limit. Try again, and send records in batches.");
+                throw new HttpRefusal(StatusCodes.Status429TooManyRequests, $"The node takes {RequestsMax} requests at a time, and {UserRequestsMax} of one user. Try again, and send records in batches.");
             }
 
             // A caller who hangs up keeps its place until its work is done: the limit is one of work.
@@ -98,9 +102,12 @@ internal sealed class DataRoutes(BrokerNode node, OwnClient client) : IAsyncDisp
         }
         finally
         {
+            Count(caller, -1);
             if (Interlocked.Decrement(ref _requests) == 0 && Volatile.Read(ref _isEnding)) _drained.TrySetResult();
         }
     }
+
+    private int Count(HttpCaller caller, int more) => caller.BoundUser is { } user ? _requestsByUser.AddOrUpdate(user, more, (_, count) => count + more) : 0;
 
     /// <summary>A class of its own, so that the registry's assembly is loaded with it and no sooner.</summary>
     private sealed class RegistryRoute(OwnClient client)
@@ -112,6 +119,7 @@ internal sealed class DataRoutes(BrokerNode node, OwnClient client) : IAsyncDisp
             var query = context.Request.Query;
             var request = new RegistryRequest(context.Request.Method, path, name => query[name], body)
             {
+                User = caller.BoundUser,
                 Allows = caller.Allows,
                 Audit = (what, refusal) => caller.Audit("Schemas", what, refusal),
             };

@@ -13,6 +13,9 @@ internal sealed class HttpCaller(ClientRights rights, string address, AuditTrail
 {
     private const string ClientId = "http";
 
+    /// <summary>Who gets only a share of what all have together; null: they may do everything.</summary>
+    public string? BoundUser => rights.IsBound ? rights.User : null;
+
     /// <exception cref="HttpRefusal">The login is wrong, or missing.</exception>
     public static HttpCaller LogIn(BrokerNode node, HttpContext context)
     {

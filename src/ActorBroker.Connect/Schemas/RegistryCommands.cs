@@ -8,6 +8,7 @@ internal static class RegistryCommands
     /// <summary>Every node that is asked holds all schemas in its memory.</summary>
     private const long LettersMax = 64 * 1024 * 1024;
     private const int VersionsMax = 100_000;
+    private const int UserShares = 8;
 
     public static Decision Register(RegistryState state, RegistryRequest request, string subject, CancellationToken ct)
     {
@@ -20,14 +21,22 @@ internal static class RegistryCommands
                 $"Schema being registered is incompatible with an earlier schema for subject \"{subject}\": {problem}. Change it, or the level {level} (PUT /config/{subject}).");
         }
 
-        if (state.All(withDeleted: true).Count() >= VersionsMax || state.Texts.Values.Sum(text => (long)text.Schema.Length + text.References.Sum(each => each.Name.Length)) >= LettersMax)
+        if (state.All(withDeleted: true).Count() >= VersionsMax || LettersOf(state.Texts.Values) >= LettersMax)
         {
             throw new RegistryException(RegistryError.NotPermitted, $"The registry is full: it holds {VersionsMax} versions and {LettersMax} letters at most. Delete some with permanent=true.");
         }
 
+        if (request.User is { } user && state.All(withDeleted: true).Where(each => each.User == user).ToArray() is var own
+            && (own.Length >= VersionsMax / UserShares || LettersOf(own.DistinctBy(each => each.Id).Select(each => state.Text(each.Id))) >= LettersMax / UserShares))
+        {
+            throw new RegistryException(RegistryError.NotPermitted, $"{user} has the {VersionsMax / UserShares} versions or {LettersMax / UserShares} letters that one user may have. Delete some with permanent=true.");
+        }
+
         var same = candidate.FindIn(state, state.All(withDeleted: true));
         var added = new SubjectVersion(subject, state.VersionsOf(subject, withDeleted: true) is [.., var last] ? last.Version + 1 : 1, same?.Id ?? state.LastId + 1);
-        return new(new SchemaView(candidate.Text, added), new VersionAdded(subject, added.Version, added.Id) { Text = same is null ? candidate.Text : null });
+        return new(new SchemaView(candidate.Text, added), new VersionAdded(subject, added.Version, added.Id, request.User) { Text = same is null ? candidate.Text : null });
+
+        static long LettersOf(IEnumerable<SchemaText> texts) => texts.Sum(text => (long)text.Schema.Length + text.References.Sum(each => each.Name.Length));
     }
 
     public static Decision DeleteSubject(RegistryState state, string subject, bool isPermanent)

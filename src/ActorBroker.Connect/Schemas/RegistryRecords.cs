@@ -12,7 +12,7 @@ internal sealed record SchemaText(string Type, string Schema, IReadOnlyList<Sche
 /// <param name="Name">What the schema calls the other one: a type, an address or a file.</param>
 internal sealed record SchemaReference(string Name, string Subject, int Version);
 
-internal sealed record SubjectVersion(string Subject, int Version, int Id, bool IsDeleted = false);
+internal sealed record SubjectVersion(string Subject, int Version, int Id, bool IsDeleted = false, string? User = null);
 
 /// <summary>One step in the history of the registry, as it is stored.</summary>
 [JsonPolymorphic(TypeDiscriminatorPropertyName = "change")]
@@ -25,7 +25,7 @@ internal abstract record RegistryChange
     public int Number { get; init; }
 }
 
-internal sealed record VersionAdded(string Subject, int Version, int Id) : RegistryChange
+internal sealed record VersionAdded(string Subject, int Version, int Id, string? User = null) : RegistryChange
 {
     /// <summary>Where the id is new. It is stored in a record of its own, which can be erased.</summary>
     [JsonIgnore]

@@ -10,6 +10,9 @@ public sealed record RegistryRequest(string Method, IReadOnlyList<string> Path, 
     /// <summary>Whether the caller may do something with a topic; without one: with the cluster. Never asked by two threads at a time.</summary>
     public Func<AccessOperation, string?, bool> Allows { get; init; } = (_, _) => true;
 
+    /// <summary>Who has only a share of the registry's room; null: the caller has all.</summary>
+    public string? User { get; init; }
+
     /// <summary>Takes down what was changed; with a reason: what was not allowed.</summary>
     public Action<string, string?> Audit { get; init; } = (_, _) => { };
 

@@ -88,7 +88,7 @@ internal sealed record RegistryState
         {
             VersionAdded added => this with
             {
-                Subjects = Subjects.SetItem(added.Subject, Subjects.GetValueOrDefault(added.Subject, []).Add(new(added.Subject, added.Version, added.Id))),
+                Subjects = Subjects.SetItem(added.Subject, Subjects.GetValueOrDefault(added.Subject, []).Add(new(added.Subject, added.Version, added.Id, User: added.User))),
                 Tokens = added.Id > LastId ? Tokens.Add(added.Id, token) : Tokens,
                 LastId = Math.Max(LastId, added.Id),
             },

@@ -9,6 +9,19 @@ namespace ActorBroker.Connect.Tests.Hosting;
 public sealed class HttpInTests(ClosedNode node)
 {
     [Fact]
+    public async Task One_user_cannot_fill_the_registry()
+    {
+        for (var number = 0; number < 17; number++) Assert.Equal(200, await RegisterAsync("shop", number));
+
+        Assert.Equal((422, 200), (await RegisterAsync("shop", 17), await RegisterAsync("admin", 17)));
+        await node.AskAsync("admin", "DELETE /subjects/shop-large0");
+        await node.AskAsync("admin", "DELETE /subjects/shop-large0?permanent=true");
+
+        async Task<int> RegisterAsync(string user, int number) => (await node.AskAsync(
+            user, $"POST /subjects/shop-large{number}/versions", $$"""{"schemaType":"JSON","schema":"{\"title\":\"{{number}}{{new string('x', 500_000)}}\"}"}""")).Status;
+    }
+
+    [Fact]
     public async Task Records_are_stored_as_they_were_sent_and_a_broken_batch_is_not()
     {
         Assert.Equal((200, """{"partition":0,"offset":0}"""), await node.AskAsync("wide", "POST /topics/shop-in?key=a&header=from:x:y", "tea"));
@@ -52,18 +65,19 @@ public sealed class HttpInTests(ClosedNode node)
     }
 
     [Fact]
-    public async Task Too_many_requests_are_turned_away_and_health_is_still_told()
+    public async Task Too_many_requests_are_turned_away_and_others_are_still_served()
     {
         const int Length = 1_000_000;
         var login = Convert.ToBase64String(Encoding.UTF8.GetBytes($"shop:{node.Password}"));
         var unfinished = Encoding.ASCII.GetBytes($"POST /topics/shop-in HTTP/1.1\r\nHost: localhost\r\nAuthorization: Basic {login}\r\nContent-Length: {Length}\r\n\r\n{new string('x', Length / 50)}");
-        var callers = Enumerable.Range(0, 65).Select(_ => new TcpClient("127.0.0.1", new Uri(node.Url).Port)).ToList();
+        var callers = Enumerable.Range(0, 17).Select(_ => new TcpClient("127.0.0.1", new Uri(node.Url).Port)).ToList();
         try
         {
             foreach (var caller in callers) await caller.GetStream().WriteAsync(unfinished);
             var first = await Task.WhenAny(callers.Select(caller => new StreamReader(caller.GetStream()).ReadLineAsync()));
             Assert.StartsWith("HTTP/1.1 429", await first, StringComparison.Ordinal);
             Assert.Equal(200, (await node.AskAsync(null, "GET /health/ready")).Status);
+            Assert.Equal(200, (await node.AskAsync("admin", "GET /schemas/types")).Status);
         }
         finally
         {
