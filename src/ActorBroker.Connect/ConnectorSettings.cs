@@ -50,7 +50,7 @@ public sealed partial class ConnectorSettings(IReadOnlyDictionary<string, string
 
     public TimeSpan Duration(string name, TimeSpan byDefault, TimeSpan min, TimeSpan max) => Bounded(name, byDefault, min, max, "a time, like 30s,", value => value.GetTimeSpan(false));
 
-    /// <summary>The full form of a path that lies in <see cref="ConnectOptions.Folders"/>. Links that the machine's owner has put there are followed.</summary>
+    /// <summary>The full form of a path that lies in <see cref="ConnectOptions.Folders"/>, also where links lead.</summary>
     public string AllowedPath(string path) => Below(options.Folders, path, "actorbroker.connect.folders");
 
     /// <summary>The full form of a path that lies in <see cref="ConnectOptions.SecretsFolder"/>, for certificates and keys.</summary>
@@ -85,11 +85,27 @@ public sealed partial class ConnectorSettings(IReadOnlyDictionary<string, string
     private static string Below(IReadOnlyList<string> folders, string path, string setting)
     {
         string[] roots = [.. folders.Select(folder => Closed(Path.GetFullPath(folder)))];
-        return roots.Length > 0 && Path.GetFullPath(path, roots[0]) is var full && roots.Any(root => Closed(full).StartsWith(root, StringComparison.Ordinal))
+        return roots.Length > 0 && Path.GetFullPath(path, roots[0]) is var full && roots.Any(root => Closed(Real(full)).StartsWith(Closed(Real(root)), StringComparison.Ordinal))
             ? full
             : throw new ConnectorException($"{path} is outside of what connectors may use, [{string.Join(", ", roots)}]: see the worker's {setting}");
 
         static string Closed(string folder) => Path.EndsInDirectorySeparator(folder) ? folder : folder + Path.DirectorySeparatorChar;
+    }
+
+    /// <summary>Where a path leads, step by step as the system goes: <c>..</c> behind a link is the folder above its target.</summary>
+    private static string Real(string path, int links = 0)
+    {
+        const int LinksMax = 40;
+        var real = Path.GetPathRoot(path)!;
+        foreach (var part in path[real.Length..].Split(Path.DirectorySeparatorChar, StringSplitOptions.RemoveEmptyEntries))
+        {
+            var next = new FileInfo(Path.Combine(real, part));
+            real = next.LinkTarget is not { } target ? next.FullName
+                : links < LinksMax ? Real(Path.Combine(real, target), links + 1)
+                : throw new ConnectorException($"{path} leads through more than {LinksMax} links");
+        }
+
+        return real;
     }
 
     private string ReadSecret(string place, string name) => place switch

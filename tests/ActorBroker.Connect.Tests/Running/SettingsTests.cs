@@ -37,6 +37,19 @@ public sealed class SettingsTests
     }
 
     [Fact]
+    public void Links_lead_no_further_than_paths()
+    {
+        using var folder = new TemporaryFolder();
+        File.CreateSymbolicLink(Path.Combine(folder.Path, "up"), "..");
+        File.CreateSymbolicLink(Path.Combine(folder.Path, "round"), "up/../key");
+        File.CreateSymbolicLink(Path.Combine(folder.Path, "current"), "today.log");
+        var settings = Batches.Context(folder.Path).Settings;
+
+        Assert.All(["up/key", "round"], path => Assert.Throws<ConnectorException>(() => settings.AllowedPath(path)));
+        Assert.Equal(Path.Combine(folder.Path, "current"), settings.AllowedPath("current"));
+    }
+
+    [Fact]
     public void A_password_from_a_file_may_have_any_letters_and_is_not_shown()
     {
         using var folder = new TemporaryFolder();
