@@ -15,6 +15,7 @@ internal sealed class PostgresSource : SourceConnector
     private const long LoosenBytes = 8 * ByteSizes.MiB;
     private static readonly TimeSpan Linger = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan IdlePause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan BusyTime = TimeSpan.FromSeconds(1);
     private readonly ConnectorContext _context;
     private readonly string _address;
     private readonly IReadOnlyList<string> _names;
@@ -113,12 +114,13 @@ internal sealed class PostgresSource : SourceConnector
         var options = new PgOutputReplicationOptions(_slot.Name, PgOutputProtocolVersion.V1, messages: true);
         await using var feed = new Feed<PgOutputReplicationMessage>(replication.StartReplication(new PgOutputReplicationSlot(_slot.Name), options, ct), clock, ct);
         await _slot.BeatAsync(ct);
-        var (beatAt, loosenedAt, stored) = (clock.GetTimestamp(), progress.Next!.Value.Commit, progress.Next);
+        var (beatAt, loosened, stored) = (clock.GetTimestamp(), (Place: progress.Next!.Value.Commit, At: 0L), progress.Next);
         for (var isOver = false; !isOver;)
         {
+            var isLogBusy = clock.GetElapsedTime(loosened.At) < BusyTime;
             for (var began = clock.GetTimestamp(); !isOver && !progress.Batch.IsFull;)
             {
-                if (!await feed.WaitAsync((progress.Batch.Records.Count > 0 ? Linger : IdlePause) - clock.GetElapsedTime(began)))
+                if (!await feed.WaitAsync((progress.Batch.Records.Count > 0 || isLogBusy ? Linger : IdlePause) - clock.GetElapsedTime(began)))
                 {
                     // What keep-alives have told. If a transaction begins just now, this is not beyond its commit.
                     if (!decoder.IsInTransaction) decoder.Reach(Math.Min((ulong)replication.LastReceivedLsn, until ?? ulong.MaxValue));
@@ -137,17 +139,17 @@ internal sealed class PostgresSource : SourceConnector
                 yield return progress.TakeBatch();
             }
 
-            // Only what is in the topics for good, and never a place within a transaction.
-            if (decoder.Reached > (ulong)replication.LastFlushedLsn)
+            // Only what is in the topics for good, and never a place within a transaction. A busy server tells how far it is only in answer to this.
+            if (decoder.Reached > (ulong)replication.LastFlushedLsn || isLogBusy)
             {
                 replication.SetReplicationStatus(new NpgsqlLogSequenceNumber(decoder.Reached));
                 await replication.SendStatusUpdate(ct);
             }
 
             if (decoder.IsInTransaction) continue;
-            if (decoder.Reached > loosenedAt + LoosenBytes)
+            if (decoder.Reached > loosened.Place + LoosenBytes)
             {
-                loosenedAt = decoder.Reached;
+                loosened = (decoder.Reached, clock.GetTimestamp());
                 await _slot.LoosenAsync(ct);
             }
 

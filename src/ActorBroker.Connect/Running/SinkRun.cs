@@ -12,13 +12,13 @@ namespace ActorBroker.Connect.Running;
 /// the id of the topic that these are about.</remarks>
 internal sealed class SinkRun(WorkerSite site, SinkConnector sink, CommonSettings common, ConnectorLog log)
 {
+    private const string WayBack = "`actorbroker connect positions NAME --reset` begins anew with what is there";
+
     /// <summary>Without any wait, a batch would end with each answer of a node.</summary>
     private static readonly TimeSpan LingerMin = TimeSpan.FromMilliseconds(20);
     private static readonly OffsetSpec CommittedEnd = OffsetSpec.Latest with { IsolationLevel = IsolationLevel.ReadCommitted };
     private readonly SinkBatching _batching = sink.Batching;
     private readonly TimeProvider _clock = site.Options.Clock;
-
-    private const string WayBack = "`actorbroker connect positions NAME --reset` begins anew with what is there";
 
     public static async Task<ConnectorLag> MeasureAsync(BrokerAdmin admin, CommonSettings common, IReadOnlyDictionary<string, string> positions, CancellationToken ct)
     {
