@@ -1,0 +1,86 @@
+using ActorBroker.Log;
+using ActorBroker.Messages;
+
+namespace ActorBroker.Client;
+
+/// <summary>The history of a cluster: what has happened to groups, partitions, clients and nodes, and why.</summary>
+public static class EventAdmin
+{
+    /// <summary>The history is read from its end, so many events at a time, until enough are found.</summary>
+    private const int EventsAtOnce = 2000;
+
+    /// <summary>The newest events that fit, the oldest of them first. None where nothing has happened yet, or the cluster keeps no history.</summary>
+    /// <remarks>Takes the rights to read <see cref="CausalEvent.Topic"/> and to describe the cluster. The timeout is for each question to a broker.</remarks>
+    /// <param name="filter">Null: the newest 100 of all.</param>
+    /// <exception cref="BrokerException">The rights are lacking, or nobody leads the topic.</exception>
+    public static async Task<IReadOnlyList<CausalEvent>> ReadEventsAsync(
+        this BrokerAdmin admin, EventFilter? filter = null, TimeSpan? timeout = null, CancellationToken ct = default)
+    {
+        ArgumentNullException.ThrowIfNull(admin);
+        filter ??= new EventFilter();
+        if (await admin.FindTopicAsync(CausalEvent.Topic, ct).ConfigureAwait(false) is null)
+        {
+            return [];
+        }
+
+        var history = new PartitionBatches(admin, new TopicPartition(CausalEvent.Topic, 0));
+        var start = await OffsetAsync(OffsetSpec.Earliest).ConfigureAwait(false);
+        var end = await OffsetAsync(OffsetSpec.Latest).ConfigureAwait(false);
+        Dictionary<(int, long, DateTimeOffset), CausalEvent> found = [];
+        while (end > start && found.Count < filter.Limit)
+        {
+            var from = Offset.Max(start, new Offset(end.Value - EventsAtOnce));
+            try
+            {
+                foreach (var told in (await ReadAsync(history, from, end, timeout, ct).ConfigureAwait(false)).Select(filter.Narrow).OfType<CausalEvent>())
+                {
+                    found[(told.Reporter, told.Sequence, told.Time)] = told;
+                }
+
+                end = from;
+            }
+            catch (OffsetOutOfRangeException)
+            {
+                // The oldest ones have gone meanwhile.
+                start = Offset.Max(from + 1, await OffsetAsync(OffsetSpec.Earliest).ConfigureAwait(false));
+            }
+        }
+
+        return [.. found.Values.OrderBy(told => told.Time).ThenBy(told => told.Reporter).ThenBy(told => told.Sequence).TakeLast(filter.Limit)];
+
+        async Task<Offset> OffsetAsync(OffsetSpec spec) => (await admin.OffsetsAsync([history.Partition], spec, timeout, ct).ConfigureAwait(false))[history.Partition].Offset;
+    }
+
+    private static async Task<List<CausalEvent>> ReadAsync(PartitionBatches history, Offset from, Offset end, TimeSpan? timeout, CancellationToken ct)
+    {
+        List<CausalEvent> events = [];
+        while (from < end && await history.ReadAsync(from, ByteSizes.MiB, timeout, ct).ConfigureAwait(false) is var slice && slice.Next > from)
+        {
+            foreach (var piece in slice.Pieces)
+            {
+                Take(piece.Span, end, events);
+            }
+
+            from = slice.Next;
+        }
+
+        return events;
+    }
+
+    private static void Take(ReadOnlySpan<byte> batches, Offset end, List<CausalEvent> events)
+    {
+        while (BatchView.Read(batches, int.MaxValue, out var batch) == BatchError.None && batch.BaseOffset < end)
+        {
+            using var records = new RecordReader(batch);
+            while (records.MoveNext())
+            {
+                if (CausalEvent.FromJson(records.Current.Value.Span) is { } told)
+                {
+                    events.Add(told);
+                }
+            }
+
+            batches = batches[batch.SizeInBytes..];
+        }
+    }
+}

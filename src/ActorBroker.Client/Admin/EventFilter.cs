@@ -1,0 +1,75 @@
+using ActorBroker.Messages;
+
+namespace ActorBroker.Client;
+
+/// <summary>Which events of a cluster are wanted: those that fit all that is set.</summary>
+public sealed record EventFilter
+{
+    public string? Group { get; init; }
+
+    /// <summary>Events are narrowed to the partitions of this topic, and their sentences name no others.</summary>
+    public string? Topic { get; init; }
+
+    /// <summary>Of <see cref="Topic"/>; events are narrowed to it.</summary>
+    public int? Partition { get; init; }
+
+    /// <summary>A client id, a member id, a user, an address or a transactional id.</summary>
+    public string? Client { get; init; }
+
+    /// <summary>One of <see cref="CausalEvent.Nodes"/>.</summary>
+    public int? Node { get; init; }
+
+    /// <summary>Of <see cref="EventKinds"/>; none: all.</summary>
+    public IReadOnlyCollection<string> Kinds { get; init; } = [];
+
+    /// <summary>At this time or later.</summary>
+    public DateTimeOffset? Since { get; init; }
+
+    /// <summary>Before this time.</summary>
+    public DateTimeOffset? Until { get; init; }
+
+    /// <summary>So many at most, the newest ones; from 1.</summary>
+    public int Limit { get; init => field = value >= 1 ? value : throw new ArgumentOutOfRangeException(nameof(value), value, "The limit is at least 1."); } = 100;
+
+    /// <summary>For who reads events for somebody with fewer rights: whether that one may describe a resource. Left are then events of their groups and transactional ids,
+    /// and of no group or id, each narrowed to their topics; those about nodes and connections take the cluster. Null: all may be seen.</summary>
+    public Func<ResourceKind, string, bool>? MayDescribe { get; init; }
+
+    /// <summary>What is wanted of an event; null: nothing. A <see cref="EventKinds.Gap"/> is about everything, as nobody knows what it has left out.</summary>
+    internal CausalEvent? Narrow(CausalEvent told)
+    {
+        if (told.Time < Since || told.Time >= Until || (Kinds.Count > 0 && !Kinds.Contains(told.Kind)))
+        {
+            return null;
+        }
+
+        if (told.Kind == EventKinds.Gap)
+        {
+            return told;
+        }
+
+        if (!IsAbout(told) || !MaySee(told))
+        {
+            return null;
+        }
+
+        TopicPartition[] wanted = [.. told.Partitions.Where(IsWanted)];
+        return wanted.Length == 0 && (Topic is not null || told.Partitions.Count > 0) ? null : told with { Partitions = wanted };
+    }
+
+    private bool IsAbout(CausalEvent told) =>
+        (Group is null || told.Group == Group)
+        && (Node is not { } node || told.Nodes.Contains(node))
+        && (Client is null || Client == told.Client || Client == told.Member || Client == told.User || Client == told.Address || Client == told.TransactionalId);
+
+    private bool IsWanted(TopicPartition partition) =>
+        (Topic is null || (partition.Topic == Topic && (Partition is null || partition.Partition == Partition)))
+        && MayDescribe?.Invoke(ResourceKind.Topic, partition.Topic) != false;
+
+    private bool MaySee(CausalEvent told) => MayDescribe is not { } may || told switch
+    {
+        { Group: { } group } => may(ResourceKind.Group, group),
+        { TransactionalId: { } id } => may(ResourceKind.TransactionalId, id),
+        _ => told.Partitions.Count > 0 || may(ResourceKind.Cluster, AccessRule.ClusterName),
+    };
+}
