@@ -41,10 +41,17 @@ internal sealed class HeldData(ActorSystem system, PublishedImage image, Partiti
     private async Task ReadAsync(TopicPartition name, List<DoorRecord> records)
     {
         var partition = directory.FindLeader(name)?.Actor ?? throw new ArgumentException($"This node does not hold {name}.");
-        var from = (await AskAsync<OffsetFound>(new FindOffset(default, OffsetQuestion.Earliest, -1, LeaderEpoch.None)).ConfigureAwait(false)).Offset;
+        var from = await StartAsync().ConfigureAwait(false);
         while (true)
         {
-            var fetched = await AskAsync<Fetched>(new Fetch(default, from, ReadBytes, 0, LeaderEpoch.None)).ConfigureAwait(false);
+            var reply = await AskAsync(new Fetch(default, from, ReadBytes, 0, LeaderEpoch.None)).ConfigureAwait(false);
+            if (reply is FetchRefused { Error: FetchError.OffsetOutOfRange } && await StartAsync().ConfigureAwait(false) is var start && start > from)
+            {
+                from = start;    // retention was quicker
+                continue;
+            }
+
+            var fetched = As<Fetched>(reply);
             if (fetched.Batches is not { } batches)
             {
                 return;
@@ -64,7 +71,12 @@ internal sealed class HeldData(ActorSystem system, PublishedImage image, Partiti
             from = fetched.Next;
         }
 
-        async Task<T> AskAsync<T>(IPartitionMessage question) => await partition.Ask<IReply>(question, Patience).ConfigureAwait(false) switch
+        Task<IReply> AskAsync(IPartitionMessage question) => partition.Ask<IReply>(question, Patience);
+
+        async Task<Offset> StartAsync() =>
+            As<OffsetFound>(await AskAsync(new FindOffset(default, OffsetQuestion.Earliest, -1, LeaderEpoch.None)).ConfigureAwait(false)).Offset;
+
+        T As<T>(IReply reply) => reply switch
         {
             T answer => answer,
             var refusal => throw new InvalidOperationException($"{name} cannot be read now: {(refusal as FetchRefused)?.Error}."),
