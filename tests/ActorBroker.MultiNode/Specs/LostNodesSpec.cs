@@ -3,7 +3,6 @@ using ActorBroker.Messages;
 using ActorBroker.MultiNode.Conducting;
 using ActorBroker.MultiNode.Roles;
 using ActorBroker.MultiNode.Support;
-using ActorBroker.Tests.Support;
 using Xunit.Abstractions;
 
 namespace ActorBroker.MultiNode.Specs;
@@ -97,8 +96,7 @@ public sealed class LostNodesSpec(ITestOutputHelper output)
     {
         foreach (var partition in await PartitionsAsync(cluster))
         {
-            await using var client = await cluster[partition.Leader].ConnectAsync();
-            await client.ProduceAsync("orders", partition.Number, value);
+            await cluster.ProduceAsync("orders", partition.Number, value);
         }
     }
 
@@ -107,8 +105,7 @@ public sealed class LostNodesSpec(ITestOutputHelper output)
         List<IReadOnlyList<string>> all = [];
         foreach (var partition in await PartitionsAsync(cluster))
         {
-            await using var client = await cluster[partition.Leader].ConnectAsync();
-            all.Add([.. await client.ConsumeAsync("orders", partition.Number)]);
+            all.Add(await cluster.ConsumeAsync("orders", partition.Number));
         }
 
         return all;

@@ -1,7 +1,6 @@
 using ActorBroker.Client;
 using ActorBroker.Messages;
-using ActorBroker.MultiNode.Roles;
-using ActorBroker.Tests.Support;
+using ActorBroker.MultiNode.Support;
 using Xunit.Abstractions;
 
 namespace ActorBroker.MultiNode.Specs;
@@ -20,8 +19,7 @@ public sealed class LostReplicasSpec(ITestOutputHelper output)
         await cluster.AwaitImagesAsync(image => image.Topic("orders")?.IsSettled == true, "all know the topic");
         for (var partition = 0; partition < Partitions; partition++)
         {
-            await using var client = await cluster[(await PartitionAsync(cluster, partition)).Leader].ConnectAsync();
-            await client.ProduceAsync("orders", partition, "before");
+            await cluster.ProduceAsync("orders", partition, "before");
         }
 
         await cluster.Kill9Async(3);
@@ -37,8 +35,7 @@ public sealed class LostReplicasSpec(ITestOutputHelper output)
             now => now.Topic("orders") is { IsSettled: true } topic && topic.Partitions.All(partition => partition.Replicas.Count == 2 && !partition.Replicas.Contains(3)), "two replicas again");
         for (var partition = 0; partition < Partitions; partition++)
         {
-            await using var client = await cluster[(await PartitionAsync(cluster, partition)).Leader].ConnectAsync();
-            Assert.Equal(["before"], await client.ConsumeAsync("orders", partition));
+            Assert.Equal(["before"], await cluster.ConsumeAsync("orders", partition));
         }
     }, "broker.cluster.replace-delay = 2s\n" + Cluster.NobodyIsExpelled);
 
@@ -55,7 +52,4 @@ public sealed class LostReplicasSpec(ITestOutputHelper output)
         await admin.DrainNodeAsync(new NodeId(3), isDraining: false);
         await cluster.AwaitImagesAsync(image => image.Topic("orders")!.Partitions.Count(partition => partition.Leader == 3) == Partitions / 3, "it leads its share again");
     }, Cluster.NobodyIsExpelled);
-
-    private static async Task<PartitionSummary> PartitionAsync(Cluster cluster, int partition) =>
-        (await cluster.Nodes.First(node => node.IsUp).ImageAsync()).Topic("orders")!.Partitions[partition];
 }

@@ -55,7 +55,7 @@ public sealed class ReplicatedTopicSpec(ITestOutputHelper output)
 
         cluster.Pause(stale);
         await producer.SendAsync(new ProducerRecord<string, string>("news", "k", "meanwhile")).WaitAsync(SilenceMax);
-        var end = await ProduceAsync(cluster, "news", 0) + 1;
+        var end = await cluster.ProduceAsync("news", 0, "new") + 1;
         await cluster.AwaitMembersAsync([.. cluster.Nodes.Where(node => node.IsUp).Select(node => node.Id)]);
         await before.SendAsync(new ListOffsetsRequest { ReplicaId = -1, Topics = [new() { Name = "news", Partitions = [new() { PartitionIndex = 0, Timestamp = -1 }] }] }, 7);
         await before.SendAsync(KafkaRequests.Fetch("news", 0, end - 1), 11);
@@ -69,25 +69,6 @@ public sealed class ReplicatedTopicSpec(ITestOutputHelper output)
         Assert.True((ErrorCode)offsets.ErrorCode == ErrorCode.NotLeaderOrFollower || offsets.Offset < end, $"the stale leader's log ends at {offsets.Offset}");
         Assert.True((ErrorCode)fetched.ErrorCode is ErrorCode.NotLeaderOrFollower or ErrorCode.None && fetched.Records is not { Length: > 0 });
         await AwaitWholeAsync(cluster);
-    }
-
-    /// <returns>The offset that whoever leads has given the record.</returns>
-    private static async Task<long> ProduceAsync(Cluster cluster, string topic, int partition)
-    {
-        var leader = new LeaderConnection(cluster, topic, partition);
-        var offset = -1L;
-        while (offset < 0)
-        {
-            await leader.TryAsync(async client =>
-            {
-                var answer = await client.ProduceBatchAsync(topic, partition, KafkaRequests.Batch("new"));
-                offset = answer.BaseOffset;
-                return (ErrorCode)answer.ErrorCode;
-            });
-        }
-
-        await leader.CloseAsync();
-        return offset;
     }
 
     private static async Task KillAllAsync(Cluster cluster)

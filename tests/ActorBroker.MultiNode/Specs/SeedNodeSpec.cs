@@ -1,5 +1,5 @@
 using ActorBroker.Client;
-using ActorBroker.Tests.Support;
+using ActorBroker.MultiNode.Support;
 using Xunit.Abstractions;
 
 namespace ActorBroker.MultiNode.Specs;
@@ -40,8 +40,7 @@ public sealed class SeedNodeSpec(ITestOutputHelper output)
         var partitions = (await cluster[1].ImageAsync()).Topic("orders")!.Partitions;
         foreach (var partition in partitions)
         {
-            await using var client = await cluster[partition.Leader].ConnectAsync();
-            await client.ProduceAsync("orders", partition.Number, "before");    // all three have it then
+            await cluster.ProduceAsync("orders", partition.Number, "before");    // all three have it then
         }
 
         await Task.WhenAll(cluster.Nodes.Select(node => cluster.Kill9Async(node.Id)));
@@ -57,7 +56,6 @@ public sealed class SeedNodeSpec(ITestOutputHelper output)
         await cluster.StartAsync(1);
         await cluster.AwaitMembersAsync(1, 2, 3);
         await cluster.AwaitImagesAsync(image => image.Topic("orders")!.Partitions.Single(partition => partition.Number == lost) is { Leader: > 0 } led && led.Epoch > epoch, "node 1 has the rest");
-        await using var reader = await cluster[(await cluster[1].ImageAsync()).Topic("orders")!.Partitions.Single(partition => partition.Number == lost).Leader].ConnectAsync();
-        Assert.Equal(["before"], await reader.ConsumeAsync("orders", lost));
+        Assert.Equal(["before"], await cluster.ConsumeAsync("orders", lost));
     });
 }

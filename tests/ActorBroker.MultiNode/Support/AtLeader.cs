@@ -1,0 +1,61 @@
+using ActorBroker.Kafka;
+using ActorBroker.Kafka.Messages;
+using ActorBroker.Tests.Support;
+
+namespace ActorBroker.MultiNode.Support;
+
+/// <summary>Writes and reads partitions that have several replicas. Who leads them by the metadata may not lead yet, or no more: it is asked again, as a client does.</summary>
+internal static class AtLeader
+{
+    /// <returns>The offset of the record.</returns>
+    public static async Task<long> ProduceAsync(this Cluster cluster, string topic, int partition, string value)
+    {
+        var offset = -1L;
+        await AskAsync(cluster, topic, partition, async client =>
+        {
+            var answer = await client.ProduceBatchAsync(topic, partition, KafkaRequests.Batch(value));
+            offset = answer.BaseOffset;
+            return (ErrorCode)answer.ErrorCode;
+        });
+        return offset;
+    }
+
+    /// <returns>All values.</returns>
+    public static async Task<IReadOnlyList<string>> ConsumeAsync(this Cluster cluster, string topic, int partition)
+    {
+        IReadOnlyList<string> values = [];
+        await AskAsync(cluster, topic, partition, async client =>
+        {
+            var answer = await client.AskAsync<FetchResponse>(KafkaRequests.Fetch(topic, partition, 0), 11);
+            var error = (ErrorCode)answer.Responses[0].Partitions[0].ErrorCode;
+            if (error == ErrorCode.None) values = await client.ConsumeAsync(topic, partition);
+            return error;
+        });
+        return values;
+    }
+
+    private static async Task AskAsync(Cluster cluster, string topic, int partition, Func<KafkaClient, Task<ErrorCode>> ask)
+    {
+        var leader = new LeaderConnection(cluster, topic, partition);
+        var isDone = false;
+        try
+        {
+            await Eventually.GetAsync(TryAsync, _ => isDone, Cluster.Patience, $"the leader of {topic}-{partition}", "answered");
+        }
+        finally
+        {
+            await leader.CloseAsync();
+        }
+
+        async Task<string> TryAsync()
+        {
+            await leader.TryAsync(async client =>
+            {
+                var error = await ask(client);
+                isDone = error == ErrorCode.None;
+                return error;
+            });
+            return leader.Failures;
+        }
+    }
+}
