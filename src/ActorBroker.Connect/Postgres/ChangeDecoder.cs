@@ -107,10 +107,11 @@ internal sealed class ChangeDecoder(Database database, SourceTable[] tables, Cha
         if (isNew && _origin.Position.Index == 0) records.AddBoundary(progress.Batch, _origin, isEnd: false);
         if (isNew && _relations.TryGetValue(relation.RelationId, out var known))
         {
-            if (repeatsSnapshots && progress[known.Table] is { IsDone: true } taken && taken.Shape != known.Shape)
+            if (progress[known.Table] is var at && at.Shape != known.Shape)
             {
-                progress[known.Table] = new(IsRepeated: true, Id: known.Table.Id);
-                WantsSnapshot = true;
+                records.KeepMasks(known.Table, at.Shape);
+                progress[known.Table] = at with { Shape = known.Shape, After = null, IsDone = at.IsDone && !repeatsSnapshots, IsRepeated = at.IsRepeated || at.IsDone };
+                WantsSnapshot |= repeatsSnapshots;
             }
 
             if (operation == "u") await UpdateAsync(known.Table, before ?? after!, after!, isBeforeWhole, ct);

@@ -19,12 +19,14 @@ internal sealed class ChangeRecords : IDisposable
     private readonly ArrayBufferWriter<byte> _buffer = new();
     private readonly Utf8JsonWriter _json;
     private readonly Dictionary<uint, string> _topics = [];
+    private readonly IReadOnlyList<string> _masked;
     private readonly bool _isPlain;
     private readonly bool _tellsTransactions;
 
     public ChangeRecords(ConnectorContext context)
     {
         _context = context;
+        _masked = context.Settings.List("mask");
         _isPlain = context.Settings.Choice("format", "change", "after") == "after";
         _tellsTransactions = context.Settings.Flag("transactions");
         _json = new Utf8JsonWriter(_buffer, new() { Encoder = JsonText.Options.Encoder, SkipValidation = true });
@@ -33,7 +35,22 @@ internal sealed class ChangeRecords : IDisposable
     public string DatabaseName { get; set; } = "";
 
     public string TopicOf(SourceTable table) => _topics.GetValueOrDefault(table.Id)
-        ?? (_topics[table.Id] = string.Concat($"{_context.Name}.{table}".Select(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '-' ? letter : '_')));
+        ?? (_topics[table.Id] = string.Concat($"{_context.Name}.{table}".Select(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '-' or '_' ? $"{letter}" : $"_{(int)letter:x}")));
+
+    /// <summary>A masked column that is renamed must not come out as it is.</summary>
+    /// <param name="shape">That the table had before.</param>
+    public void KeepMasks(SourceTable table, string shape)
+    {
+        if (_masked.Count == 0) return;
+        string[] names = [.. table.Columns.Select(column => column.Name)];
+        string[] gone = [.. _masked.Where(Had).Except(names)], come = [.. names.Where(name => !Had(name))];
+        if (come.Count(_masked.Contains) < Math.Min(gone.Length, come.Length))
+        {
+            throw new ConnectorException($"{table} has lost the masked column {string.Join(", ", gone)}, and has {string.Join(", ", come)} now: add its new name to the setting mask; if it was dropped, take it out there");
+        }
+
+        bool Had(string name) => $" {shape}".Contains($" {name}:", StringComparison.Ordinal);
+    }
 
     /// <param name="operation">c, u, d, r or t.</param>
     /// <param name="isBeforeWhole">False: only the key of <paramref name="before"/> is known.</param>

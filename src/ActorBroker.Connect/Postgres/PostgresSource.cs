@@ -45,11 +45,20 @@ internal sealed class PostgresSource : SourceConnector
     {
         var progress = new SourceProgress(positions);
         var tables = await SourceCheck.RunAsync(_database, _names, _slot.Name, ct);
-        if (progress.Next is not null) await _slot.OpenAsync(progress.Next, ct);
+        var server = await ServerHistory.FollowAsync(_address, positions.GetValueOrDefault(ServerHistory.Name), progress.Next, ct);
+        if (server is not null && progress.Next is { } next && !await _slot.ReachesAsync(next, ct))
+        {
+            // Noted for good: once its log has grown again, nothing would show it.
+            yield return new SourceBatch { Positions = { [ServerHistory.Name] = $"set back {server}" } };
+            server = null;
+        }
+
+        progress.Batch.Positions[ServerHistory.Name] = server ?? throw new ConnectorException(
+            $"the server lacks changes before {progress.Next} that were read: it is another one, was set back, or was a standby that lagged. {_slot.WayBack}");
         await PlanAsync(tables, positions, progress, ct);
         yield return progress.TakeBatch();
         await _slot.PublishAsync(tables, ct);
-        if (progress.Next is null) await _slot.OpenAsync(null, ct);
+        if (progress.Next is null) await _slot.CreateAsync(ct);
         while (true)
         {
             if (tables.Any(table => !progress[table].IsDone))
@@ -91,7 +100,7 @@ internal sealed class PostgresSource : SourceConnector
         }
 
         _records.DatabaseName = (await _database.QueryAsync("SELECT current_database()", ct))[0][0]!;
-        foreach (var left in positions.Keys.Where(name => name != ChangePosition.Name).Except(tables.Select(table => SnapshotPosition.Prefix + table)))
+        foreach (var left in positions.Keys.Where(name => name.StartsWith(SnapshotPosition.Prefix, StringComparison.Ordinal)).Except(tables.Select(table => SnapshotPosition.Prefix + table)))
         {
             progress.Batch.Positions[left] = null;
         }
@@ -99,8 +108,9 @@ internal sealed class PostgresSource : SourceConnector
         var unpublished = await _slot.UnpublishedAsync(tables, ct);
         foreach (var table in tables.Where(table => progress[table].Id != table.Id || unpublished.Contains(table)))
         {
-            progress[table] = new(Id: table.Id);
-            if (_truncatesFirst) _records.Add(progress.Batch, table, new(progress.Next ?? default, null, _context.Clock.GetUtcNow().ToUnixTimeMilliseconds()), "t");
+            var shape = progress[table].Shape;    // empty: nobody has had a row of it
+            progress[table] = new(Id: table.Id, Shape: shape);
+            if (_truncatesFirst || shape.Length > 0) _records.Add(progress.Batch, table, new(progress.Next ?? default, null, _context.Clock.GetUtcNow().ToUnixTimeMilliseconds()), "t");
         }
     }
 

@@ -12,7 +12,7 @@ internal sealed class Slot(ConnectorContext context, Database database)
 
     public string Name { get; } = $"actorbroker_{context.Name.Replace('-', '_')}";
 
-    private string WayBack => $"Changes are missing. `actorbroker connect positions {context.Name} --reset` begins anew with a snapshot; "
+    public string WayBack => $"Changes are missing. `actorbroker connect positions {context.Name} --reset` begins anew with a snapshot; "
         + "with `--set truncate-first=on`, sinks also lose the rows that were deleted meanwhile";
 
     /// <summary>Has the tables published. Before there is a slot: it reads each change with the publication of that change's time.</summary>
@@ -39,26 +39,27 @@ internal sealed class Slot(ConnectorContext context, Database database)
         return [.. tables.Where(table => !published.Exists(row => row[0] == table.Schema && row[1] == table.Name))];
     }
 
-    /// <summary>Sees that it has all changes from a position on. Without a position it is made anew.</summary>
-    public async Task OpenAsync(ChangePosition? next, CancellationToken ct)
+    /// <summary>In the place of one that is left from earlier positions.</summary>
+    public async Task CreateAsync(CancellationToken ct)
     {
-        if (next is not { } position)
-        {
-            await DropAsync(ct);
-            var failover = await database.VersionAsync(ct) >= FailoverVersion ? ", failover => true" : "";
-            await database.QueryAsync($"SELECT pg_create_logical_replication_slot($1, 'pgoutput'{failover})", ct, Name);
-            return;
-        }
+        await DropAsync(ct);
+        var failover = await database.VersionAsync(ct) >= FailoverVersion ? ", failover => true" : "";
+        await database.QueryAsync($"SELECT pg_create_logical_replication_slot($1, 'pgoutput'{failover})", ct, Name);
+    }
 
+    /// <summary>Sees that it has all changes from a position on.</summary>
+    /// <returns>False: the server's log ends before that.</returns>
+    public async Task<bool> ReachesAsync(ChangePosition position, CancellationToken ct)
+    {
         var state = await ReadAsync(ct) ?? throw new ConnectorException(Lost());
         if (state.Confirmed > position.Commit) throw new ConnectorException($"somebody else has read from the slot {Name}, or made it anew. {WayBack}");
-        if (state.End < position.Commit) throw new ConnectorException($"the server's log ends before {position}, which was read from it: it is another one, or was set back. {WayBack}");
+        return state.End >= position.Commit;
     }
 
     /// <summary>Gives the slot up when it holds back more than its limit: the database comes first.</summary>
     public async Task<ConnectorLag?> MeasureAsync(ChangePosition? next, CancellationToken ct)
     {
-        if (await ReadAsync(ct) is not { } state) return next is null ? null : new(0, "bytes", Lost());
+        if (await ReadAsync(ct) is not { } state) return next is null ? null : throw new ConnectorException(Lost());
         var lag = new ConnectorLag(Math.Max(0, (long)(state.End - (next?.Commit ?? state.End))), "bytes");
         if (state.HeldBytes <= _limitBytes)
         {

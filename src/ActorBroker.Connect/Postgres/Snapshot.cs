@@ -29,6 +29,7 @@ internal sealed class Snapshot(string address, ChangeRecords records, SourceProg
         var only = await LockAsync(table, ct);
         table = await SourceTable.ReadAsync(_database, table.Id, table.Schema, table.Name, ct);
         var at = progress[table];
+        records.KeepMasks(table, at.Shape);
         if (at.Shape != table.Shape) at = at with { Shape = table.Shape, After = null };
         for (var count = chunkRows; count == chunkRows;)
         {

@@ -48,6 +48,10 @@ internal static class SourceCheck
                     WHEN EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid AND attnum = ANY (indkey) AND attgenerated <> '')
                          THEN format('the primary key of %s has a generated column, which changes do not tell', t)
                     WHEN relreplident NOT IN ('d', 'f') AND NOT indisreplident THEN format('changes of %s do not tell its key (ALTER TABLE %1$s REPLICA IDENTITY DEFAULT)', t) END,
+               (SELECT string_agg(format('published, %s would refuse updates: it has no replica identity, or a full one with generated columns (ALTER TABLE %1$s REPLICA IDENTITY DEFAULT)', p.oid::regclass), '; ')
+                FROM pg_class p WHERE (p.oid = c.oid OR p.oid IN (SELECT relid FROM pg_partition_tree(c.oid)))
+                AND (p.relreplident = 'n' AND p.oid <> c.oid OR p.relreplident = 'f' AND current_setting('server_version_num')::int >= 180000
+                     AND EXISTS (SELECT FROM pg_attribute WHERE attrelid = p.oid AND attgenerated <> '' AND NOT attisdropped))),
                CASE WHEN relpersistence <> 'p' THEN format('changes of %s are not logged (ALTER TABLE %1$s SET LOGGED)', t) END,
                CASE WHEN NOT has_table_privilege(c.oid, 'SELECT') THEN format('the user may not read %s (GRANT SELECT ON %1$s TO %I)', t, current_user) END,
                CASE WHEN row_security_active(c.oid) THEN format('the user does not see all rows of %s (ALTER ROLE %I BYPASSRLS)', t, current_user) END,

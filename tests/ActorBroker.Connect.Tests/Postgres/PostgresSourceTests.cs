@@ -93,11 +93,12 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
     public async Task All_that_is_missing_is_named_and_nothing_is_set_up()
     {
         var database = await server.CreateAsync($"{Items} CREATE TABLE keyless (n int); CREATE ROLE guest LOGIN");
+        await database.RunAsync("CREATE TABLE whole (id int PRIMARY KEY) PARTITION BY LIST (id); CREATE TABLE part PARTITION OF whole DEFAULT; ALTER TABLE part REPLICA IDENTITY NOTHING");
 
-        var refused = await Assert.ThrowsAsync<ConnectorException>(() => ReadAsync(new($"{database.Address};Username=guest"), [], 1, "tables=items,keyless,none"));
+        var refused = await Assert.ThrowsAsync<ConnectorException>(() => ReadAsync(new($"{database.Address};Username=guest"), [], 1, "tables=items,keyless,none,whole"));
 
         Assert.All(
-            ["ALTER ROLE guest REPLICATION", "GRANT CREATE ON DATABASE", "GRANT SELECT ON public.items", "only its owner", "keyless has no primary key", "no table none"],
+            ["ALTER ROLE guest REPLICATION", "GRANT CREATE ON DATABASE", "GRANT SELECT ON public.items", "only its owner", "keyless has no primary key", "no table none", "part would refuse updates"],
             part => Assert.Contains(part, refused.Message, StringComparison.Ordinal));
         Assert.Empty(await database.RunAsync("SELECT pubname FROM pg_publication"));
     }
@@ -139,6 +140,39 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
 
         await database.RunAsync("INSERT INTO items VALUES (3)");
         Assert.Equal(["""{"id":1}""", """{"id":2}""", """{"id":3}"""], (await bed.ReadAsync("idle.public.items", 3)).Select(record => record.Key));
+    }
+
+    [SkippableFact]
+    public async Task A_new_primary_is_followed_only_if_it_has_all_that_was_read()
+    {
+        var database = await server.CreateAsync($"{Items} INSERT INTO items VALUES (1)");
+        Dictionary<string, string> behind = [];
+        await ReadAsync(database, behind, 1, "tables=items");
+        var ahead = behind.ToDictionary();
+        var failOver = await server.CopyAsync();
+        await database.RunAsync("INSERT INTO items VALUES (2)");
+        await ReadAsync(database, ahead, 1, "tables=items");
+
+        await failOver();
+        await database.RunAsync("INSERT INTO items VALUES (3); CREATE TABLE filler AS SELECT generate_series(1, 50000)");
+
+        Assert.Contains("standby that lagged", (await Assert.ThrowsAsync<ConnectorException>(() => ReadAsync(database, ahead, 1, "tables=items"))).Message, StringComparison.Ordinal);
+        Assert.Equal(" c   {id:3,n:null,body:null}", Short("", Assert.Single(await ReadAsync(database, behind, 1, "tables=items"))));
+    }
+
+    [SkippableFact]
+    public async Task A_renamed_column_does_not_escape_its_mask_and_a_table_that_is_replaced_is_emptied_first()
+    {
+        var database = await server.CreateAsync($"{Items} INSERT INTO items VALUES (1)");
+        Dictionary<string, string> positions = [];
+        await ReadAsync(database, positions, 1, "tables=items", "mask=body");
+
+        await database.RunAsync("ALTER TABLE items RENAME body TO other; UPDATE items SET n = 1");
+        Assert.Contains("masked column body", (await Assert.ThrowsAsync<ConnectorException>(() => ReadAsync(database, positions, 1, "tables=items", "mask=body"))).Message, StringComparison.Ordinal);
+        await ReadAsync(database, positions, 2, "tables=items", "mask=body,other");
+
+        await database.RunAsync($"DROP TABLE items; {Items} INSERT INTO items VALUES (5)");
+        Assert.Equal([" t   ", " r   {id:5,n:null,body:null}"], (await ReadAsync(database, positions, 2, "tables=items")).Select(value => Short("", value)));
     }
 
     private static string Short(string key, string? value) =>

@@ -40,6 +40,26 @@ public sealed class PostgresServer : IAsyncLifetime
         return database;
     }
 
+    /// <summary>Makes a standby of the moment, with the slots, which hears nothing of what follows.</summary>
+    /// <returns>Puts it in the server's place.</returns>
+    internal async Task<Func<Task>> CopyAsync()
+    {
+        await StopAsync("fast");
+        await ChildProcess.RunAsync("cp", ["-a", _data, $"{_data}-copy"], ConnectBed.Patience);
+        Directory.Move($"{_data}-copy", $"{_data}/copy");
+        await StartAsync();
+        return async () =>
+        {
+            await StopAsync("immediate");
+            Directory.Move($"{_data}/copy", $"{_data}-copy");
+            Directory.Delete(_data, recursive: true);
+            Directory.Move($"{_data}-copy", _data);
+            await File.WriteAllTextAsync($"{_data}/standby.signal", "");
+            await StartAsync();
+            await RunAsync("pg_ctl", "promote");
+        };
+    }
+
     internal Task StartAsync() => RunAsync("pg_ctl", "start", "--log", $"{_data}/log");
 
     /// <param name="mode">fast: in good order; immediate: a crash.</param>
