@@ -24,7 +24,7 @@ internal static class JsonText
         }
         catch (Exception cause) when (cause is JsonException or InvalidOperationException)
         {
-            problem = $"{problem}: {cause.Message}";
+            problem = $"{problem} that can be read here: {cause.Message}";
             return null;
         }
     }

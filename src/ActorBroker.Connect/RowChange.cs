@@ -23,6 +23,25 @@ public sealed record RowChange(ConsumeResult<byte[], byte[]> Record, RowAction A
     /// <summary>The field of a row that lists <see cref="Unchanged"/>.</summary>
     internal const string UnchangedField = "_unchanged";
 
+    /// <summary>The record is a change in Debezium's form.</summary>
+    internal bool IsOfDatabase { get; private init; }
+
+    /// <summary>Fields with names that a sink needs for itself get underscores behind them.</summary>
+    internal RowChange Sparing(params ReadOnlySpan<string> names)
+    {
+        foreach (var name in names)
+        {
+            var free = name;
+            while (Fields.ContainsKey(free) || Key.ContainsKey(free)) free += "_";
+            foreach (var fields in (ReadOnlySpan<JsonObject>)[Key, Fields])
+            {
+                if (fields.TryGetPropertyValue(name, out var value) && fields.Remove(name)) fields[free] = value;
+            }
+        }
+
+        return this;
+    }
+
     internal static bool IsEnvelope(JsonObject value) => value["op"] is JsonValue && value["source"] is JsonObject && value.ContainsKey("after");
 
     internal static RowChange? Read(ConsumeResult<byte[], byte[]> record, out string problem)
@@ -31,11 +50,12 @@ public sealed record RowChange(ConsumeResult<byte[], byte[]> Record, RowAction A
         var key = KeyOf(record);
         if (record.Value is null) return new(record, RowAction.Delete, key, [], []);
         if (JsonText.ObjectOf(record.Value, out problem) is not { } row) return null;
-        if (IsEnvelope(row))
+        var isChange = IsEnvelope(row);
+        if (isChange)
         {
             switch (row["op"]!.ToString())
             {
-                case "d": return new(record, RowAction.Delete, key, [], []);
+                case "d": return new(record, RowAction.Delete, key, [], []) { IsOfDatabase = true };
                 case "t": return new(record, RowAction.Truncate, key, [], []);
                 case "c" or "u" or "r" when row["after"] is JsonObject after:
                     row = after;
@@ -48,7 +68,7 @@ public sealed record RowChange(ConsumeResult<byte[], byte[]> Record, RowAction A
 
         string[] unchanged = row[UnchangedField] is JsonArray names ? [.. names.Select(name => $"{name}")] : [];
         row.Remove(UnchangedField);
-        return new(record, RowAction.Upsert, key, row, unchanged);
+        return new(record, RowAction.Upsert, key, row, unchanged) { IsOfDatabase = isChange };
     }
 
     private static JsonObject KeyOf(ConsumeResult<byte[], byte[]> record) =>

@@ -19,6 +19,9 @@ public sealed class SinkBatch(IReadOnlyList<ConsumeResult<byte[], byte[]>> recor
     /// <summary>With the reasons.</summary>
     public IReadOnlyDictionary<(TopicPartition Partition, Offset Offset), string> Rejected => _rejected;
 
+    /// <summary>What the sink wants to remember, as earlier batches have left it. What it sets is stored with the positions behind this one.</summary>
+    public IDictionary<string, string> Notes { get; init; } = new Dictionary<string, string>();
+
     internal Func<string, string> Route { get; init; } = topic => topic;
 
     /// <summary>There are no dead letters.</summary>

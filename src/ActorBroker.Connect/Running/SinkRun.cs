@@ -12,7 +12,8 @@ namespace ActorBroker.Connect.Running;
 /// the id of the topic that these are about.</remarks>
 internal sealed class SinkRun(WorkerSite site, SinkConnector sink, CommonSettings common, ConnectorLog log)
 {
-    private const string WayBack = "`actorbroker connect positions NAME --reset` begins anew with what is there";
+    public const string WayBack = "`actorbroker connect positions NAME --reset` begins anew with what is there";
+    private const string Note = "note ";
 
     /// <summary>Without any wait, a batch would end with each answer of a node.</summary>
     private static readonly TimeSpan LingerMin = TimeSpan.FromMilliseconds(20);
@@ -141,6 +142,7 @@ internal sealed class SinkRun(WorkerSite site, SinkConnector sink, CommonSetting
         var changed = new List<Record>(records.Count);
         var batch = new SinkBatch(changed, ends.Keys.ToDictionary(each => each, each => OffsetOf(log.Positions, $"{each}") ?? Offset.Zero))
         {
+            Notes = log.Positions.Where(each => each.Key.StartsWith(Note, StringComparison.Ordinal)).ToDictionary(each => each.Key[Note.Length..], each => each.Value),
             Route = common.Transforms.Route,
             StopsAtRejection = common.DeadLetterTopic is null,
         };
@@ -154,7 +156,7 @@ internal sealed class SinkRun(WorkerSite site, SinkConnector sink, CommonSetting
         if (changed.Count > 0) await sink.WriteAsync(batch, ct);
         Rejection[] rejections = [.. records.Where(record => batch.Rejected.ContainsKey((record.TopicPartition, record.Offset))).Select(record =>
             new Rejection(record.Key, record.Value, record.Headers, $"{record.TopicPartition}@{record.Offset}", batch.Rejected[(record.TopicPartition, record.Offset)]))];
-        Dictionary<string, string?> positions = [];
+        var positions = batch.Notes.ToDictionary(each => Note + each.Key, string? (each) => each.Value);
         foreach (var (partition, end) in ends) (positions[$"{partition}"], positions[Writing(partition)]) = ($"{end}", null);
         await log.CommitAsync([], rejections, positions, records.Count - rejections.Length, ct);
     }

@@ -11,7 +11,7 @@ internal sealed class PostgresTarget(ConnectorContext context) : ISqlTarget
 {
     /// <summary>The comment of a column that gets its type with its first value.</summary>
     private const string OnlyNulls = "no value so far";
-    private const string Search = "_search";
+    public const string Search = "_search";
     private readonly Database _database = new(AddressOf(context, "to"));
     private readonly IReadOnlyList<string> _searched = context.Settings.List("search");
     private readonly string _language = context.Settings.OptionalText("language") ?? "simple";

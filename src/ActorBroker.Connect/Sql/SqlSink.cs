@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using ActorBroker.Connect.Running;
 using ActorBroker.Messages;
 using static ActorBroker.Connect.Postgres.Database;
 
@@ -32,7 +33,7 @@ internal sealed class SqlSink(ConnectorContext context) : SinkConnector
     public override async Task WriteAsync(SinkBatch batch, CancellationToken ct)
     {
         await _target.BeginAsync(ct);
-        foreach (var rows in batch.Rows().GroupBy(row => row.Record.TopicPartition)) await WriteAsync(batch, rows.Key, [.. rows], ct);
+        foreach (var rows in batch.Rows().Select(row => row.Sparing(Origin, PostgresTarget.Search)).GroupBy(row => row.Record.TopicPartition)) await WriteAsync(batch, rows.Key, [.. rows], ct);
         await _target.QueryAsync("COMMIT", ct);
     }
 
@@ -46,6 +47,11 @@ internal sealed class SqlSink(ConnectorContext context) : SinkConnector
         if (!IsName(table) || table.Equals(Positions, StringComparison.OrdinalIgnoreCase)) throw new ConnectorException($"{table} cannot be the name of a table: give another one with the setting route");
         var known = await _target.QueryAsync($"SELECT next_offset, rejected FROM {Positions} WHERE connector = $1 AND origin = $2", ct, _self, $"{partition}");
         var next = known is [[{ } offset, _]] ? long.Parse(offset, CultureInfo.InvariantCulture) : 0;
+        var note = $"{partition} in {table}";
+        if (batch.Notes.TryGetValue(note, out var written) && (next < long.Parse(written, CultureInfo.InvariantCulture) || await _target.KeyOfAsync(table, ct) is null))
+        {
+            throw new ConnectorException($"the table {table} lacks what was written to it: it was dropped, or the database is another one or was set back. {SinkRun.WayBack}");
+        }
 
         // What was rejected is remembered until it is a dead letter for certain.
         var rejected = known is [[_, { } json]] ? JsonSerializer.Deserialize<Dictionary<long, string>>(json)! : [];
@@ -55,12 +61,14 @@ internal sealed class SqlSink(ConnectorContext context) : SinkConnector
             if (rejected.TryGetValue(row.Record.Offset.Value, out var reason)) batch.Reject(row.Record, reason);
         }
 
+        next = Math.Max(next, rows[^1].Record.Offset.Value + 1);
+        if (written is not null || await _target.KeyOfAsync(table, ct) is not null) batch.Notes[note] = $"{next}";
         await _target.QueryAsync(
             $"INSERT INTO {Positions} VALUES ($1, $2, $3, $4) ON CONFLICT (connector, origin) DO UPDATE SET next_offset = $3, rejected = $4",
             ct,
             _self,
             $"{partition}",
-            $"{Math.Max(next, rows[^1].Record.Offset.Value + 1)}",
+            $"{next}",
             JsonSerializer.Serialize(rejected.Where(each => each.Key >= batch.Starts[partition].Value).ToDictionary()));
     }
 
@@ -123,7 +131,9 @@ internal sealed class SqlSink(ConnectorContext context) : SinkConnector
         {
             if (row.Key.Count != key.Length || key.Any(name => row.Key[name] is null))
             {
-                throw new DataException($"its key is {JsonText.TextOf(row.Key)}, and that of the table is ({string.Join(", ", key)})");
+                // A database's changes have no stray keys: all that follow would be dead letters, too.
+                var keys = $"the key of {row.Record.TopicPartition}@{row.Record.Offset} has values for ({string.Join(", ", row.Key.Where(field => field.Value is not null).Select(field => field.Key))}), and that of the table is ({string.Join(", ", key)})";
+                throw row.IsOfDatabase ? new ConnectorException($"{keys}: if a column was renamed, set rename.NEW=OLD") : new DataException(keys);
             }
 
             var id = string.Join('\0', key.Select(name => JsonText.TextOf(row.Key[name])));

@@ -7,6 +7,7 @@ public sealed class SqlSinkTests(PostgresServer server) : IClassFixture<Postgres
 {
     private const string One = """{"id":1}""", Two = """{"id":2}""", Three = """{"id":3}""";
     private readonly TemporaryFolder _folder = new();
+    private readonly Dictionary<string, string> _notes = [];
     private TestDatabase? _database;
 
     public static TheoryData<bool> Both => [false, true];
@@ -60,12 +61,31 @@ public sealed class SqlSinkTests(PostgresServer server) : IClassFixture<Postgres
         Assert.Equal("1\n2", await RunAsync("SELECT id FROM items WHERE _search @@ websearch_to_tsquery('english', 'apple') ORDER BY id"));
     }
 
+    [Theory, InlineData("DROP TABLE items"), InlineData("UPDATE actorbroker_positions SET next_offset = 0")]
+    public async Task A_target_that_has_lost_rows_stops_it(string loss)
+    {
+        await WriteAsync(0, (One, "{}"));
+        await RunAsync(loss);
+
+        Assert.Contains("--reset", (await Assert.ThrowsAsync<ConnectorException>(() => WriteAsync(1, (Two, "{}")))).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Neither_a_field_named_like_its_own_nor_a_renamed_key_is_lost()
+    {
+        await WriteAsync(0, (One, """{"_origin":"Spain"}"""));
+
+        Assert.Equal("Spain", await RunAsync("SELECT _origin_ FROM items"));
+        await Assert.ThrowsAsync<ConnectorException>(() => WriteAsync(1, ("""{"ident":1}""", """{"op":"u","after":{},"source":{}}""")));
+    }
+
     private SqlSink Sink(params string[] settings) => new(Batches.Context(_folder.Path, [$"to={_database?.Address ?? "sqlite:test.db"}", .. settings]));
 
     private async Task<List<long>> WriteAsync(long start, params (string?, string?)[] records)
     {
         await using var sink = Sink();
-        var batch = Batches.At(start, records);
+        var given = Batches.At(start, records);
+        var batch = new SinkBatch(given.Records, given.Starts) { Notes = _notes };
         await sink.OpenAsync(default);
         await sink.WriteAsync(batch, default);
         return [.. batch.Rejected.Keys.Select(key => key.Offset.Value).Order()];
