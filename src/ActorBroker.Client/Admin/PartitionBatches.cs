@@ -21,6 +21,9 @@ public sealed class PartitionBatches(BrokerAdmin admin, TopicPartition partition
 
     public TopicPartition Partition => partition;
 
+    /// <summary>For a consumer that reads again what it has seen.</summary>
+    internal IsolationLevel IsolationLevel { get; init; } = IsolationLevel.ReadCommitted;
+
     /// <summary>Reads what a consumer would see that takes committed records only: no markers, and nothing of aborted or undecided transactions.</summary>
     /// <param name="from">Records before it are cut off the first batch.</param>
     /// <param name="bytesMax">About so many; a single batch may be larger.</param>
@@ -33,7 +36,7 @@ public sealed class PartitionBatches(BrokerAdmin admin, TopicPartition partition
             var response = await admin.Brokers.AskAsync<FetchResponse>(leader, new FetchRequest
             {
                 MaxBytes = bytesMax,
-                IsolationLevel = (sbyte)IsolationLevel.ReadCommitted,
+                IsolationLevel = (sbyte)IsolationLevel,
                 Topics =
                 [
                     new()

@@ -75,10 +75,10 @@ internal sealed class ConnectorLog(WorkerSite site, ConnectorDescription descrip
         (origin, reason) = (common.WithoutSecrets(origin), common.WithoutSecrets(reason));
         reason = reason[..Math.Min(reason.Length, ExcerptMax)];
         var now = site.Options.Clock.GetUtcNow();
-        var headers = DeadLetter.Headers(own, reason, origin, now);
+        var headers = DeadLetter.HeadersFor(own, reason, origin, now);
         return SourceBatch.BytesOf(key, value, headers) <= (await TopicAsync(topic, isFresh: false, ct)).BytesMax
             ? new(topic, key, value) { Headers = headers }
-            : new(topic, Excerpt(key), Excerpt(value)) { Headers = DeadLetter.Headers([], $"{reason} (this is only its beginning)", origin, now) };
+            : new(topic, Excerpt(key), Excerpt(value)) { Headers = DeadLetter.HeadersFor([], $"{reason} (this is only its beginning)", origin, now) };
 
         static byte[]? Excerpt(byte[]? bytes) => bytes?[..Math.Min(bytes.Length, ExcerptMax)];
     }

@@ -149,9 +149,10 @@ internal sealed class TaskScope(Topology topology, int partition, Func<StoreNode
     public void AttemptResult(string store, byte[]? key, byte[]? value, long timestampMs, Action work) =>
         Attempt(new Arrived(new TopicPartition(store, partition), Offset.None, timestampMs, key, value, []), _ => work());
 
-    private IReadOnlyList<RecordHeader> Explained(in Arrived record, Exception cause) => DeadLetter.Headers(
+    private IReadOnlyList<RecordHeader> Explained(in Arrived record, Exception cause) => DeadLetter.HeadersFor(
         record.Headers,
         $"{Operator}: {cause.Message}",
         record.Offset == Offset.None ? $"{record.From}" : $"{record.From}@{record.Offset}",
-        DateTimeOffset.FromUnixTimeMilliseconds(wallNow()));
+        DateTimeOffset.FromUnixTimeMilliseconds(wallNow()),
+        cause);
 }

@@ -27,6 +27,7 @@ public static class BannedCalls
         new("time of day", @"\.GetUtcNow\(", "GetTimestamp and GetElapsedTime for a duration: somebody may set the wall clock, and it would end early or never",
             new Allowance("src/ActorBroker.Log/", "records and segments are dated, and outlive the node"),
             new Allowance("src/ActorBroker.Client/Producing/", "records are dated"),
+            new Allowance("src/ActorBroker.Client/DeadLetters/", "records are dated"),
             new Allowance(Cli, "records are dated"),
             new Allowance(Connect, "records, statuses and signatures are dated"),
             new Allowance(Broker + "Controller/Replication/", "records of the metadata are dated"),

@@ -1,0 +1,49 @@
+using ActorBroker.Log;
+using ActorBroker.Messages;
+
+namespace ActorBroker.Client;
+
+/// <summary>Writes records as an idempotent producer, for administration, which has no actor system and so no <see cref="Producer{TKey, TValue}"/>.</summary>
+/// <remarks>One call at a time. Not to be used after an exception.</remarks>
+internal sealed class RecordAppender(BrokerAdmin admin, ProducerIdentity producer)
+{
+    /// <summary>A batch ends before it grows beyond this, as with Kafka's producer: any topic takes it.</summary>
+    private const int BatchBytes = 16 * ByteSizes.KiB;
+    private const int RecordOverheadBytes = 32;
+
+    private readonly Dictionary<TopicPartition, Lane> _lanes = [];
+
+    /// <summary>Keeps a record for <see cref="FlushAsync"/>.</summary>
+    public void Add(TopicPartition partition, long timestampMs, byte[]? key, byte[]? value, IReadOnlyList<RecordHeader> headers)
+    {
+        if (!_lanes.TryGetValue(partition, out var lane)) _lanes[partition] = lane = new Lane(new PartitionBatches(admin, partition), producer);
+        var bytes = RecordOverheadBytes + (key?.Length ?? 0) + (value?.Length ?? 0) + headers.Sum(header => header.Key.Length + (header.Value?.Length ?? 0));
+        if (lane.Open.SizeInBytes + bytes > BatchBytes) lane.Seal();
+        lane.Open.Add(timestampMs, key, value, headers);
+    }
+
+    /// <summary>Done when all in-sync replicas have what was added.</summary>
+    public Task FlushAsync(CancellationToken ct) => Task.WhenAll(_lanes.Values.Select(lane => lane.FlushAsync(ct)));
+
+    private sealed class Lane(PartitionBatches batches, ProducerIdentity producer)
+    {
+        private readonly List<ReadOnlyMemory<byte>> _sealed = [];
+
+        public BatchWriter Open { get; } = new() { ProducerId = producer.Id, ProducerEpoch = producer.Epoch, BaseSequence = 0 };
+
+        public void Seal()
+        {
+            if (Open.Count == 0) return;
+            _sealed.Add(Open.ToArray());
+            Open.BaseSequence = (Open.BaseSequence + Open.Count) & int.MaxValue;
+            Open.Clear();
+        }
+
+        public async Task FlushAsync(CancellationToken ct)
+        {
+            Seal();
+            foreach (var some in _sealed.Chunk(PartitionBatches.BatchesMax)) await batches.AppendAsync(some, ct: ct).ConfigureAwait(false);
+            _sealed.Clear();
+        }
+    }
+}

@@ -1,0 +1,162 @@
+using System.Runtime.CompilerServices;
+using ActorBroker.Client.DeadLetters;
+using ActorBroker.Log;
+using ActorBroker.Messages;
+using ActorBroker.Messages.Delivery;
+
+namespace ActorBroker.Client;
+
+/// <summary>What <see cref="BrokerAdmin"/> does about dead letters: those of groups (<c>GROUP.dead-letters</c>), of streams and of connectors (<c>NAME-dead-letters</c>).</summary>
+/// <remarks>Each question to a broker has the timeout of the options. A topic that does not exist is an <see cref="UnknownTopicOrPartitionException"/>.</remarks>
+public static class DeadLetterAdmin
+{
+    /// <summary>So many letters of a topic are read to count them.</summary>
+    public const int CountedMax = 100_000;
+
+    private const int TopicsAtOnce = 16;
+
+    /// <summary>Whether a topic is called as those with dead letters are.</summary>
+    public static bool IsDeadLetterTopic(string topic) => ReplayTopicOf(topic) is not null || topic.EndsWith("-dead-letters", StringComparison.Ordinal);
+
+    /// <summary>Where the letters of a topic are replayed to if nothing else is said: the retry topic of their group, so that nobody else sees them again.</summary>
+    /// <returns>Null: they are not a group's.</returns>
+    public static string? ReplayTopicOf(string topic) =>
+        topic.EndsWith(RetryTopics.DeadLettersSuffix, StringComparison.Ordinal) ? RetryTopics.RetryOf(topic[..^RetryTopics.DeadLettersSuffix.Length]) : null;
+
+    /// <summary>The topics with dead letters that the caller may read, by name, and how many each has.</summary>
+    public static async Task<IReadOnlyList<DeadLetterTopic>> ListDeadLetterTopicsAsync(this BrokerAdmin admin, CancellationToken ct = default)
+    {
+        List<DeadLetterTopic?> found = [];
+        foreach (var some in (await admin.ListTopicsAsync(ct: ct).ConfigureAwait(false)).Where(topic => IsDeadLetterTopic(topic.Name)).Chunk(TopicsAtOnce))
+        {
+            found.AddRange(await Task.WhenAll(some.Select(topic => CountAsync(admin, topic, ct))).ConfigureAwait(false));
+        }
+
+        return [.. found.OfType<DeadLetterTopic>()];
+    }
+
+    /// <summary>Letters by partition and offset, up to where the topic ends now. They are read as they are asked for.</summary>
+    /// <param name="filter">Null: all that were not replayed.</param>
+    public static async IAsyncEnumerable<DeadLetter> ReadDeadLettersAsync(
+        this BrokerAdmin admin, string topic, DeadLetterFilter? filter = null, [EnumeratorCancellation] CancellationToken ct = default)
+    {
+        var described = await DescribeAsync(admin, topic, ct).ConfigureAwait(false);
+        await foreach (var page in PagesAsync(admin, described, filter ?? new DeadLetterFilter(), ct).ConfigureAwait(false))
+        {
+            foreach (var (letter, _) in page.Where(each => each.Fits)) yield return letter;
+        }
+    }
+
+    /// <summary>One letter, replayed or not.</summary>
+    /// <returns>Null: the topic has none there.</returns>
+    public static async Task<DeadLetter?> FindDeadLetterAsync(this BrokerAdmin admin, string topic, DeadLetterId id, CancellationToken ct = default) =>
+        await admin.ReadDeadLettersAsync(topic, new DeadLetterFilter { Ids = [id], WithReplayed = true }, ct).FirstOrDefaultAsync(ct).ConfigureAwait(false);
+
+    /// <summary>Why the first <see cref="CountedMax"/> letters that fit were given up, the most frequent reason first.</summary>
+    /// <param name="filter">Null: all that were not replayed.</param>
+    public static async Task<IReadOnlyList<DeadLetterReason>> DeadLetterReasonsAsync(
+        this BrokerAdmin admin, string topic, DeadLetterFilter? filter = null, CancellationToken ct = default)
+    {
+        const int ReasonLengthMax = 200;    // the beginning: it can be given to a filter
+        Dictionary<string, DeadLetterReason> reasons = [];
+        await foreach (var letter in admin.ReadDeadLettersAsync(topic, filter, ct).Take(CountedMax).ConfigureAwait(false))
+        {
+            var text = letter.Reason is { Length: > ReasonLengthMax } much ? much[..ReasonLengthMax] : letter.Reason ?? "";
+            var before = reasons.GetValueOrDefault(text);
+            reasons[text] = new DeadLetterReason(text, (before?.Count ?? 0) + 1, before?.Last > letter.Time ? before.Last : letter.Time ?? before?.Last);
+        }
+
+        return [.. reasons.Values.OrderByDescending(reason => reason.Count).ThenBy(reason => reason.Reason, StringComparer.Ordinal)];
+    }
+
+    /// <summary>Sends letters on their way again, with their own key, value and headers, and marks them as replayed. They stay in their topic. A call that is
+    /// interrupted goes on where it was when it is repeated, and may send the last few twice. Letters that come meanwhile are not part of it.</summary>
+    /// <param name="filter">Null: all that were not replayed.</param>
+    /// <param name="to">Null: see <see cref="ReplayTopicOf"/>; all attempts are theirs again there. Everybody who reads another topic sees them, also
+    /// who has processed them before.</param>
+    /// <param name="progress">Told how many were replayed so far.</param>
+    /// <returns>How many were replayed.</returns>
+    /// <exception cref="ArgumentException">They are not a group's and no topic is named, or that is their own.</exception>
+    public static async Task<long> ReplayDeadLettersAsync(
+        this BrokerAdmin admin, string topic, DeadLetterFilter? filter = null, string? to = null, IProgress<long>? progress = null, CancellationToken ct = default)
+    {
+        var described = await DescribeAsync(admin, topic, ct).ConfigureAwait(false);
+        var replay = await DeadLetterReplay.BeginAsync(admin, described, to, ct).ConfigureAwait(false);
+        var count = 0L;
+        await foreach (var page in PagesAsync(admin, described, filter ?? new DeadLetterFilter(), ct).ConfigureAwait(false))
+        {
+            await replay.SendAsync(page, ct).ConfigureAwait(false);
+            count += page.Count(each => each.Fits);
+            progress?.Report(count);
+        }
+
+        return count;
+    }
+
+    /// <summary>Replays one letter as it is given, also if it was replayed before: <c>letter with { Value = mended }</c>. The one in the topic stays as it was.</summary>
+    /// <inheritdoc cref="ReplayDeadLettersAsync" path="/param[@name='to']|/exception"/>
+    public static async Task ReplayDeadLetterAsync(this BrokerAdmin admin, DeadLetter letter, string? to = null, CancellationToken ct = default)
+    {
+        ArgumentNullException.ThrowIfNull(letter);
+        var replay = await DeadLetterReplay.BeginAsync(admin, await DescribeAsync(admin, letter.Topic, ct).ConfigureAwait(false), to, ct).ConfigureAwait(false);
+        await replay.SendAsync([(letter, true)], ct).ConfigureAwait(false);
+    }
+
+    internal static async Task<TopicDescription> DescribeAsync(BrokerAdmin admin, string topic, CancellationToken ct) =>
+        (await admin.DescribeTopicsAsync([topic], ct: ct).ConfigureAwait(false))[0];
+
+    /// <returns>Null: it is gone, or not for the caller.</returns>
+    private static async Task<DeadLetterTopic?> CountAsync(BrokerAdmin admin, TopicDescription topic, CancellationToken ct)
+    {
+        var (open, replayed) = (0, 0);
+        try
+        {
+            await foreach (var page in PagesAsync(admin, topic, new DeadLetterFilter(), ct).ConfigureAwait(false))
+            {
+                if (open + replayed >= CountedMax) return new DeadLetterTopic(topic.Name, open, replayed, HasMore: true);
+                open += page.Count(each => each.Fits);
+                replayed += page.Count(each => !each.Fits);
+            }
+        }
+        catch (BrokerException refused) when (refused.Error is SessionError.UnknownTopicOrPartition or SessionError.NotAllowed)
+        {
+            return null;
+        }
+
+        return new DeadLetterTopic(topic.Name, open, replayed, HasMore: false);
+    }
+
+    /// <summary>Letters that follow each other in a partition, each with whether it is meant.</summary>
+    private static async IAsyncEnumerable<IReadOnlyList<(DeadLetter Letter, bool Fits)>> PagesAsync(
+        BrokerAdmin admin, TopicDescription topic, DeadLetterFilter filter, [EnumeratorCancellation] CancellationToken ct)
+    {
+        TopicPartition[] partitions = [.. topic.Partitions.Select(partition => new TopicPartition(topic.Name, partition.Number))];
+        var ends = await admin.OffsetsAsync(partitions, OffsetSpec.Latest with { IsolationLevel = IsolationLevel.ReadCommitted }, ct: ct).ConfigureAwait(false);
+        var ids = filter.Ids?.ToHashSet();
+        ReplayMarks? marks = null;
+        foreach (var partition in partitions)
+        {
+            var (from, end) = RangeOf(filter, partition.Partition, ends[partition].Offset);
+            await foreach (var records in admin.ReadStretchesAsync(new PartitionBatches(admin, partition), from, end, ct).ConfigureAwait(false))
+            {
+                marks ??= await ReplayMarks.ReadAsync(admin, topic, ct).ConfigureAwait(false);
+                yield return [.. records.Select(DeadLetter.Of).Select(letter => letter with { IsReplayed = marks.Has(letter.Id) })
+                    .Select(letter => (letter, filter.Fits(letter) && ids?.Contains(letter.Id) != false))];
+            }
+        }
+    }
+
+    /// <summary>The part of a partition in which letters may fit.</summary>
+    private static (Offset From, Offset End) RangeOf(DeadLetterFilter filter, int partition, Offset end)
+    {
+        var from = Offset.Zero;
+        if (filter.After is { } after && after.Partition >= partition)
+        {
+            from = after.Partition == partition && after.Offset < end ? after.Offset + 1 : end;
+        }
+
+        if (filter.Ids is null) return (from, end);
+        Offset[] named = [.. filter.Ids.Where(id => id.Partition == partition && id.Offset < end).Select(id => id.Offset)];
+        return named.Length == 0 ? (end, end) : (Offset.Max(from, named.Min()), named.Max() + 1);
+    }
+}

@@ -1,0 +1,55 @@
+using System.Globalization;
+using ActorBroker.Log;
+
+namespace ActorBroker.Client;
+
+/// <summary>Where a letter lies in its dead-letter topic. As text: <c>0@17</c>.</summary>
+public readonly record struct DeadLetterId(int Partition, Offset Offset)
+{
+    /// <returns>Null: the text is none.</returns>
+    public static DeadLetterId? Parse(string text) =>
+        text?.Split('@') is [var first, var second]
+        && int.TryParse(first, NumberStyles.None, CultureInfo.InvariantCulture, out var partition)
+        && long.TryParse(second, NumberStyles.None, CultureInfo.InvariantCulture, out var offset)
+            ? new DeadLetterId(partition, new Offset(offset))
+            : null;
+
+    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Partition}@{Offset}");
+}
+
+/// <summary>Which letters are meant: those that fit all that is set. With nothing set: all that were not replayed.</summary>
+public sealed record DeadLetterFilter
+{
+    /// <summary>Only these; null: any.</summary>
+    public IReadOnlyCollection<DeadLetterId>? Ids { get; init; }
+
+    /// <summary>Text that the reason contains, in any case.</summary>
+    public string? Reason { get; init; }
+
+    public byte[]? Key { get; init; }
+
+    /// <summary>Given up at that time or later.</summary>
+    public DateTimeOffset? Since { get; init; }
+
+    /// <summary>Only those behind this one, by partition and offset: the next page.</summary>
+    public DeadLetterId? After { get; init; }
+
+    /// <summary>Also those that were replayed.</summary>
+    public bool WithReplayed { get; init; }
+
+    internal bool Fits(DeadLetter letter) => (WithReplayed || !letter.IsReplayed)
+        && (Reason is null || (letter.Reason ?? "").Contains(Reason, StringComparison.OrdinalIgnoreCase))
+        && (Key is null || (letter.Key is not null && letter.Key.AsSpan().SequenceEqual(Key)))
+        && (Since is null || letter.Time >= Since);
+}
+
+/// <summary>A topic with dead letters.</summary>
+/// <param name="Count">Letters that were not replayed.</param>
+/// <param name="Replayed">Letters that were.</param>
+/// <param name="HasMore">Counting has stopped at <see cref="DeadLetterAdmin.CountedMax"/> letters.</param>
+public sealed record DeadLetterTopic(string Name, int Count, int Replayed, bool HasMore);
+
+/// <summary>The letters that have one reason.</summary>
+/// <param name="Reason">"" for those that name none.</param>
+/// <param name="Last">When the last of them was given up.</param>
+public sealed record DeadLetterReason(string Reason, int Count, DateTimeOffset? Last);

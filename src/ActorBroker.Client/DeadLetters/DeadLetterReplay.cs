@@ -1,0 +1,59 @@
+using ActorBroker.Log;
+using ActorBroker.Messages;
+using ActorBroker.Messages.Delivery;
+
+namespace ActorBroker.Client.DeadLetters;
+
+/// <summary>Writes letters of one topic to another one, and then their marks: what is marked has been written.</summary>
+internal sealed class DeadLetterReplay(BrokerAdmin admin, TopicDescription letters, TopicDescription target, RecordAppender appender)
+{
+    /// <exception cref="ArgumentException">There is no topic to replay to.</exception>
+    public static async Task<DeadLetterReplay> BeginAsync(BrokerAdmin admin, TopicDescription letters, string? to, CancellationToken ct)
+    {
+        to ??= DeadLetterAdmin.ReplayTopicOf(letters.Name)
+            ?? throw new ArgumentException($"The letters of '{letters.Name}' are not a group's, so they have no topic of their own to go back to: name one.", nameof(to));
+        if (to == letters.Name) throw new ArgumentException($"The letters of '{to}' cannot be replayed to where they are: name another topic.", nameof(to));
+        var target = await DeadLetterAdmin.DescribeAsync(admin, to, ct).ConfigureAwait(false);
+        await admin.EnsureTopicAsync(ReplayMarks.TopicFor(letters.Name), ct).ConfigureAwait(false);
+        return new DeadLetterReplay(admin, letters, target, new RecordAppender(admin, await admin.NewProducerAsync(ct: ct).ConfigureAwait(false)));
+    }
+
+    /// <param name="page">Letters that follow each other in a partition; those that fit are sent.</param>
+    public async Task SendAsync(IReadOnlyList<(DeadLetter Letter, bool Fits)> page, CancellationToken ct)
+    {
+        var nowMs = admin.Options.Clock.GetUtcNow().ToUnixTimeMilliseconds();
+        foreach (var (letter, _) in page.Where(each => each.Fits)) Add(letter, nowMs);
+        await appender.FlushAsync(ct).ConfigureAwait(false);
+        for (var (first, at) = (0, 0); at < page.Count; at++)
+        {
+            if (!page[at].Fits) first = at + 1;
+            else if (at + 1 == page.Count || !page[at + 1].Fits) ReplayMarks.Write(appender, letters, page[first].Letter.Id, page[at].Letter.Id, nowMs);
+        }
+
+        await appender.FlushAsync(ct).ConfigureAwait(false);
+    }
+
+    private void Add(DeadLetter letter, long nowMs)
+    {
+        var partition = new TopicPartition(target.Name, PartitionOf(letter));
+        var own = letter.Headers.Where(TextHeaders.IsOwn);
+        if (RetryTopics.GroupOf(target.Name) is null)
+        {
+            appender.Add(partition, letter.TimestampMs < 0 ? nowMs : letter.TimestampMs, letter.Key, letter.Value, [.. own]);
+            return;
+        }
+
+        // Dated now: by its own time it may be older than anything that the retry topic keeps.
+        RecordHeader[] origin = letter.Origin is { } text ? [TextHeaders.Of(RetryHeaders.Origin, text)] : [];
+        appender.Add(partition, nowMs, letter.Key, letter.Value, [.. own, .. origin, TextHeaders.Of(DeliveryHeaders.After, 0)]);
+    }
+
+    /// <summary>In the topic that it is from, the partition that it was in: its producer may have had a rule of its own.</summary>
+    private int PartitionOf(DeadLetter letter)
+    {
+        var count = target.Partitions.Length;
+        return letter.Source?.TopicPartition is { } source && source.Topic == target.Name && source.Partition < count ? source.Partition
+            : letter.Key is { } key ? Murmur2.PartitionOf(key, count)
+            : (int)(letter.Id.Offset.Value % count);
+    }
+}

@@ -1,0 +1,75 @@
+using System.Text;
+using ActorBroker.Log;
+using ActorBroker.Messages;
+
+namespace ActorBroker.Client.DeadLetters;
+
+/// <summary>
+/// Which letters of a topic were replayed. A log cannot forget single records, so that is kept beside it, in the topic <c>NAME.replayed</c>: a record for each
+/// run of letters, with the id of their topic as key and <c>0@17 0@42</c>, the first and the last, as value. A topic that is made again has another id.
+/// </summary>
+internal sealed class ReplayMarks
+{
+    private readonly List<(DeadLetterId First, DeadLetterId Last)> _runs = [];
+
+    /// <summary>Marks have to last as long as their letters, however long that is; they are tiny.</summary>
+    public static NewTopic TopicFor(string letters) => new($"{letters}.replayed", Partitions: 1, Configs: new Dictionary<string, string> { ["retention.ms"] = "-1" });
+
+    /// <summary>None, where nothing was ever replayed, or the caller may not know.</summary>
+    public static async Task<ReplayMarks> ReadAsync(BrokerAdmin admin, TopicDescription letters, CancellationToken ct)
+    {
+        List<(DeadLetterId First, DeadLetterId Last)> runs = [];
+        try
+        {
+            var (batches, key) = (new PartitionBatches(admin, new TopicPartition(TopicFor(letters.Name).Name, 0)), KeyOf(letters));
+            var end = (await admin.OffsetsAsync([batches.Partition], OffsetSpec.Latest, ct: ct).ConfigureAwait(false))[batches.Partition].Offset;
+            await foreach (var marks in admin.ReadStretchesAsync(batches, Offset.Zero, end, ct).ConfigureAwait(false))
+            {
+                foreach (var mark in marks.Where(mark => mark.Key.AsSpan().SequenceEqual(key)))
+                {
+                    if (Encoding.UTF8.GetString(mark.Value ?? []).Split(' ').Select(DeadLetterId.Parse).ToArray() is [{ } first, { } last]) runs.Add((first, last));
+                }
+            }
+        }
+        catch (BrokerException none) when (none.Error is SessionError.UnknownTopicOrPartition or SessionError.NotAllowed)
+        {
+            // Who replays makes the topic first, and hears then what stands in the way.
+        }
+
+        return Merged(runs);
+    }
+
+    /// <summary>Adds the mark for a run to what is written next.</summary>
+    public static void Write(RecordAppender to, TopicDescription letters, DeadLetterId first, DeadLetterId last, long nowMs) =>
+        to.Add(new TopicPartition(TopicFor(letters.Name).Name, 0), nowMs, KeyOf(letters), Encoding.UTF8.GetBytes($"{first} {last}"), []);
+
+    public bool Has(DeadLetterId id)
+    {
+        var (low, high) = (0, _runs.Count - 1);
+        while (low <= high)
+        {
+            var middle = (low + high) / 2;
+            if (Place(id).CompareTo(Place(_runs[middle].First)) < 0) high = middle - 1;
+            else if (Place(id).CompareTo(Place(_runs[middle].Last)) > 0) low = middle + 1;
+            else return true;
+        }
+
+        return false;
+    }
+
+    private static byte[] KeyOf(TopicDescription letters) => Encoding.UTF8.GetBytes($"{letters.Id}");
+
+    private static (int, long) Place(DeadLetterId id) => (id.Partition, id.Offset.Value);
+
+    private static ReplayMarks Merged(List<(DeadLetterId First, DeadLetterId Last)> runs)
+    {
+        var marks = new ReplayMarks();
+        foreach (var run in runs.OrderBy(run => Place(run.First)))
+        {
+            if (marks._runs is not [.., var before] || Place(run.First).CompareTo(Place(before.Last)) > 0) marks._runs.Add(run);
+            else if (Place(run.Last).CompareTo(Place(before.Last)) > 0) marks._runs[^1] = (before.First, run.Last);
+        }
+
+        return marks;
+    }
+}

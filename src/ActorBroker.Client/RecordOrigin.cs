@@ -1,0 +1,22 @@
+using System.Globalization;
+using ActorBroker.Log;
+using ActorBroker.Messages;
+
+namespace ActorBroker.Client;
+
+/// <summary>Where a record was read first. As text: <c>orders-3@17</c>.</summary>
+public readonly record struct RecordOrigin(TopicPartition TopicPartition, Offset Offset)
+{
+    public string Topic => TopicPartition.Topic;
+
+    /// <returns>Null: the text is none.</returns>
+    public static RecordOrigin? Parse(string? text)
+    {
+        var dash = text?.LastIndexOf('-') ?? -1;
+        return dash > 0 && DeadLetterId.Parse(text![(dash + 1)..]) is { } place
+            ? new RecordOrigin(new TopicPartition(text[..dash], place.Partition), place.Offset)
+            : null;
+    }
+
+    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{TopicPartition}@{Offset}");
+}
