@@ -1,0 +1,49 @@
+using ActorBroker.Log;
+using ActorBroker.Messages.Delivery;
+
+namespace ActorBroker.Client;
+
+/// <summary>Records that consumers see later. These only set headers, which ActorBroker acts on; another broker delivers at once.</summary>
+/// <remarks>The <see cref="RecordMetadata.Offset"/> of such a record, and of others in its batch, is <see cref="Offset.None"/>. A delay above the topic's
+/// <c>delivery.delay.max.ms</c> fails the batch with a <see cref="ProduceException"/>.</remarks>
+public static class DelayedRecords
+{
+    /// <summary>The record, to be seen so long after the broker has it; in a transaction, after the commit.</summary>
+    /// <exception cref="ArgumentOutOfRangeException">The delay is negative.</exception>
+    public static ProducerRecord<TKey, TValue> DeliverAfter<TKey, TValue>(this ProducerRecord<TKey, TValue> record, TimeSpan delay)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(delay, TimeSpan.Zero);
+        return record.With(TextHeaders.Of(DeliveryHeaders.After, (long)Math.Ceiling(delay.TotalMilliseconds)));
+    }
+
+    /// <summary>The record, to be seen at that time by the broker's clock; at once if it has passed.</summary>
+    public static ProducerRecord<TKey, TValue> DeliverAt<TKey, TValue>(this ProducerRecord<TKey, TValue> record, DateTimeOffset time) =>
+        record.With(TextHeaders.Of(DeliveryHeaders.At, Math.Max(0, time.ToUnixTimeMilliseconds())));
+
+    /// <summary>As <see cref="DeliverAfter"/>, in the place of all records of its key that still wait: a timeout that begins anew.</summary>
+    /// <exception cref="ArgumentException">It has no key.</exception>
+    public static ProducerRecord<TKey, TValue> RescheduleAfter<TKey, TValue>(this ProducerRecord<TKey, TValue> record, TimeSpan delay) =>
+        record.DeliverAfter(delay).Cancelling();
+
+    /// <summary>As <see cref="DeliverAt"/>, in the place of all records of its key that still wait.</summary>
+    /// <exception cref="ArgumentException">It has no key.</exception>
+    public static ProducerRecord<TKey, TValue> RescheduleAt<TKey, TValue>(this ProducerRecord<TKey, TValue> record, DateTimeOffset time) =>
+        record.DeliverAt(time).Cancelling();
+
+    /// <summary>Records of a key that still wait are never seen. Nor is anything else, if there are none.</summary>
+    /// <param name="partition">That they were sent to; null: the partitioner has chosen it.</param>
+    /// <exception cref="ArgumentException">The key is null.</exception>
+    public static Task CancelDelayedAsync<TKey, TValue>(
+        this Producer<TKey, TValue> producer, string topic, TKey key, int? partition = null, CancellationToken ct = default)
+    {
+        ArgumentNullException.ThrowIfNull(producer);
+        return producer.SendAsync(new ProducerRecord<TKey, TValue>(topic, key, default) { Partition = partition }.Cancelling(), ct);
+    }
+
+    private static ProducerRecord<TKey, TValue> Cancelling<TKey, TValue>(this ProducerRecord<TKey, TValue> record) => record.Key is null
+        ? throw new ArgumentException("Waiting records are cancelled by their key, and this one has none.", nameof(record))
+        : record.With(TextHeaders.Of(DeliveryHeaders.Cancel, "true"));
+
+    private static ProducerRecord<TKey, TValue> With<TKey, TValue>(this ProducerRecord<TKey, TValue> record, RecordHeader header) =>
+        record with { Headers = [.. (record.Headers ?? []).Where(other => other.Key != header.Key), header] };
+}
