@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using ActorBroker.Client.Cluster;
 using ActorBroker.Client.Consuming;
+using ActorBroker.Client.Processing;
 using ActorBroker.Client.Producing;
 using ActorBroker.Client.Wire;
 using Akka.Actor;
@@ -73,6 +74,18 @@ public sealed class BrokerClient : IExtension
         options ??= new ConsumerOptions<TKey, TValue>();
         return new Consumer<TKey, TValue>(this, ConsumerSettings.Read(System.Settings.Config, Settings.ClientId, options), options);
     }
+
+    /// <summary>Gives the records of topics to a handler, as a member of a group: those of a key one after the other, those of different keys beside each other.
+    /// Committed is only what is done. Stops without losing anything, and leaves the group, when it is cancelled or fails.</summary>
+    /// <param name="handler">Called on the thread pool. A record is done when it returns. If it throws, or says <c>record.Nack()</c>, the record is tried again as
+    /// <see cref="ConsumerOptions{TKey, TValue}.Retry"/> says; without retries, what it throws ends the processing. Its token is cancelled when the processing
+    /// stops, and when the record's partition has gone to somebody else.</param>
+    /// <param name="ct">Ends it, with <see cref="OperationCanceledException"/>.</param>
+    /// <exception cref="ArgumentException">An option cannot be used.</exception>
+    /// <exception cref="BrokerException">Reading, or handing a record back, fails for good.</exception>
+    public Task ProcessAsync<TKey, TValue>(
+        ProcessingOptions<TKey, TValue> options, Func<ConsumeResult<TKey, TValue>, CancellationToken, Task> handler, CancellationToken ct = default) =>
+        ProcessingJob.RunAsync(this, options, handler, ct);
 
     /// <summary>The content of reference.conf.</summary>
     public static Config DefaultConfig() => ConfigurationFactory.FromResource<BrokerClient>("ActorBroker.Client.reference.conf");

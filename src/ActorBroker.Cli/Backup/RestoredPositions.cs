@@ -22,7 +22,7 @@ internal sealed class RestoredPositions(BrokerAdmin admin, IReadOnlyList<BackedU
             {
                 await admin.AlterGroupOffsetsAsync(name, positions.ToDictionary(
                     each => each.Part.Target.Batches.Partition,
-                    each => new CommittedOffset(new Offset(offsets[(each.Part, each.Old.Offset)]), LeaderEpoch.None, each.Old.Metadata)), ct: cancellationToken);
+                    each => CommittedOffset.InCopy(new Offset(offsets[(each.Part, each.Old.Offset)]), each.Old.Metadata)), ct: cancellationToken);
             }
             catch (GroupException refused) when (refused.Error is SessionError.UnknownMember or SessionError.NonEmptyGroup or SessionError.RebalanceInProgress or SessionError.IllegalGeneration)
             {

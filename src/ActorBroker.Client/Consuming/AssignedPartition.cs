@@ -1,3 +1,4 @@
+using ActorBroker.Client.Retrying;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Log;
 using ActorBroker.Messages;
@@ -15,6 +16,7 @@ internal sealed class AssignedPartition(TopicPartition partition, Start start, i
     private long _highWatermark = -1;
     private volatile bool _isGone;
     private volatile bool _isPaused;
+    private volatile Receipt? _lastReceipt;
 
     public TopicPartition Partition { get; } = partition;
 
@@ -41,6 +43,16 @@ internal sealed class AssignedPartition(TopicPartition partition, Start start, i
         get => Volatile.Read(ref _highWatermark) is var end and >= 0 ? new Offset(end) : null;
         set => Volatile.Write(ref _highWatermark, value?.Value ?? -1);
     }
+
+    /// <summary>Of the record that was given out last, where the consumer has retries.</summary>
+    public Receipt? LastReceipt
+    {
+        get => _lastReceipt;
+        set => _lastReceipt = value;
+    }
+
+    /// <summary>Where the group was when it was assigned, if somebody wants to know; set before its first record is given out.</summary>
+    public CommittedOffset? FoundCommit { get; set; }
 
     public long? Lag => Position is { } position && HighWatermark is { } end ? Math.Max(0, end - position) : null;
 

@@ -26,9 +26,10 @@ internal sealed class CommitQueue(ClusterAccess cluster, ConsumerSettings settin
 
     /// <param name="offsets">None: <paramref name="done"/> is told when everything before has an outcome.</param>
     /// <param name="done">Told the outcome; null: stored.</param>
-    public void Add(ImmutableArray<(TopicPartition Partition, Offset Offset)> offsets, Action<BrokerException?> done)
+    public void Add(
+        ImmutableArray<(TopicPartition Partition, Offset Offset)> offsets, Action<BrokerException?> done, IReadOnlyDictionary<TopicPartition, string>? metadata = null)
     {
-        _jobs.Enqueue(new Job(offsets, done));
+        _jobs.Enqueue(new Job(offsets, done, metadata));
         SendNext();
     }
 
@@ -110,7 +111,7 @@ internal sealed class CommitQueue(ClusterAccess cluster, ConsumerSettings settin
             member.Generation,
             member.MemberId,
             member.Generation < 0 ? "" : settings.InstanceId,
-            [.. job.Offsets.Select(one => new GroupOffset(one.Partition, one.Offset, LeaderEpoch.None, ""))]);
+            [.. job.Offsets.Select(one => new GroupOffset(one.Partition, one.Offset, LeaderEpoch.None, job.Metadata?[one.Partition] ?? ""))]);
         cluster.AskAnyAsync<GroupOffsetsCommitted>(request, cluster.Settings.RequestTimeout, ended)
             .PipeTo(self, self, reply => new CommitDone(ErrorOf(request, reply)), error => new CommitDone(AsBrokerError(error)));
     }
@@ -131,7 +132,8 @@ internal sealed class CommitQueue(ClusterAccess cluster, ConsumerSettings settin
     private static BrokerException AsBrokerError(Exception error) => error as BrokerException
         ?? new BrokerException(SessionError.None, false, $"The commit failed: {error.Message}", error);
 
-    private sealed record Job(ImmutableArray<(TopicPartition Partition, Offset Offset)> Offsets, Action<BrokerException?> Done);
+    private sealed record Job(
+        ImmutableArray<(TopicPartition Partition, Offset Offset)> Offsets, Action<BrokerException?> Done, IReadOnlyDictionary<TopicPartition, string>? Metadata);
 }
 
 /// <summary>The commit under way has ended.</summary>

@@ -1,3 +1,4 @@
+using ActorBroker.Client.Retrying;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 
@@ -26,4 +27,13 @@ public sealed record ConsumeResult<TKey, TValue>(
 
     /// <summary>Null for none, and where a producer has sent a time beyond the year 9999.</summary>
     public DateTimeOffset? Timestamp => TimestampMs >= 0 && TimestampMs <= TimestampMsMax ? DateTimeOffset.FromUnixTimeMilliseconds(TimestampMs) : null;
+
+    /// <summary>How often it has come again after it was handed back: 0 the first time.</summary>
+    public int Retries => Receipt?.Retries ?? 0;
+
+    /// <summary>Where it was read first: for a record that comes again in its group's retry topic, another place than where it is now.</summary>
+    public RecordOrigin Origin => Receipt?.Origin ?? new RecordOrigin(TopicPartition, Offset);
+
+    /// <summary>Null: its consumer has no retries.</summary>
+    internal Receipt? Receipt { get; init; }
 }

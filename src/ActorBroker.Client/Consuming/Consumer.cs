@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Client.Consuming;
+using ActorBroker.Client.Retrying;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using Akka.Actor;
@@ -24,6 +25,7 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
     private readonly IActorRef _engine;
     private readonly IDeserializer<TKey> _keys;
     private readonly IDeserializer<TValue> _values;
+    private readonly HandBack? _handBack;
     private int _mode;
     private int _isEnumerating;
 
@@ -34,6 +36,7 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
         _keys = options.KeyDeserializer ?? Deserializers.Default<TKey>();
         _values = options.ValueDeserializer ?? Deserializers.Default<TValue>();
         _board = new ConsumerBoard();
+        _handBack = options.Retry is { } retry ? new HandBack(client, settings.GroupId, retry) : null;
         var (board, cluster, admin) = (_board, client.Cluster, client.Admin);
         _engine = client.System.ActorOf(Props.Create(() => new ConsumerEngineActor(board, cluster, admin, settings)));
     }
@@ -43,8 +46,11 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
 
     internal ConsumerBoard Board => _board;
 
+    /// <summary>Null: it has no retries.</summary>
+    internal HandBack? HandBack => _handBack;
+
     /// <summary>Reads these from now on, and nothing else.</summary>
-    /// <exception cref="InvalidOperationException">It is subscribed.</exception>
+    /// <exception cref="InvalidOperationException">It is subscribed, or has retries.</exception>
     public void Assign(params IEnumerable<TopicPartitionStart> partitions)
     {
         var all = partitions.ToImmutableArray();
@@ -59,6 +65,11 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
         if (all.Select(one => one.Partition).Distinct().Count() < all.Length)
         {
             throw new ArgumentException("A partition is named twice.", nameof(partitions));
+        }
+
+        if (_handBack is not null)
+        {
+            throw new InvalidOperationException("This consumer has retries, which its group shares out: it has to subscribe.");
         }
 
         Enter(Mode.Assigned);
@@ -84,12 +95,23 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
         }
 
         RequireGroup();
+        all = _handBack is null ? all : [.. _handBack.With(all).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)];
         if (Interlocked.CompareExchange(ref _mode, (int)Mode.Subscribed, (int)Mode.None) != (int)Mode.None)
         {
             throw new InvalidOperationException("This consumer was assigned partitions, or is subscribed already: another one is needed.");
         }
 
-        _engine.Tell(new SubscribeCommand(all), ActorRefs.NoSender);
+        if (_handBack is null)
+        {
+            _engine.Tell(new SubscribeCommand(all), ActorRefs.NoSender);
+            return;
+        }
+
+        _handBack.PrepareAsync(all, never => _engine.Tell(never, ActorRefs.NoSender)).PipeTo(
+            _engine,
+            ActorRefs.NoSender,
+            _ => new SubscribeCommand(all),
+            error => error is ClientClosedException ? CloseCommand.Instance : new GroupFailed(error as GroupException ?? new(SessionError.Unknown, error.Message)));
     }
 
     /// <summary>Goes on at another place. Records that came before the task is complete may be from the old place.</summary>
@@ -124,13 +146,7 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
             return Task.CompletedTask;
         }
 
-        foreach (var partition in _board.Assigned.Values)
-        {
-            partition.CountYielded();
-        }
-
-        var done = NewDone();
-        return Await(new CommitCommand(null, done), done.Task);
+        return CommitAfterHandingBackAsync(null);
     }
 
     /// <summary>Commits these: offsets of the next records to read.</summary>
@@ -138,8 +154,7 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
     public Task CommitAsync(IEnumerable<KeyValuePair<TopicPartition, Offset>> offsets)
     {
         RequireGroup();
-        var done = NewDone();
-        return Await(new CommitCommand([.. offsets.Select(pair => (pair.Key, pair.Value))], done), done.Task);
+        return CommitAfterHandingBackAsync([.. offsets.Select(pair => (pair.Key, pair.Value))]);
     }
 
     /// <summary>Goes back to the positions that the group has: what was given out since then comes again. For after a transaction that was aborted.</summary>
@@ -197,6 +212,14 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
     /// <exception cref="InvalidOperationException">One is under way, or there is nothing to read: <see cref="Subscribe"/> or <c>Assign</c> comes first.</exception>
     public IAsyncEnumerator<ConsumeResult<TKey, TValue>> GetAsyncEnumerator(CancellationToken cancellationToken = default) => Enumerate(cancellationToken);
 
+    /// <summary>Commits these, each with its metadata, for who hands records back by itself.</summary>
+    internal Task CommitAsync(IReadOnlyDictionary<TopicPartition, CommittedOffset> offsets)
+    {
+        var done = NewDone();
+        var metadata = offsets.ToDictionary(pair => pair.Key, pair => pair.Value.Metadata);
+        return Await(new CommitCommand([.. offsets.Select(pair => (pair.Key, pair.Value.Offset))], done) { Metadata = metadata }, done.Task);
+    }
+
     /// <summary>For a transaction: the positions after everything that was given out, and as whom the group knows this consumer.</summary>
     /// <exception cref="InvalidOperationException">It has no group, or commits its positions itself.</exception>
     internal GroupProgress Progress()
@@ -234,7 +257,15 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
     internal ConsumerEnumerator<TKey, TValue> Enumerate(CancellationToken cancellationToken)
     {
         BeginEnumeration();
-        return new ConsumerEnumerator<TKey, TValue>(_engine, _board, new RecordCursor<TKey, TValue>(_keys, _values), _settings.Delivery, EndEnumeration, cancellationToken);
+        var cursor = new RecordCursor<TKey, TValue>(_keys, _values, _handBack?.Topic);
+        return new ConsumerEnumerator<TKey, TValue>(_engine, _board, cursor, _settings.Delivery, _handBack, EndEnumeration, cancellationToken);
+    }
+
+    /// <summary>An enumeration whose records have no receipts, for who hands them back by itself.</summary>
+    internal ConsumerEnumerator<TKey, TValue> EnumeratePlain()
+    {
+        BeginEnumeration();
+        return new ConsumerEnumerator<TKey, TValue>(_engine, _board, new(_keys, _values), _settings.Delivery, null, EndEnumeration, CancellationToken.None);
     }
 
     /// <summary>An enumeration by the batch, for transactions that commit its positions.</summary>
@@ -251,9 +282,34 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
     {
         _engine.Tell(CloseCommand.Instance, ActorRefs.NoSender);
         await _board.Ended.ConfigureAwait(false);
+        if (_handBack is not null)
+        {
+            await _handBack.DisposeAsync().ConfigureAwait(false);
+        }
     }
 
     private static TaskCompletionSource NewDone() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>With nothing to hand back, the engine has the commit when this returns.</summary>
+    /// <param name="offsets">Null: the positions after everything that was given out.</param>
+    private async Task CommitAfterHandingBackAsync(ImmutableArray<(TopicPartition Partition, Offset Next)>? offsets)
+    {
+        foreach (var partition in _board.Assigned.Values)
+        {
+            if (_handBack is null)
+            {
+                if (offsets is null) partition.CountYielded();
+            }
+            else if (partition.LastReceipt is { } last && offsets?.Any(each => each.Partition == partition.Partition && each.Next > last.Record.Offset) != false)
+            {
+                await _handBack.SettleAsync(last, CancellationToken.None).ConfigureAwait(false);
+                if (offsets is null) partition.MoveTo(last.Record.Offset + 1);
+            }
+        }
+
+        var done = NewDone();
+        await Await(new CommitCommand(offsets, done), done.Task).ConfigureAwait(false);
+    }
 
     private void RequireGroup()
     {
@@ -269,6 +325,11 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
         if (_settings.CommitsItself)
         {
             throw new InvalidOperationException("This consumer commits its positions itself, whatever becomes of a transaction: set CommitMode.Manual in its options.");
+        }
+
+        if (_handBack is not null)
+        {
+            throw new InvalidOperationException("This consumer has retries, which are no part of a transaction: hand records back with the transaction's producer.");
         }
     }
 

@@ -353,7 +353,7 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
     {
         if (commit.Offsets is { } offsets)
         {
-            _commits.Add(offsets, error => Answer(commit.Done, error));
+            _commits.Add(offsets, error => Answer(commit.Done, error), commit.Metadata);
         }
         else
         {

@@ -1,10 +1,12 @@
+using ActorBroker.Client.Retrying;
 using Akka.Actor;
 
 namespace ActorBroker.Client.Consuming;
 
 /// <summary>One enumeration: takes chunks from the engine, and records out of them.</summary>
+/// <param name="handBack">Null: the consumer has no retries.</param>
 internal sealed class ConsumerEnumerator<TKey, TValue>(
-    IActorRef engine, ConsumerBoard board, RecordCursor<TKey, TValue> cursor, Delivery delivery, Action ended, CancellationToken ct)
+    IActorRef engine, ConsumerBoard board, RecordCursor<TKey, TValue> cursor, Delivery delivery, HandBack? handBack, Action ended, CancellationToken ct)
     : IAsyncEnumerator<ConsumeResult<TKey, TValue>>
 {
     private readonly ChunkSource _chunks = new(engine, board, ct);
@@ -18,12 +20,7 @@ internal sealed class ConsumerEnumerator<TKey, TValue>(
     /// <summary>Of the record in hand.</summary>
     public AssignedPartition? CurrentOf => cursor.Chunk?.Of;
 
-    public ValueTask<bool> MoveNextAsync()
-    {
-        CountCurrent();
-        ct.ThrowIfCancellationRequested();
-        return TryNext() ? new ValueTask<bool>(true) : Fetch();
-    }
+    public ValueTask<bool> MoveNextAsync() => handBack is null ? Next() : NextAfterHandingBack(handBack);
 
     public ValueTask DisposeAsync()
     {
@@ -36,6 +33,33 @@ internal sealed class ConsumerEnumerator<TKey, TValue>(
         }
 
         return ValueTask.CompletedTask;
+    }
+
+    private ValueTask<bool> Next()
+    {
+        CountCurrent();
+        ct.ThrowIfCancellationRequested();
+        return TryNext() ? new ValueTask<bool>(true) : Fetch();
+    }
+
+    /// <summary>Records that have failed before the application has seen them are handed back, too.</summary>
+    private async ValueTask<bool> NextAfterHandingBack(HandBack to)
+    {
+        do
+        {
+            if (_current?.Receipt is { } receipt)
+            {
+                await to.SettleAsync(receipt, ct).ConfigureAwait(false);
+            }
+
+            if (!await Next().ConfigureAwait(false))
+            {
+                return false;
+            }
+        }
+        while (Current.Receipt!.HasFailed);
+
+        return true;
     }
 
     /// <summary>The record in hand was processed.</summary>
@@ -69,6 +93,11 @@ internal sealed class ConsumerEnumerator<TKey, TValue>(
         }
 
         _current = record;
+        if (handBack is not null)
+        {
+            chunk.Of.LastReceipt = record.Receipt;
+        }
+
         chunk.Of.Yielded(record.Offset + 1);
         if (delivery == Delivery.AtMostOnce)
         {

@@ -20,7 +20,11 @@ internal sealed record SeekCommand(TopicPartitionStart Start, TaskCompletionSour
 internal sealed record ResumeCommand(ImmutableArray<TopicPartition> Partitions) : IConsumerCommand;
 
 /// <param name="Offsets">Null: the positions.</param>
-internal sealed record CommitCommand(ImmutableArray<(TopicPartition Partition, Offset Offset)>? Offsets, TaskCompletionSource Done) : IConsumerCommand;
+internal sealed record CommitCommand(ImmutableArray<(TopicPartition Partition, Offset Offset)>? Offsets, TaskCompletionSource Done) : IConsumerCommand
+{
+    /// <summary>To be kept with the offsets; null: nothing.</summary>
+    public IReadOnlyDictionary<TopicPartition, string>? Metadata { get; init; }
+}
 
 /// <summary>The next chunk, please. The application has nothing in hand.</summary>
 /// <param name="Reply">Null when the consumer is disposed of.</param>

@@ -27,6 +27,11 @@ public sealed record ConsumerOptions<TKey, TValue>
     /// <summary>Null: periodic, with the configured interval. Plays no part without a group id.</summary>
     public CommitMode? CommitMode { get; init; }
 
+    /// <summary>Lets records be handed back (<see cref="Nacking"/>). A consumer that subscribes then reads <c>GROUP.retry</c>, too, and sees to it that this
+    /// topic and <c>GROUP.dead-letters</c> are there with these settings. A record that a deserializer does not take is a dead letter. Needs a group id and
+    /// <see cref="Delivery.AtLeastOnce"/>. Null: no retries.</summary>
+    public RetrySettings? Retry { get; init; }
+
     public OffsetReset? OffsetReset { get; init; }
 
     public IsolationLevel? IsolationLevel { get; init; }

@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
 using System.Text.Json;
+using ActorBroker.Log;
 using ActorBroker.Messages;
+using ActorBroker.Messages.Delivery;
 using Akka.Configuration;
 
 namespace ActorBroker.Client.Consuming;
@@ -48,10 +50,19 @@ internal sealed record ConsumerSettings(
     /// <summary>A rebalance waits until the record in hand was processed. False where <see cref="OnRevoked"/> takes care of that.</summary>
     public bool WaitsForApplication { get; init; } = true;
 
+    /// <summary>Null: the group's retries are not this consumer's concern.</summary>
+    public string? RetryTopic { get; init; }
+
+    /// <summary>Told, inside the engine, of each partition whose first position was found, before its first record. Says where reading begins.</summary>
+    public Func<AssignedPartition, Offset>? OnCommitFound { get; init; }
+
     public bool HasGroup => GroupId.Length > 0;
 
     /// <summary>Positions are committed without the application's asking.</summary>
     public bool CommitsItself => HasGroup && (CommitInterval is not null || Delivery == Delivery.AtMostOnce);
+
+    /// <summary>What is in the retry topic was put there for this group, also if that was before it had a position there.</summary>
+    public OffsetReset ResetOf(TopicPartition partition) => partition.Topic == RetryTopic ? OffsetReset.Earliest : OffsetReset;
 
     public int ShareBytes(int partitions) => Math.Clamp(BufferBytes / Math.Max(1, partitions), ShareBytesMin, ShareBytesMax);
 
@@ -79,6 +90,7 @@ internal sealed record ConsumerSettings(
             IsolationLevel = options.IsolationLevel ?? OneOf<IsolationLevel>(at, "isolation-level"),
             OnAssigned = options.OnAssigned,
             OnRevoked = options.OnRevoked,
+            RetryTopic = options.Retry is null ? null : RetryTopics.RetryOf(options.GroupId ?? ""),
         };
         settings.Verify();
         return settings;
@@ -110,6 +122,11 @@ internal sealed record ConsumerSettings(
         if (!HasGroup && (Delivery == Delivery.AtMostOnce || InstanceId.Length > 0))
         {
             throw new ArgumentException("AtMostOnce and InstanceId need a GroupId.");
+        }
+
+        if (RetryTopic is not null && (!HasGroup || Delivery == Delivery.AtMostOnce))
+        {
+            throw new ArgumentException("Retry needs a GroupId, and delivery at least once.");
         }
     }
 }

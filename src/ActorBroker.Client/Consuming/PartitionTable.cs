@@ -48,7 +48,7 @@ internal sealed class PartitionTable(
 
     public void OnOutOfRange(AssignedPartition partition, StreamEnded ended)
     {
-        var (wanted, reset) = (partition.NextFetch, settings.OffsetReset);
+        var (wanted, reset) = (partition.NextFetch, settings.ResetOf(partition.Partition));
         if (reset == OffsetReset.Error)
         {
             Fault(partition, new OffsetOutOfRangeException(
@@ -114,7 +114,13 @@ internal sealed class PartitionTable(
         old.Withdraw();
         streams.Close(old);
         old.Sought?.TrySetResult();
-        var next = new AssignedPartition(old.Partition, start, settings.ShareBytes(_assigned.Count)) { End = old.End, IsPaused = old.IsPaused, Committed = old.Committed };
+        var next = new AssignedPartition(old.Partition, start, settings.ShareBytes(_assigned.Count))
+        {
+            End = old.End,
+            IsPaused = old.IsPaused,
+            Committed = old.Committed,
+            FoundCommit = old.FoundCommit,
+        };
         _assigned[old.Partition] = next;
         Publish();
         return next;
@@ -166,8 +172,15 @@ internal sealed class PartitionTable(
                 continue;
             }
 
-            partition.MoveTo(one.Position);
-            partition.NextFetch = one.Position;
+            var position = one.Position;
+            if (partition.FoundCommit is null && settings.OnCommitFound is { } tell)
+            {
+                partition.FoundCommit = new CommittedOffset(one.Position, LeaderEpoch.None, one.Metadata);
+                position = tell(partition);
+            }
+
+            partition.MoveTo(position);
+            partition.NextFetch = position;
             partition.Committed = one.Committed == Offset.None ? partition.Committed : one.Committed;
             partition.Sought?.TrySetResult();
             partition.Sought = null;

@@ -24,17 +24,17 @@ internal sealed class PositionFinder(BrokerAdmin admin, ConsumerSettings setting
             {
                 open.Add((partition, start));
             }
-            else if (committed.TryGetValue(partition, out var offset))
+            else if (committed.TryGetValue(partition, out var commit))
             {
-                found.Add(new FoundStart(partition, offset, offset, null));
+                found.Add(new FoundStart(partition, commit.Offset, commit.Offset, null) { Metadata = commit.Metadata });
             }
-            else if (settings.OffsetReset == OffsetReset.Error)
+            else if (settings.ResetOf(partition) == OffsetReset.Error)
             {
                 found.Add(new FoundStart(partition, Offset.None, Offset.None, NoPosition(partition)));
             }
             else
             {
-                open.Add((partition, AfterReset(settings.OffsetReset)));
+                open.Add((partition, AfterReset(settings.ResetOf(partition))));
             }
         }
 
@@ -52,15 +52,14 @@ internal sealed class PositionFinder(BrokerAdmin admin, ConsumerSettings setting
         settings.HasGroup ? $"Group {settings.GroupId} has no position in {partition}, and OffsetReset is Error." : $"{partition}: no group, so no position.",
         partition);
 
-    private async Task<Dictionary<TopicPartition, Offset>> Committed(ImmutableArray<TopicPartition> partitions, CancellationToken ct)
+    private async Task<IReadOnlyDictionary<TopicPartition, CommittedOffset>> Committed(ImmutableArray<TopicPartition> partitions, CancellationToken ct)
     {
         if (partitions.IsEmpty || !settings.HasGroup)
         {
-            return [];
+            return ImmutableDictionary<TopicPartition, CommittedOffset>.Empty;
         }
 
-        var offsets = await admin.GroupOffsetsAsync(settings.GroupId, partitions, isStable: true, null, ct).ConfigureAwait(false);
-        return offsets.ToDictionary(one => one.Key, one => one.Value.Offset);
+        return await admin.GroupOffsetsAsync(settings.GroupId, partitions, isStable: true, null, ct).ConfigureAwait(false);
     }
 
     private async Task<IEnumerable<FoundStart>> OfLeaders(Start start, ImmutableArray<TopicPartition> partitions, CancellationToken ct)
@@ -82,4 +81,8 @@ internal sealed class PositionFinder(BrokerAdmin admin, ConsumerSettings setting
 
 /// <param name="Committed">What the group has; <see cref="Offset.None"/> for nothing, or not asked for.</param>
 /// <param name="Error">There is no such offset, and there will be none.</param>
-internal sealed record FoundStart(TopicPartition Partition, Offset Position, Offset Committed, BrokerException? Error);
+internal sealed record FoundStart(TopicPartition Partition, Offset Position, Offset Committed, BrokerException? Error)
+{
+    /// <summary>What was committed with <see cref="Committed"/>.</summary>
+    public string Metadata { get; init; } = "";
+}

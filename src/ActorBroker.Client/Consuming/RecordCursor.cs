@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using ActorBroker.Client.Retrying;
 using ActorBroker.Log;
 
 namespace ActorBroker.Client.Consuming;
@@ -6,7 +7,8 @@ namespace ActorBroker.Client.Consuming;
 /// <summary>Turns a chunk's bytes into results, one batch at a time. Control batches, aborted transactions, and records below the position, are
 /// left out.</summary>
 /// <remarks>Owner: one enumeration.</remarks>
-internal sealed class RecordCursor<TKey, TValue>(IDeserializer<TKey> keys, IDeserializer<TValue> values)
+/// <param name="retryTopic">Of a consumer with retries: each result has a receipt, and one that a deserializer does not take has failed for good.</param>
+internal sealed class RecordCursor<TKey, TValue>(IDeserializer<TKey> keys, IDeserializer<TValue> values, string? retryTopic = null)
 {
     private const int KeptMax = 64 * 1024;   // a batch of more records than this does not leave its array behind
 
@@ -103,13 +105,21 @@ internal sealed class RecordCursor<TKey, TValue>(IDeserializer<TKey> keys, IDese
     private void Add(Chunk chunk, Record record, LeaderEpoch epoch)
     {
         var what = "key";
+        IReadOnlyList<RecordHeader> headers = record.HeaderCount == 0 ? [] : record.Headers.ToList();
+        var (partition, offset, time) = (chunk.Of.Partition, record.Offset, record.Timestamp);
+        var receipt = retryTopic is null ? null
+            : Receipt.Of(new RawRecord(partition, offset, time, record.Key.ToArray(), record.Value.ToArray(), headers, epoch), retryTopic);
         try
         {
             var key = Read(keys, record.Key, chunk);
             what = "value";
             var value = Read(values, record.Value, chunk);
-            IReadOnlyList<RecordHeader> headers = record.HeaderCount == 0 ? [] : record.Headers.ToList();
-            _decoded.Add(new ConsumeResult<TKey, TValue>(chunk.Of.Partition, record.Offset, record.Timestamp, key, value, headers, epoch));
+            _decoded.Add(new ConsumeResult<TKey, TValue>(partition, offset, time, key, value, headers, epoch) { Receipt = receipt });
+        }
+        catch (Exception cause) when (receipt is not null)
+        {
+            receipt.Fail(RecordFailure.OfUnreadable(what, cause));
+            _decoded.Add(new ConsumeResult<TKey, TValue>(partition, offset, time, default!, default!, headers, epoch) { Receipt = receipt });
         }
         catch (Exception cause)
         {
@@ -118,11 +128,15 @@ internal sealed class RecordCursor<TKey, TValue>(IDeserializer<TKey> keys, IDese
         }
     }
 
+    /// <exception cref="RecordFormatException">The type has no null.</exception>
+    public static T NullOf<T>() =>
+        default(T) is null ? default! : throw new RecordFormatException($"it is null, and no {typeof(T)} is: read it as a type that can be null, such as int?");
+
     private static T Read<T>(IDeserializer<T> deserializer, NullableBytes bytes, Chunk chunk)
     {
         if (bytes.IsNull)
         {
-            return default(T) is null ? default! : throw new RecordFormatException($"it is null, and no {typeof(T)} is: read it as a type that can be null, such as int?");
+            return NullOf<T>();
         }
 
         if (typeof(T) == typeof(ReadOnlyMemory<byte>) && ReferenceEquals(deserializer, Deserializers.Memory)

@@ -57,7 +57,7 @@ internal sealed class GroupMirror(BrokerAdmin there, BrokerAdmin here, MirrorSet
                 var (position, isThere) = await walk.WalkAsync(Offset.Max(standing.Here, starts[copy].Offset), standing.There.Offset, ct);
                 IsBehind |= !isThere;
                 if (isThere && position < ends[copy].Offset) _settled.Add(standing with { Here = position });
-                if (position > standing.Here) moves.Add(new(standing.Group, copy, standing.Here, new(position, LeaderEpoch.None, standing.There.Metadata)));
+                if (position > standing.Here) moves.Add(new(standing.Group, copy, standing.Here, CommittedOffset.InCopy(position, standing.There.Metadata)));
             }
         }
 

@@ -26,6 +26,11 @@ public static class ConsumerActor
             throw new ArgumentException("Either Topics or Partitions is to be set.", nameof(options));
         }
 
+        if (options.Consumer.Retry is not null && options.Topics.IsEmpty)
+        {
+            throw new ArgumentException("Retry needs Topics: the group shares its retries out.", nameof(options));
+        }
+
         if (options.Consumer.Delivery != Delivery.AtLeastOnce)
         {
             throw new ArgumentException("A consumer actor delivers at least once.", nameof(options));

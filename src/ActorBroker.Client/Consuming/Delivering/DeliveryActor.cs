@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.Client.Retrying;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using Akka;
@@ -15,6 +16,7 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
     private readonly Consumer<TKey, TValue> _consumer;
     private readonly ConsumerEnumerator<TKey, TValue> _records;
     private readonly UnackedRecords<TKey, TValue> _unacked = new();
+    private readonly HashSet<long> _handingBack = [];
     private readonly ILoggingAdapter _logging = Context.GetLogger();
     private readonly TimeSpan _revokePatience;
     private readonly bool _hasGroup;
@@ -51,6 +53,8 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
 
         _records = _consumer.Enumerate(default);
         Receive<Ack>(OnAck);
+        Receive<Nack>(OnNack);
+        Receive<HandedBack>(OnHandedBack);
         Receive<Pulled>(OnPulled);
         Receive<PullFailed>(OnPullFailed);
         Receive<Ready>(_ => OnReady());
@@ -138,6 +142,7 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
 
         if (pulled.Of is not { IsGone: true })
         {
+            pulled.Record.Receipt?.Close();    // the target answers with a message
             _target?.Tell(_unacked.Add(pulled.Record, Now));
         }
 
@@ -174,6 +179,37 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
         }
 
         Pull();
+    }
+
+    /// <summary>The record stays unacknowledged until the broker has it.</summary>
+    private void OnNack(Nack nack)
+    {
+        if (_consumer.HandBack is not { } handBack)
+        {
+            _logging.Warning("{0} has answered with Nack, and the consumer has no Retry: the record comes again after {1}", _options.Target, _options.RedeliverAfter);
+        }
+        else if (_unacked.Find(nack.DeliveryId)?.Receipt is { } receipt && _handingBack.Add(nack.DeliveryId))
+        {
+            var failure = nack.Exception is null ? new RecordFailure("") : RecordFailure.Of(nack.Exception);
+            handBack.StoreAsync(receipt, string.IsNullOrEmpty(nack.Reason) ? failure : failure with { Reason = nack.Reason }, CancellationToken.None)
+                .PipeTo(Self, Self, () => new HandedBack(this, nack.DeliveryId, null), error => new HandedBack(this, nack.DeliveryId, error));
+        }
+    }
+
+    private void OnHandedBack(HandedBack handed)
+    {
+        if (handed.By != this)
+        {
+            return;
+        }
+
+        if (handed.Error is { } error)
+        {
+            throw error as BrokerException ?? new BrokerException(SessionError.None, false, $"A record was not handed back: {error.Message}", error);
+        }
+
+        _handingBack.Remove(handed.DeliveryId);
+        OnAck(new Ack(handed.DeliveryId));
     }
 
     // ---- the target
@@ -307,6 +343,8 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
     private sealed record Pulled(object By, ConsumeResult<TKey, TValue>? Record, AssignedPartition? Of);
 
     private sealed record PullFailed(object By, Exception Error);
+
+    private sealed record HandedBack(object By, long DeliveryId, Exception? Error);
 
     private sealed record Revoke(object By, PartitionsRevoked Revoked);
 

@@ -8,6 +8,11 @@ public sealed record Delivered<TKey, TValue>(ConsumeResult<TKey, TValue> Record,
 /// <summary>To the sender of <see cref="Delivered{TKey, TValue}"/>: that record is processed and need not come again. In any order.</summary>
 public sealed record Ack(long DeliveryId);
 
+/// <summary>To the sender of <see cref="Delivered{TKey, TValue}"/>, instead of <see cref="Ack"/>: that record has failed, and is handed back. Where the consumer
+/// has no <see cref="ConsumerOptions{TKey, TValue}.Retry"/>, it stays unacknowledged.</summary>
+/// <param name="Reason">For the dead letter, as is <paramref name="Exception"/>.</param>
+public sealed record Nack(long DeliveryId, string Reason = "", Exception? Exception = null);
+
 /// <summary>To the sender of <see cref="Delivered{TKey, TValue}"/>: the target has begun anew, and wants again what it has not acknowledged.</summary>
 public sealed record Ready
 {

@@ -42,6 +42,9 @@ internal sealed class UnackedRecords<TKey, TValue>
         return all;
     }
 
+    /// <summary>Null when it is not open.</summary>
+    public ConsumeResult<TKey, TValue>? Find(long deliveryId) => _open.TryGetValue(deliveryId, out var delivery) ? delivery.Of.Record : null;
+
     /// <summary>False when it is not open: acknowledged before, or of a partition that was revoked.</summary>
     public bool Acknowledge(long deliveryId)
     {

@@ -1,0 +1,395 @@
+using ActorBroker.Client.Consuming;
+using ActorBroker.Log;
+using ActorBroker.Messages;
+using Akka.Actor;
+using Akka.Event;
+
+namespace ActorBroker.Client.Processing;
+
+/// <summary>What stands behind <see cref="BrokerClient.ProcessAsync"/>: carries out what <see cref="KeyLanes"/> says. It takes records from a consumer, begins
+/// attempts, reads again what was left in the log, commits, and gives partitions up.</summary>
+internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
+{
+    private static readonly TimeSpan TroublePause = TimeSpan.FromMilliseconds(200);
+    private readonly BrokerClient _client;
+    private readonly ProcessingJob _job;
+    private readonly KeyLanes _lanes;
+    private readonly Dictionary<PartitionLanes, Tenure> _tenures = [];
+    private readonly ILoggingAdapter _logging = Context.GetLogger();
+
+    /// <summary>The time of day when the monotonic clock began: who sets the clock later moves no attempt.</summary>
+    private readonly long _clockBaseMs = Context.System.Scheduler.Now.ToUnixTimeMilliseconds() - (long)Context.System.Scheduler.MonotonicClock.TotalMilliseconds;
+    private Consumer<byte[]?, byte[]?> _consumer = null!;
+    private ConsumerEnumerator<byte[]?, byte[]?> _records = null!;
+    private Revoke? _revoke;
+    private Exception? _end;
+    private long? _wakeAtMs;
+    private bool _isPulling;
+    private bool _isCommitting;
+
+    /// <summary>False since the broker has refused them as too large: positions alone lose nothing.</summary>
+    private bool _keepsNotes = true;
+
+    public ProcessingActor(BrokerClient client, ProcessingJob job)
+    {
+        (_client, _job) = (client, job);
+        _lanes = new KeyLanes(job.Concurrency, job.MaxPending, job.Settings.BufferBytes);
+        On<Assigned>(assigned => LanesOf(assigned.Partition));
+        On<Pulled>(OnPulled);
+        On<PullTick>(_ => _isPulling = false);
+        On<Attempted>(OnAttempted);
+        On<ReadAgain>(OnReadAgain);
+        On<ReadTick>(tick => tick.Of.IsReading = false);
+        On<WakeTick>(_ => _wakeAtMs = null);
+        On<CommitTick>(_ => Commit());
+        On<Committed>(OnCommitted);
+        On<Revoke>(OnRevoke);
+        On<RevokeTick>(_ => EndRevoke());
+        On<Exception>(End);
+        Receive<Closed>(_ => Context.Stop(Self));
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    private long NowMs => _clockBaseMs + (long)Context.System.Scheduler.MonotonicClock.TotalMilliseconds;
+
+    /// <summary>How long a rebalance, and the end, wait for records that are being processed. The rest is for the commit.</summary>
+    private TimeSpan Patience => _job.Settings.RebalanceTimeout / 2;
+
+    protected override void PreStart()
+    {
+        var (self, ended) = (Self, _job.Ended.Task);
+        var settings = _job.Settings with
+        {
+            CommitInterval = null,
+            WaitsForApplication = false,
+            OnCommitFound = partition =>
+            {
+                self.Tell(new Assigned(partition), ActorRefs.NoSender);
+                return NoteOf(partition).End;
+            },
+            OnRevoked = revoked =>
+            {
+                var revoke = new Revoke(revoked, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+                self.Tell(revoke, ActorRefs.NoSender);
+                return Task.WhenAny(revoke.Done.Task, ended);
+            },
+        };
+        _consumer = new Consumer<byte[]?, byte[]?>(_client, settings, new() { Retry = _job.Retry });
+        try
+        {
+            _consumer.Subscribe(_job.Topics);
+        }
+        catch (ArgumentException wrong)
+        {
+            End(wrong);
+            return;
+        }
+
+        _records = _consumer.EnumeratePlain();
+        Timers.StartPeriodicTimer(new CommitTick(), new CommitTick(), _job.Settings.CommitInterval!.Value);
+        Advance();
+    }
+
+    /// <summary>There is no going on after a bug: what counts as done may be wrong.</summary>
+    protected override void PreRestart(Exception reason, object message)
+    {
+        _end = reason;
+        PostStop();
+    }
+
+    protected override void PostRestart(Exception reason) => Context.Stop(Self);
+
+    protected override void PostStop()
+    {
+        foreach (var partition in _lanes.Partitions.ToArray()) Close(partition);
+        _job.Ended.TrySetException(_end ?? new ClientClosedException("The client has ended with its actor system."));
+        Dispose();
+    }
+
+    public void Dispose() => _consumer?.DisposeAsync().AsTask().PipeTo(ActorRefs.Nobody);
+
+    private static ProgressNote NoteOf(AssignedPartition partition) => ProgressNote.Read(partition.FoundCommit!.Offset, partition.FoundCommit.Metadata);
+
+    private void On<T>(Action<T> handle) => Receive<T>(message =>
+    {
+        handle(message);
+        Advance();
+    });
+
+    /// <summary>Does all that can be done now.</summary>
+    private void Advance()
+    {
+        if (_revoke is { } revoke && LanesOf(revoke).All(partition => partition.Running == 0)) EndRevoke();
+        if (_end is not null) return;
+        _lanes.Wake(NowMs);
+        do
+        {
+            while (_lanes.Begin() is { } lane) Begin(lane);
+        }
+        while (Pull());
+
+        ReadWhatWasLeft();
+        if (_lanes.NextDueMs is { } dueMs && (_wakeAtMs is null || dueMs < _wakeAtMs))
+        {
+            _wakeAtMs = dueMs;
+            Timers.StartSingleTimer(new WakeTick(), new WakeTick(), TimeSpan.FromMilliseconds(Math.Clamp(dueMs - NowMs, 1, TimeSpan.MillisecondsPerHour)));
+        }
+    }
+
+    // ---- records come
+
+    /// <returns>True: one was there, and is taken.</returns>
+    private bool Pull()
+    {
+        if (_isPulling || !_lanes.WantsMore) return false;
+        Task<bool> later;
+        try
+        {
+            var next = _records.MoveNextAsync();
+            if (next.IsCompletedSuccessfully)
+            {
+                OnPulled(Outcome(next.Result));
+                return _end is null;
+            }
+
+            later = next.AsTask();
+        }
+        catch (BrokerException failure)
+        {
+            later = Task.FromException<bool>(failure);
+        }
+
+        _isPulling = true;
+        later.PipeTo(Self, Self, Outcome, error => new Pulled(null, null, error));
+        return false;
+    }
+
+    private Pulled Outcome(bool isThere) =>
+        isThere ? new Pulled(_records.Current, _records.CurrentOf, null) : new Pulled(null, null, new ClientClosedException("The consumer is disposed of."));
+
+    private void OnPulled(Pulled pulled)
+    {
+        if (pulled.Error is { } error)
+        {
+            if (MayPass(error)) Timers.StartSingleTimer(new PullTick(), new PullTick(), TroublePause);
+            return;
+        }
+
+        _isPulling = false;
+        if (pulled is not { Record: { } record, Of: { IsGone: false } of }) return;
+        var partition = LanesOf(of);
+        if (record.Offset < partition.ReadEnd)
+        {
+            _logging.Warning("{0} has begun anew at offset {1}: what was not done before offset {2} is gone", of.Partition, record.Offset, partition.ReadEnd);
+            Close(partition);
+            partition = Open(of.Partition, ProgressNote.Of(record.Offset, []));
+        }
+
+        _lanes.Add(partition, record);
+    }
+
+    private PartitionLanes LanesOf(AssignedPartition partition) => _lanes.Find(partition.Partition) ?? Open(partition.Partition, NoteOf(partition));
+
+    private PartitionLanes Open(TopicPartition partition, ProgressNote note)
+    {
+        var delayMaxMs = (long)(_consumer.HandBack?.Retries?.DelayMax.TotalMilliseconds ?? 0);
+        var opened = _lanes.Open(partition, note, NowMs + delayMaxMs);
+        _tenures[opened] = new Tenure(new PartitionBatches(_client.Admin, partition) { IsolationLevel = _job.Settings.IsolationLevel });
+        return opened;
+    }
+
+    private void ReadWhatWasLeft()
+    {
+        foreach (var (partition, tenure) in _tenures)
+        {
+            if (!_lanes.HasRoom || partition.IsHalted || partition.Hungry.Count == 0 || tenure.IsReading) continue;
+            tenure.IsReading = true;
+            var from = partition.Hungry.Min(lane => lane.LeftFrom);
+            _client.Admin.ReadRecordsAsync(tenure.Batches, from, tenure.Ended.Token).PipeTo(
+                Self, Self, read => new ReadAgain(partition, from, read.End, read.Records, null), error => new ReadAgain(partition, from, from, [], error));
+        }
+    }
+
+    private void OnReadAgain(ReadAgain read)
+    {
+        if (_end is not null || !_tenures.TryGetValue(read.Of, out var tenure)) return;
+        if (read.End > read.From)
+        {
+            tenure.IsReading = false;
+            _lanes.Refill(read.Of, read.From, read.End, read.Records);
+        }
+        else if (read.Error is null or OffsetOutOfRangeException || MayPass(read.Error))
+        {
+            // A new leader may not know yet how far its partition is committed; of one that has begun anew the consumer tells.
+            Timers.StartSingleTimer(new ReadTick(tenure), new ReadTick(tenure), TroublePause);
+        }
+    }
+
+    /// <returns>False: it is the end.</returns>
+    private bool MayPass(Exception error)
+    {
+        if (error is not BrokerException { IsRetriable: true } || error is BrokerUnavailableException { WasNeverAvailable: true })
+        {
+            End(error);
+            return false;
+        }
+
+        if (error is not BrokerUnavailableException) _logging.Warning("Reading is interrupted: {0}", error.Message);    // of that one the client itself tells
+        return true;
+    }
+
+    // ---- attempts
+
+    private void Begin(KeyLane lane) => _job.Attempt(lane.Held.Peek().Record, lane.Failures, _consumer.HandBack, _tenures[lane.Partition].Ended.Token)
+        .PipeTo(Self, Self, delay => new Attempted(lane, delay, null), error => new Attempted(lane, null, error));
+
+    private void OnAttempted(Attempted attempted)
+    {
+        var (lane, delay, error) = attempted;
+        if (error is not null)
+        {
+            _lanes.Interrupted(lane);
+            if (!lane.Partition.IsClosed) End(error);
+        }
+        else if (delay is { } after)
+        {
+            _lanes.Failed(lane, NowMs + (long)after.TotalMilliseconds);
+        }
+        else
+        {
+            _lanes.Done(lane);
+        }
+    }
+
+    // ---- positions
+
+    private void Commit()
+    {
+        if (_isCommitting) return;
+        var commits = CommitsOf(_lanes.Partitions).Where(each => each.Value != _tenures[each.Key].Committed).ToDictionary();
+        if (commits.Count == 0) return;
+        _isCommitting = true;
+        Send(commits).PipeTo(Self, Self, () => new Committed(commits, null), error => new Committed(commits, error));
+    }
+
+    private static Dictionary<PartitionLanes, CommittedOffset> CommitsOf(IEnumerable<PartitionLanes> partitions) => partitions
+        .Select(partition => (Of: partition, Note: partition.Progress()))
+        .ToDictionary(each => each.Of, each => new CommittedOffset(each.Note.Position, LeaderEpoch.None, each.Note.Write()));
+
+    private Task Send(Dictionary<PartitionLanes, CommittedOffset> commits) => _consumer.CommitAsync(commits.ToDictionary(
+        each => each.Key.Partition, each => _keepsNotes ? each.Value : each.Value with { Metadata = "" }));
+
+    private void OnCommitted(Committed committed)
+    {
+        _isCommitting = false;
+        if (committed.Error is null)
+        {
+            foreach (var (partition, commit) in committed.Commits) _tenures.GetValueOrDefault(partition)?.Committed = commit;
+            return;
+        }
+
+        _logging.Warning("Positions of group {0} were not committed: {1}", _job.Settings.GroupId, committed.Error.Message);
+        _keepsNotes &= committed.Error is not BrokerException { Error: SessionError.MetadataTooLarge };
+    }
+
+    // ---- partitions go
+
+    private IEnumerable<PartitionLanes> LanesOf(Revoke revoke) => revoke.Revoked.Partitions.Select(_lanes.Find).OfType<PartitionLanes>();
+
+    /// <summary>The next owner must not begin a key while a record of it is processed here: so the group waits, for a while.</summary>
+    private void OnRevoke(Revoke revoke)
+    {
+        _revoke = revoke;
+        foreach (var partition in LanesOf(revoke)) partition.IsHalted = true;
+        if (revoke.Revoked.AreLost) EndRevoke();
+        else Timers.StartSingleTimer(new RevokeTick(), new RevokeTick(), Patience);
+    }
+
+    private void EndRevoke()
+    {
+        if (_revoke is not { } revoke) return;
+        _revoke = null;
+        Timers.Cancel(new RevokeTick());
+        PartitionLanes[] partitions = [.. LanesOf(revoke)];
+        var commits = revoke.Revoked.AreLost ? [] : CommitsOf(partitions);
+        foreach (var partition in partitions)
+        {
+            if (partition.Running > 0 && !revoke.Revoked.AreLost)
+            {
+                _logging.Warning("{0} is given up while {1} of its records are still processed, after {2}", partition.Partition, partition.Running, Patience);
+            }
+
+            Close(partition);
+        }
+
+        GiveUpAsync(Send(commits), revoke).PipeTo(Self, Self, failure: error => new Committed(commits, error));
+
+        static async Task GiveUpAsync(Task commit, Revoke revoke)
+        {
+            try
+            {
+                await commit.ConfigureAwait(false);
+            }
+            finally
+            {
+                revoke.Done.SetResult();
+            }
+        }
+    }
+
+    private void Close(PartitionLanes partition)
+    {
+        _lanes.Close(partition);
+        _tenures.Remove(partition, out var tenure);
+        tenure!.Interrupt();
+    }
+
+    /// <summary>The consumer's end takes all partitions, as a rebalance does.</summary>
+    private void End(Exception why)
+    {
+        if (_end is not null) return;
+        _end = why;
+        foreach (var tenure in _tenures.Values) tenure.Interrupt();
+        _consumer.DisposeAsync().AsTask().PipeTo(Self, Self, () => new Closed(), _ => new Closed());
+    }
+
+    /// <summary>What goes with a partition while it is this consumer's.</summary>
+    private sealed class Tenure(PartitionBatches batches)
+    {
+        public PartitionBatches Batches => batches;
+
+        public CancellationTokenSource Ended { get; } = new();
+
+        public CommittedOffset? Committed { get; set; }
+
+        public bool IsReading { get; set; }
+
+        /// <summary>What the application has registered with the token does not run in the actor.</summary>
+        public void Interrupt() => Ended.CancelAsync().PipeTo(ActorRefs.Nobody);
+    }
+
+    private sealed record Assigned(AssignedPartition Partition);
+
+    private sealed record Pulled(RawRecord? Record, AssignedPartition? Of, Exception? Error) : IDeadLetterSuppression;
+
+    private sealed record Attempted(KeyLane Lane, TimeSpan? Delay, Exception? Error) : IDeadLetterSuppression;
+
+    private sealed record ReadAgain(PartitionLanes Of, Offset From, Offset End, IReadOnlyList<RawRecord> Records, Exception? Error) : IDeadLetterSuppression;
+
+    private sealed record Committed(Dictionary<PartitionLanes, CommittedOffset> Commits, Exception? Error) : IDeadLetterSuppression;
+
+    private sealed record Revoke(PartitionsRevoked Revoked, TaskCompletionSource Done);
+
+    private sealed record ReadTick(Tenure Of);
+
+    private sealed record PullTick;
+
+    private sealed record WakeTick;
+
+    private sealed record CommitTick;
+
+    private sealed record RevokeTick;
+
+    private sealed record Closed;
+}

@@ -1,0 +1,42 @@
+using System.Collections.Immutable;
+
+namespace ActorBroker.Client;
+
+/// <summary>What <see cref="BrokerClient.ProcessAsync"/> reads, and how much of it at a time.</summary>
+public sealed record ProcessingOptions<TKey, TValue>
+{
+    /// <summary>To subscribe to.</summary>
+    public required ImmutableArray<string> Topics { get; init; }
+
+    /// <summary>The consumer, with its group id and, if records may fail, <see cref="ConsumerOptions{TKey, TValue}.Retry"/>. It delivers at least once, commits
+    /// periodically, and has no callbacks of the application.</summary>
+    public required ConsumerOptions<TKey, TValue> Consumer { get; init; }
+
+    /// <summary>Records that are processed at a time, each of another key, however few partitions there are: 1 to 100,000. Records without a key have no order.</summary>
+    public int ConcurrencyByKey { get; init; } = 1;
+
+    /// <summary>True: the later records of a key wait until one that has failed has succeeded or is a dead letter; other keys go on. Such a record waits in its
+    /// partition, whose committed position stays before it. False: it waits in the retry topic, and its key goes on.</summary>
+    public bool KeepsKeyOrder { get; init; }
+
+    /// <summary>Records in memory, and keys that have records which are not done: at either, reading pauses. At least twice <see cref="ConcurrencyByKey"/>.
+    /// Their bytes are bounded by the consumer's <see cref="ConsumerOptions{TKey, TValue}.BufferBytes"/>.</summary>
+    public int MaxPending { get; init; } = 10_000;
+
+    /// <exception cref="ArgumentException">One cannot be used.</exception>
+    internal void Verify()
+    {
+        var wrong = this switch
+        {
+            { Topics.IsDefaultOrEmpty: true } => "There is no topic to subscribe to.",
+            { Consumer.GroupId: null or "" } => "Processing needs a GroupId.",
+            { Consumer.Delivery: not Delivery.AtLeastOnce } or { Consumer.CommitMode.Interval: null } => "Processing delivers at least once, and commits periodically.",
+            { Consumer.OnAssigned: not null } or { Consumer.OnRevoked: not null } => "Processing looks after rebalances itself: OnAssigned and OnRevoked cannot be set.",
+            { ConcurrencyByKey: < 1 or > 100_000 } => $"ConcurrencyByKey is {ConcurrencyByKey}; it is 1 to 100,000.",
+            _ when MaxPending < 2 * ConcurrencyByKey => $"MaxPending is {MaxPending}; it is twice ConcurrencyByKey, {2 * ConcurrencyByKey}, at least.",
+            { KeepsKeyOrder: true, Consumer.Retry: null } => "KeepsKeyOrder is about records that are tried again: set Retry in the consumer's options.",
+            _ => null,
+        };
+        if (wrong is not null) throw new ArgumentException(wrong);
+    }
+}

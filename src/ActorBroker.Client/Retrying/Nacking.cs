@@ -1,0 +1,40 @@
+using ActorBroker.Client.Retrying;
+
+namespace ActorBroker.Client;
+
+/// <summary>What an application says of a record that it has in hand and could not process, where its consumer has <see cref="ConsumerOptions{TKey, TValue}.Retry"/>.</summary>
+/// <remarks>The record is handed back when the application is through with it: when it asks for the next one or commits, or when its handler returns. Its position
+/// is not passed before the broker has it. The first word about a record counts. Each method fails with <see cref="InvalidOperationException"/> if the consumer
+/// has no retries, or the record is no longer in hand.</remarks>
+public static class Nacking
+{
+    /// <summary>The record is to come again later; after its last attempt it is a dead letter.</summary>
+    /// <param name="reason">For the dead letter: 1,000 characters are kept.</param>
+    /// <param name="after">Instead of the delay that the settings have for this attempt; at most the retry topic's <c>delivery.delay.max.ms</c>.</param>
+    public static void Nack<TKey, TValue>(this ConsumeResult<TKey, TValue> record, string reason = "", TimeSpan? after = null) =>
+        Fail(record, new RecordFailure(reason ?? "", Delay: after));
+
+    /// <param name="exception">Its message is the reason.</param>
+    /// <inheritdoc cref="Nack{TKey, TValue}(ConsumeResult{TKey, TValue}, string, TimeSpan?)"/>
+    public static void Nack<TKey, TValue>(this ConsumeResult<TKey, TValue> record, Exception exception, TimeSpan? after = null)
+    {
+        ArgumentNullException.ThrowIfNull(exception);
+        Fail(record, RecordFailure.Of(exception) with { Delay = after });
+    }
+
+    /// <summary>No other attempt would help: the record is a dead letter now.</summary>
+    public static void Reject<TKey, TValue>(this ConsumeResult<TKey, TValue> record, string reason, Exception? exception = null) =>
+        Fail(record, new RecordFailure(reason ?? "", exception is null ? null : TextHeaders.TextOf(exception), IsFinal: true));
+
+    private static void Fail<TKey, TValue>(ConsumeResult<TKey, TValue> record, RecordFailure failure)
+    {
+        ArgumentNullException.ThrowIfNull(record);
+        ArgumentOutOfRangeException.ThrowIfLessThan(failure.Delay ?? TimeSpan.Zero, TimeSpan.Zero, "after");
+        var receipt = record.Receipt ?? throw new InvalidOperationException($"{record.Origin} cannot be handed back: set Retry in the options of its consumer.");
+        if (!receipt.Fail(failure))
+        {
+            throw new InvalidOperationException(
+                $"{record.Origin} counts as processed: hand a record back before the next one is asked for, and before a commit. To a consumer actor, answer with Nack.");
+        }
+    }
+}

@@ -1,0 +1,103 @@
+using System.Globalization;
+using ActorBroker.Messages.Delivery;
+
+namespace ActorBroker.Client;
+
+/// <summary>A group's retries, as the cluster has them.</summary>
+/// <param name="RetryTopic">Where records are handed back, and come again.</param>
+/// <param name="DeadLetterTopic">Where they end.</param>
+/// <param name="DelayMax">No record waits longer.</param>
+public sealed record GroupRetries(RetrySettings Settings, string RetryTopic, string DeadLetterTopic, TimeSpan DelayMax);
+
+/// <summary>What <see cref="BrokerAdmin"/> does about the retries of groups.</summary>
+public static class RetryAdmin
+{
+    private const string Retention = "retention.ms";
+    private const string BatchBytes = "max.message.bytes";
+
+    /// <summary>For the headers that say why a record has failed.</summary>
+    private const int RoomBytes = 64 * ByteSizes.KiB;
+
+    /// <returns>Null: the group has no retries.</returns>
+    public static async Task<GroupRetries?> FindRetriesAsync(this BrokerAdmin admin, string groupId, CancellationToken ct = default)
+    {
+        var topic = RetryTopics.RetryOf(groupId);
+        try
+        {
+            var configs = (await admin.DescribeConfigsAsync(topic, ct: ct).ConfigureAwait(false)).ToDictionary(entry => entry.Name, entry => entry.Value);
+            if (configs.GetValueOrDefault(DeliverySettingNames.RetryDelays) is not { Length: > 0 } delays) return null;
+            var settings = RetrySettings.After(delays);
+            settings = settings with
+            {
+                Attempts = Number(DeliverySettingNames.RetryAttempts) is { } attempts and >= 0 ? (int)attempts : settings.Attempts,
+                Backoff = Number(DeliverySettingNames.RetryBackoff) ?? 1,
+            };
+            var delayMax = TextHeaders.Duration(configs.GetValueOrDefault(DeliverySettingNames.DelayMax) ?? "") ?? settings.Delays.Max();
+            return new GroupRetries(settings, topic, RetryTopics.DeadLettersOf(groupId), delayMax);
+
+            double? Number(string name) => double.TryParse(configs.GetValueOrDefault(name), CultureInfo.InvariantCulture, out var number) ? number : null;
+        }
+        catch (UnknownTopicOrPartitionException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Gives a group these retries: creates its dead-letter topic and its retry topic where they are missing, and changes settings that differ. Where all
+    /// is so already it only asks. Records that wait keep their time.</summary>
+    /// <param name="topics">That the group reads. New topics are made to fit them: they take records as large and as old, and the retry topic has as many
+    /// partitions as the largest. Dead letters are kept until somebody deletes them.</param>
+    /// <exception cref="ArgumentException">The settings are <see cref="RetrySettings.OfGroup"/>.</exception>
+    /// <exception cref="BrokerException">The broker refuses the settings, or the group's name as part of a topic's.</exception>
+    public static async Task SetRetriesAsync(
+        this BrokerAdmin admin, string groupId, RetrySettings settings, IReadOnlyCollection<string>? topics = null, CancellationToken ct = default)
+    {
+        ArgumentNullException.ThrowIfNull(settings);
+        if (settings.Delays.IsEmpty) throw new ArgumentException("OfGroup names no delays that could be set.", nameof(settings));
+        var (retries, letters) = (RetryTopics.RetryOf(groupId), RetryTopics.DeadLettersOf(groupId));
+        var wanted = new Dictionary<string, string>
+        {
+            [DeliverySettingNames.RetryDelays] = settings.DelaysText,
+            [DeliverySettingNames.RetryAttempts] = Text(settings.Attempts),
+            [DeliverySettingNames.RetryBackoff] = Text(settings.Backoff),
+        };
+        if (await admin.FindTopicAsync(retries, ct).ConfigureAwait(false) is null || await admin.FindTopicAsync(letters, ct).ConfigureAwait(false) is null)
+        {
+            var (partitions, fitting) = await FitAsync(admin, topics ?? [], ct).ConfigureAwait(false);
+
+            // A record keeps its timestamp, by which it might be too old to be kept on the day that it is given up.
+            await admin.EnsureTopicAsync(new NewTopic(letters, 1, Configs: new Dictionary<string, string>(fitting) { [Retention] = "-1" }), ct).ConfigureAwait(false);
+            await admin.EnsureTopicAsync(new NewTopic(retries, partitions, Configs: wanted.Concat(fitting).ToDictionary()), ct).ConfigureAwait(false);
+        }
+
+        if ((await admin.FindRetriesAsync(groupId, ct).ConfigureAwait(false))?.Settings != settings)
+        {
+            await admin.AlterConfigsAsync(retries, wanted, ct: ct).ConfigureAwait(false);
+        }
+    }
+
+    private static async Task<(int Partitions, Dictionary<string, string> Configs)> FitAsync(BrokerAdmin admin, IReadOnlyCollection<string> topics, CancellationToken ct)
+    {
+        var partitions = -1;
+        foreach (var topic in topics)
+        {
+            partitions = Math.Max(partitions, (await admin.FindTopicAsync(topic, ct).ConfigureAwait(false))?.Partitions.Length ?? -1);
+        }
+
+        var configs = topics.Count == 0 ? [] : (await admin.DescribeConfigsAsync(topics, ct: ct).ConfigureAwait(false)).Values.SelectMany(each => each).ToArray();
+        Dictionary<string, string> fitting = [];
+        if (Numbers(BatchBytes) is [_, ..] sizes) fitting[BatchBytes] = Text(Math.Min(sizes.Max() + RoomBytes, int.MaxValue));
+        if (Numbers(Retention) is [_, ..] ages)
+        {
+            // The oldest record of its topic can still be tried for a week.
+            var week = (long)TimeSpan.FromDays(7).TotalMilliseconds;
+            fitting[Retention] = Text(ages.Min() < 0 || ages.Max() > long.MaxValue - week ? -1 : ages.Max() + week);
+        }
+
+        return (partitions, fitting);
+
+        long[] Numbers(string name) => [.. configs.Where(entry => entry.Name == name && entry.Value is not null).Select(entry => long.Parse(entry.Value!, CultureInfo.InvariantCulture))];
+    }
+
+    private static string Text(IFormattable number) => number.ToString(null, CultureInfo.InvariantCulture);
+}

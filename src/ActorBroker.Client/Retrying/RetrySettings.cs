@@ -1,0 +1,55 @@
+using System.Collections.Immutable;
+using System.Globalization;
+using ActorBroker.Messages.Delivery;
+
+namespace ActorBroker.Client;
+
+/// <summary>When, and how often, a group sees a record again that it has handed back. The cluster keeps them, as settings of the topic <c>GROUP.retry</c>.</summary>
+public sealed record RetrySettings
+{
+    private RetrySettings(ImmutableArray<TimeSpan> delays) => (Delays, Attempts) = (delays, delays.Length);
+
+    /// <summary>For a consumer: those that the group has been given, as by <c>actorbroker groups retry</c>. It changes nothing, and fails if there are none.</summary>
+    public static RetrySettings OfGroup { get; } = new([]);
+
+    /// <summary>Before the first retry, the second one, and so on; whole milliseconds.</summary>
+    public ImmutableArray<TimeSpan> Delays { get; }
+
+    /// <summary>How often a record comes again before it is a dead letter: 0 to 1,000. If nothing is said, once for each of the delays.</summary>
+    public int Attempts { get; init; }
+
+    /// <summary>By which each delay behind the last of <see cref="Delays"/> is longer than the one before: 1 to 100.</summary>
+    public double Backoff { get; init; } = 1;
+
+    /// <summary>A record comes again after each of these, and is a dead letter if it fails then, too.</summary>
+    /// <exception cref="ArgumentException">There is none, or one is negative.</exception>
+    public static RetrySettings After(params IEnumerable<TimeSpan> delays)
+    {
+        ImmutableArray<TimeSpan> all = [.. delays.Select(delay => TimeSpan.FromMilliseconds((long)delay.TotalMilliseconds))];
+        return all.IsEmpty || all.Any(delay => delay < TimeSpan.Zero)
+            ? throw new ArgumentException("Retries need one delay at least, and none that is negative.", nameof(delays))
+            : new RetrySettings(all);
+    }
+
+    /// <param name="delays">As the setting has them: <c>1s,30s,5m</c>.</param>
+    /// <inheritdoc cref="After(IEnumerable{TimeSpan})"/>
+    public static RetrySettings After(string delays) => After(delays.Split(',', StringSplitOptions.TrimEntries).Select(text =>
+        TextHeaders.Duration(text) ?? throw new ArgumentException($"'{text}' is no delay: write milliseconds, or 500ms, 30s, 5m, 2h, 1d.", nameof(delays))));
+
+    public bool Equals(RetrySettings? other) => other is not null && Delays.SequenceEqual(other.Delays) && Attempts == other.Attempts && Backoff == other.Backoff;
+
+    public override int GetHashCode() => HashCode.Combine(Delays.Length, Attempts, Backoff);
+
+    /// <summary><c>1s,30s,5m, 3 attempts</c></summary>
+    public override string ToString() => Delays.IsEmpty ? "those of the group"
+        : string.Create(CultureInfo.InvariantCulture, $"{DelaysText}, {Words.Count(Attempts, "attempt")}{(Backoff == 1 ? "" : $", back-off {Backoff}")}");
+
+    internal string DelaysText => string.Join(',', Delays.Select(delay => DeliveryTimes.Format((long)delay.TotalMilliseconds)));
+
+    /// <summary>As the broker has it.</summary>
+    /// <param name="retry">1 for the first one.</param>
+    /// <param name="longest">The topic's <c>delivery.delay.max.ms</c>.</param>
+    internal TimeSpan DelayOf(int retry, TimeSpan longest) => retry <= Delays.Length ? Delays[retry - 1]
+        : Delays[^1] == TimeSpan.Zero ? TimeSpan.Zero
+        : TimeSpan.FromMilliseconds(Math.Min(Delays[^1].TotalMilliseconds * Math.Pow(Backoff, retry - Delays.Length), longest.TotalMilliseconds));
+}
