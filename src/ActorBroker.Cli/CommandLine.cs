@@ -4,6 +4,7 @@ using System.CommandLine.Parsing;
 using ActorBroker.Cli.Administration;
 using ActorBroker.Cli.Commands;
 using ActorBroker.Cli.Connectors;
+using ActorBroker.Cli.DeadLetters;
 using ActorBroker.Client;
 
 namespace ActorBroker.Cli;
@@ -66,12 +67,19 @@ internal static class CommandLine
             ConnectCommand.Create(io),
             BackupCommand.Create(io),
             RestoreCommand.Create(io),
-            new Command("groups", "Look at consumer groups, say where they go on, delete them.")
+            new Command("groups", "Look at consumer groups, say where they go on and when they retry, delete them.")
             {
                 GroupsListCommand.Create(io),
                 GroupsDescribeCommand.Create(io),
                 GroupsResetCommand.Create(io),
+                GroupsRetryCommand.Create(io),
                 GroupsDeleteCommand.Create(io),
+            },
+            new Command("dead-letters", "Look at records that groups, streams and connectors have given up, and replay them.")
+            {
+                DeadLettersListCommand.Create(io),
+                DeadLettersShowCommand.Create(io),
+                DeadLettersReplayCommand.Create(io),
             },
             new Command("transactions", "Look at transactions, and end those that nobody ends.")
             {

@@ -39,7 +39,7 @@ internal static class ClusterDrainCommand
             PartitionDescription[] held = [.. state.Partitions.Select(each => each.Partition).Where(partition => partition.Replicas.Contains(node))];
             var led = held.Count(partition => partition.Leader == node);
             if (led == 0 && Array.TrueForAll(held, partition => partition.Replicas.Length > 1 && Array.TrueForAll(others, other => partition.Replicas.Contains(other)))) return held.Length;
-            await progress.TellAsync($"node {node} has {Words.Count(held.Length, "partition")} left, and leads {led}");
+            progress.Tell($"node {node} has {Words.Count(held.Length, "partition")} left, and leads {led}");
             await backoff.WaitAsync(context.Cancellation);
         }
     }

@@ -31,7 +31,7 @@ internal static class ClusterRemoveCommand
         var progress = new Progress(context.Io);
         while (await ClusterState.ReadAsync(context.Admin, context.Cancellation) is var state && state.Cluster.Nodes.Any(other => other.Id == node))
         {
-            await progress.TellAsync($"node {node} has {Words.Count(state.Partitions.Count(each => each.Partition.Replicas.Contains(node)), "partition")} left");
+            progress.Tell($"node {node} has {Words.Count(state.Partitions.Count(each => each.Partition.Replicas.Contains(node)), "partition")} left");
             await backoff.WaitAsync(context.Cancellation);
         }
 

@@ -24,7 +24,7 @@ internal static class MoveWaiting
         var progress = new Progress(context.Io);
         while ((await context.Admin.ListMovesAsync(ct: context.Cancellation)).Count(move => move.Partition.Topic == topic && partitions.Contains(move.Partition.Partition)) is > 0 and var left)
         {
-            await progress.TellAsync($"{Words.Count(left, "partition")} of {partitions.Length} still to move");
+            progress.Tell($"{Words.Count(left, "partition")} of {partitions.Length} still to move");
             await backoff.WaitAsync(context.Cancellation);
         }
 

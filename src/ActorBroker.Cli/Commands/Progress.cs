@@ -7,10 +7,10 @@ internal sealed class Progress(CliIo io)
     private string _told = "";
     private long? _toldAt;
 
-    public async Task TellAsync(string left)
+    public void Tell(string left)
     {
         if (!io.IsInteractive || left == _told || (_toldAt is { } before && io.Clock.GetElapsedTime(before) < Interval)) return;
         (_told, _toldAt) = (left, io.Clock.GetTimestamp());
-        await io.Error.WriteLineAsync(left);
+        io.Error.WriteLine(left);
     }
 }

@@ -33,7 +33,7 @@ internal sealed class TextTable(params string[] heads)
     };
 
     /// <summary>Names are what clients have sent. A terminal would obey control characters, and a line end would look like another row.</summary>
-    private static string Printable(string text) => text.Any(IsUnprintable)
+    public static string Printable(string text) => text.Any(IsUnprintable)
         ? string.Concat(text.Select(letter => IsUnprintable(letter) ? $"\\u{(int)letter:x4}" : $"{letter}"))
         : text;
 

@@ -1,0 +1,55 @@
+using System.CommandLine;
+using System.Text;
+using ActorBroker.Cli.Commands;
+using ActorBroker.Client;
+using ActorBroker.Messages.Delivery;
+
+namespace ActorBroker.Cli.DeadLetters;
+
+/// <summary>By what the commands of <c>dead-letters</c> are told which letters are meant.</summary>
+internal sealed class DeadLetterOptions
+{
+    public Option<string?> Reason { get; } = Opt.Text("--reason", "Only letters whose reason contains this, in any case.", "TEXT");
+
+    public Option<string?> Key { get; } = Opt.Text("--key", "Only letters with this key.", "KEY");
+
+    public Option<string?> Since { get; } = Opt.Text("--since", "Only letters that were given up since then: 2h, or 2026-01-31T12:00:00Z.", "TIME");
+
+    public Option<bool> Replayed { get; } = Opt.Flag("--replayed", "Also letters that were replayed before.");
+
+    public static Argument<string> Name(ArgumentArity arity) => new("NAME")
+    {
+        Description = "A group, stream or connector, or its dead-letter topic.",
+        Arity = arity,
+    };
+
+    /// <exception cref="UsageException">It is none.</exception>
+    public static DeadLetterId IdOf(string text) =>
+        DeadLetterId.Parse(text) ?? throw new UsageException($"'{text}' names no letter: write PARTITION@OFFSET, as `actorbroker dead-letters list NAME` shows it");
+
+    /// <summary>The dead-letter topic that a name stands for. A topic whose name says nothing of dead letters is only meant where there is no such one.</summary>
+    /// <exception cref="CliException">There is none, or two.</exception>
+    public static async Task<string> TopicAsync(CommandContext context, string name)
+    {
+        var topics = (await context.Admin.ListTopicsAsync(ct: context.Cancellation)).Select(topic => topic.Name).ToHashSet(StringComparer.Ordinal);
+        return topics.Intersect([RetryTopics.DeadLettersOf(name), $"{name}-dead-letters"]).ToArray() switch
+        {
+            [var one] => one,
+            [var one, var other] => throw new CliException($"there are {one} and {other}: name one of them"),
+            _ => topics.Contains(name) ? name : throw new CliException($"'{name}' has no dead-letter topic: see `actorbroker dead-letters list`"),
+        };
+    }
+
+    public DeadLetterFilter Filter(CommandContext context) => new()
+    {
+        Reason = context.Get(Reason),
+        Key = context.Get(Key) is { } key ? Encoding.UTF8.GetBytes(key) : null,
+        Since = context.Get(Since) is { } since ? TimeOf(since, context.Io.Clock.GetUtcNow().ToUnixTimeMilliseconds()) : null,
+        WithReplayed = context.Get(Replayed),
+    };
+
+    private static DateTimeOffset TimeOf(string text, long nowMs) =>
+        DeliveryTimes.TryParseTime(text, out var ms) && ms <= nowMs + TimeSpan.MillisecondsPerDay ? DateTimeOffset.FromUnixTimeMilliseconds(ms)
+        : DeliveryTimes.TryParseDuration(text, out var agoMs) ? DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(0, nowMs - agoMs))
+        : throw new UsageException($"--since '{text}' is no time that has passed: write 30m, 2h, 1d, or 2026-01-31T12:00:00Z");
+}

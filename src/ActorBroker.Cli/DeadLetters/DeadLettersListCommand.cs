@@ -1,0 +1,83 @@
+using System.CommandLine;
+using ActorBroker.Cli.Commands;
+using ActorBroker.Cli.Output;
+using ActorBroker.Client;
+
+namespace ActorBroker.Cli.DeadLetters;
+
+/// <summary><c>dead-letters list [NAME]</c></summary>
+internal static class DeadLettersListCommand
+{
+    /// <summary>A table is kept in memory, and read by a person.</summary>
+    private const int RowsByDefault = 100;
+    private const int RowsMax = 100_000;
+
+    public static Command Create(CliIo io)
+    {
+        var (name, which) = (DeadLetterOptions.Name(ArgumentArity.ZeroOrOne), new DeadLetterOptions());
+        var byReason = Opt.Flag("--by-reason", "How many letters there are of each reason.");
+        var count = Opt.Number("--count", $"So many letters at most: {RowsByDefault} in a table, and all as JSON, if nothing is said.", "N", 1, RowsMax);
+        var command = new Command("list", "List who has dead letters, or the letters of one.") { name, which.Reason, which.Key, which.Since, which.Replayed, byReason, count };
+        return command.Does(io, async context =>
+        {
+            var filter = which.Filter(context);
+            if (context.Get(name) is not { } said)
+            {
+                var isNarrowed = filter != new DeadLetterFilter() || context.Get(byReason) || context.Get(count) is not null;
+                await (isNarrowed ? throw new UsageException("whose letters? Name a group, stream or connector") : ListTopicsAsync(context));
+                return;
+            }
+
+            var topic = await DeadLetterOptions.TopicAsync(context, said);
+            await (context.Get(byReason) ? ListReasonsAsync(context, topic, filter)
+                : context.IsJson ? WriteLettersAsync(context, topic, filter, (int?)context.Get(count))
+                : ListLettersAsync(context, topic, filter, (int?)context.Get(count) ?? RowsByDefault));
+        });
+    }
+
+    private static async Task ListTopicsAsync(CommandContext context)
+    {
+        var topics = await context.Admin.ListDeadLetterTopicsAsync(context.Cancellation);
+        var table = new TextTable("TOPIC", "LETTERS", "REPLAYED");
+        foreach (var topic in topics) table.Add(topic.Name, $"{topic.Count}{(topic.HasMore ? "+" : "")}", topic.Replayed);
+        context.List(table, topics, topic => new() { ["topic"] = topic.Name, ["letters"] = topic.Count, ["replayed"] = topic.Replayed, ["hasMore"] = topic.HasMore });
+    }
+
+    private static async Task ListReasonsAsync(CommandContext context, string topic, DeadLetterFilter filter)
+    {
+        var reasons = await context.Admin.DeadLetterReasonsAsync(topic, filter, context.Cancellation);
+        var table = new TextTable("LETTERS", "LAST", "REASON");
+        foreach (var reason in reasons) table.Add(reason.Count, DeadLetterText.Of(reason.Last), reason.Reason);
+        context.List(table, reasons, reason => new() { ["reason"] = reason.Reason, ["letters"] = reason.Count, ["last"] = reason.Last?.ToUnixTimeMilliseconds() });
+        if (reasons.Sum(reason => reason.Count) == DeadLetterAdmin.CountedMax)
+        {
+            await context.Io.Error.WriteLineAsync($"warning: only the first {DeadLetterAdmin.CountedMax} letters are counted");
+        }
+    }
+
+    private static async Task WriteLettersAsync(CommandContext context, string topic, DeadLetterFilter filter, int? count)
+    {
+        await foreach (var letter in context.Admin.ReadDeadLettersAsync(topic, filter, context.Cancellation).Take(count ?? int.MaxValue))
+        {
+            context.Json.Write(DeadLetterText.ToJson(letter));
+            if (context.Output.IsLarge) await context.Output.FlushAsync(context.Cancellation);
+        }
+    }
+
+    private static async Task ListLettersAsync(CommandContext context, string topic, DeadLetterFilter filter, int count)
+    {
+        var table = new TextTable("ID", "GIVEN UP", "ORIGIN", "KEY", "ATTEMPTS", "REASON");
+        var rows = 0;
+        await foreach (var letter in context.Admin.ReadDeadLettersAsync(topic, filter, context.Cancellation))
+        {
+            if (++rows > count) break;
+            var reason = $"{(letter.IsReplayed ? "(replayed) " : "")}{letter.Reason}";
+            table.Add(letter.Id, DeadLetterText.Of(letter.Time), Short(letter.Origin, 60), Short(DeadLetterText.Of(letter.Key), 30), letter.Attempts, Short(reason, 100));
+        }
+
+        table.WriteTo(context.Output);
+        if (rows > count) context.Output.WriteLine("… and more: see --count, --by-reason and --json");
+
+        static string? Short(string? text, int lengthMax) => text is null ? null : TextHeaders.Shortened(text, lengthMax);
+    }
+}

@@ -1,0 +1,105 @@
+using System.CommandLine;
+using System.Text;
+using ActorBroker.Cli.Administration;
+using ActorBroker.Cli.Commands;
+using ActorBroker.Client;
+using ActorBroker.Log;
+
+namespace ActorBroker.Cli.DeadLetters;
+
+/// <summary><c>dead-letters replay NAME [ID…]</c></summary>
+internal sealed class DeadLettersReplayCommand
+{
+    private const int ValueBytesMax = 100 * ByteSizes.MiB;
+    private readonly Argument<string> _name = DeadLetterOptions.Name(ArgumentArity.ExactlyOne);
+    private readonly Argument<string[]> _ids = new("ID") { Description = "PARTITION@OFFSET of letters, as list shows it.", Arity = ArgumentArity.ZeroOrMore };
+    private readonly DeadLetterOptions _which = new();
+    private readonly Option<bool> _all = Opt.Flag("--all", "All letters that were not replayed yet.");
+    private readonly Option<string?> _to = Opt.Text("--to", "Into this topic, where all its readers see them. Else into the retry topic of their group.", "TOPIC");
+    private readonly Option<string?> _key = Opt.Text("--set-key", "One letter, with this key.", "KEY");
+    private readonly Option<string?> _value = Opt.Text("--set-value", "One letter, with this value.", "VALUE");
+    private readonly Option<string?> _valueFile = Opt.Text("--set-value-from", "One letter, with the bytes of this file as value; - is the standard input.", "FILE");
+    private readonly Option<string[]> _headers = Opt.Many("--set-header", "One letter, with this header instead of those of that name; NAME= takes them away.", "NAME=VALUE");
+
+    public static Command Create(CliIo io)
+    {
+        var it = new DeadLettersReplayCommand();
+        return new Command("replay", "Send letters on their way again: one, edited if need be, some, or all.")
+        {
+            it._name, it._ids, it._all, it._which.Reason, it._which.Key, it._which.Since, it._which.Replayed, it._to, it._key, it._value, it._valueFile, it._headers,
+        }.Does(io, it.RunAsync);
+    }
+
+    private async Task RunAsync(CommandContext context)
+    {
+        DeadLetterId[] ids = [.. (context.Get(_ids) ?? []).Select(DeadLetterOptions.IdOf).Distinct()];
+        var filter = _which.Filter(context);
+        var isNarrowed = filter with { WithReplayed = false } != new DeadLetterFilter();
+        var isEdited = (context.Get(_key) ?? context.Get(_value) ?? context.Get(_valueFile)) is not null || context.Get(_headers) is [_, ..];
+        if (ids.Length > 0 == (isNarrowed || context.Get(_all))) throw new UsageException("which letters? Give either their ids, or --all, --reason, --key or --since");
+        if (isEdited && ids.Length != 1) throw new UsageException("letters are edited one at a time: give one id");
+        if (context.Get(_value) is not null && context.Get(_valueFile) is not null) throw new UsageException("--set-value and --set-value-from: give one of them");
+
+        var topic = await DeadLetterOptions.TopicAsync(context, context.Get(_name));
+        var to = await TargetAsync(context, topic);
+        foreach (var id in ids)
+        {
+            var letter = await DeadLettersShowCommand.FindAsync(context, topic, id);
+            if (letter.IsReplayed && !filter.WithReplayed) throw new CliException($"letter {id} was replayed before, so none is now: --replayed does it again");
+            if (isEdited) await context.Admin.ReplayDeadLetterAsync(await EditedAsync(context, letter), to, context.Cancellation);
+        }
+
+        var count = isEdited ? 1
+            : await context.Admin.ReplayDeadLettersAsync(topic, filter with { Ids = ids.Length > 0 ? ids : null }, to, new Counter(context.Io), context.Cancellation);
+        context.Report($"replayed {Words.Count(count, "letter")} of {topic} to {to}", new() { ["topic"] = topic, ["to"] = to, ["replayed"] = count });
+    }
+
+    private async Task<string> TargetAsync(CommandContext context, string topic)
+    {
+        if ((context.Get(_to) ?? DeadLetterAdmin.ReplayTopicOf(topic)) is { } to)
+        {
+            return to == topic ? throw new UsageException($"--to {to} is where the letters are: name another topic") : (await context.Admin.TopicAsync(to, context.Cancellation)).Name;
+        }
+
+        var first = await context.Admin.ReadDeadLettersAsync(topic, ct: context.Cancellation).FirstOrDefaultAsync(context.Cancellation);
+        throw new UsageException($"only groups have a topic of their own for letters to go back to: give --to {first?.Source?.Topic ?? "TOPIC"}, and all who read that see them");
+    }
+
+    private async Task<DeadLetter> EditedAsync(CommandContext context, DeadLetter letter)
+    {
+        var headers = Opt.Pairs(_headers.Name, context.Get(_headers));
+        return letter with
+        {
+            Key = context.Get(_key) is { } key ? Encoding.UTF8.GetBytes(key) : letter.Key,
+            Value = context.Get(_value) is { } value ? Encoding.UTF8.GetBytes(value)
+                : context.Get(_valueFile) is { } file ? await ReadAsync(context, file)
+                : letter.Value,
+            Headers =
+            [
+                .. letter.Headers.Where(old => headers.All(header => header.Key != old.Key)),
+                .. headers.Where(header => header.Value.Length > 0).Select(header => new RecordHeader(header.Key, Encoding.UTF8.GetBytes(header.Value))),
+            ],
+        };
+    }
+
+    private static async Task<byte[]> ReadAsync(CommandContext context, string path)
+    {
+        await using var file = path == "-" ? null : File.OpenRead(path);
+        using var bytes = new MemoryStream();
+        var piece = new byte[64 * ByteSizes.KiB];
+        while (await (file ?? context.Io.Input).ReadAsync(piece, context.Cancellation) is > 0 and var count)
+        {
+            bytes.Write(piece, 0, count);
+            if (bytes.Length > ValueBytesMax) throw new CliException($"--set-value-from {path} has more than {Words.Size(ValueBytesMax)}: no topic takes that");
+        }
+
+        return bytes.ToArray();
+    }
+
+    private sealed class Counter(CliIo io) : IProgress<long>
+    {
+        private readonly Progress _progress = new(io);
+
+        public void Report(long value) => _progress.Tell($"{Words.Count(value, "letter")} replayed");
+    }
+}
