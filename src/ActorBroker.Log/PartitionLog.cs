@@ -37,6 +37,7 @@ public sealed class PartitionLog : IDisposable
         _reader = new LogReader(_segments);
         _search = new TimestampSearch(_segments);
         (_stagedEnd, _stagedEpoch) = (Offsets.End, _epochs.Last);
+        Waiting = WaitingRecords.Open(this, files, clock);
     }
 
     public string Folder { get; }
@@ -48,6 +49,11 @@ public sealed class PartitionLog : IDisposable
 
     /// <summary>May be exchanged at any time; a new <see cref="LogSettings.IndexIntervalBytes"/> counts from the next segment on.</summary>
     public LogSettings Settings { get; set; }
+
+    /// <summary>Null: no record waits in it. Retention and compaction leave what is needed for those that do.</summary>
+    public WaitingRecords? Waiting { get; internal set; }
+
+    internal SegmentList Segments => _segments;
 
     /// <summary>What the next staged record gets.</summary>
     public Offset StagedEnd => _stagedEnd;
@@ -99,44 +105,25 @@ public sealed class PartitionLog : IDisposable
     public static PartitionLog Open(ILogFiles files, string folder, LogSettings settings, TimeProvider clock) =>
         new(files, folder, settings, clock, new LogOpener(files, folder, settings, clock).Open());
 
-    /// <summary>Deletes a closed log with its folder. The folder is renamed first, so that a crash leaves it whole or gone, never half;
-    /// what a crash leaves of it, <see cref="DeleteLeftovers"/> clears away.</summary>
-    public static void Delete(ILogFiles files, string folder)
-    {
-        if (!files.FolderExists(folder)) return;
-        var doomed = FolderName.WithEnding(folder, SegmentFileName.DeletedSuffix);
-        files.DeleteFolder(doomed);
-        files.Rename(folder, doomed);
-        if (Path.GetDirectoryName(folder) is { Length: > 0 } parent) files.FlushFolder(parent);
-        files.DeleteFolder(doomed);
-    }
-
-    /// <summary>Deletes the folders under <paramref name="parent"/> whose deletion a crash interrupted; for the start of a node.</summary>
-    public static void DeleteLeftovers(ILogFiles files, string parent)
-    {
-        foreach (var name in files.ListFolders(parent))
-        {
-            if (name.EndsWith(SegmentFileName.DeletedSuffix, StringComparison.Ordinal)) files.DeleteFolder(Path.Combine(parent, name));
-        }
-    }
-
     /// <summary>Produce path 4/7. Takes one batch for the next <see cref="WriteStaged"/> and gives it its offsets.</summary>
     /// <param name="batch">One whole batch that <see cref="BatchCheck"/> passed. Base offset and epoch are overwritten in place. The
     /// caller keeps the buffer alive and untouched until <see cref="WriteStaged"/> returns.</param>
     /// <param name="epoch">The leader's; not below the last one written.</param>
     /// <param name="isAfterUnwritten">An earlier batch of its producer is not known to be written: an unknown producer is a new one, and begins with its first record.</param>
+    /// <param name="before">A control batch about records that wait, which is staged right before the batch, or not at all.</param>
     /// <returns>The offsets, or why nothing will be written; a producer's duplicate gets the original offsets.</returns>
     /// <remarks>Allocates nothing, except for a producer id that is new.</remarks>
-    public AppendResult Stage(Memory<byte> batch, LeaderEpoch epoch, bool isAfterUnwritten = false)
+    public AppendResult Stage(Memory<byte> batch, LeaderEpoch epoch, bool isAfterUnwritten = false, byte[]? before = null)
     {
         EnsureUsable();
         Check.That(epoch >= _stagedEpoch && epoch != LeaderEpoch.None);
         var view = BatchView.Trust(batch.Span);
-        if (batch.Length > Settings.SegmentBytes) return AppendResult.Refused(AppendVerdict.TooLargeForSegment);
+        if (batch.Length > Settings.SegmentBytes || before?.Length > Settings.SegmentBytes) return AppendResult.Refused(AppendVerdict.TooLargeForSegment);
         var nowMs = NowMs();
         var verdict = _producers.Judge(view, isAfterUnwritten, nowMs, Settings.ProducerExpiry, out var original);
         if (verdict == AppendVerdict.Duplicate) return new AppendResult(verdict, original.BaseOffset, original.LastOffset, original.Timestamp);
         if (verdict != AppendVerdict.Appended) return AppendResult.Refused(verdict);
+        if (before is not null) Stage(before, epoch);
         BatchView.Stamp(batch.Span, _stagedEnd, epoch);
         return Take(batch, view, nowMs);
     }
@@ -334,7 +321,7 @@ public sealed class PartitionLog : IDisposable
     {
         EnsureUsable();
         Check.That(_staged.Count == 0);
-        highWatermark = Offset.Min(highWatermark, Offsets.HighWatermark);
+        highWatermark = Offset.Min(Offset.Min(highWatermark, Offsets.HighWatermark), Waiting?.Kept ?? highWatermark);
         var expired = Retention.CountExpired(_segments, Offsets.Start, age, bytes, highWatermark, NowMs());
         if (expired == 0) return 0;
         Change(() =>
@@ -469,6 +456,7 @@ public sealed class PartitionLog : IDisposable
             ChangeNotes(NoteCleanClose);
         }
 
+        Waiting?.Save();
         Dispose();
     }
 
@@ -477,6 +465,7 @@ public sealed class PartitionLog : IDisposable
     {
         _isClosed = true;
         _segments.Dispose();
+        Waiting?.Dispose();
         _producers.Aborted?.Dispose();
     }
 
@@ -494,12 +483,14 @@ public sealed class PartitionLog : IDisposable
     /// <summary>Made when it is needed: most logs are never compacted.</summary>
     private CleanMarks Marks => _marks ??= new CleanMarks(_files, Folder);
 
-    private CleaningPlan? PlanCleaning(CleaningRules rules) =>
-        CleaningPlan.Of(_segments, Marks, LastStable, rules, NowMs());
+    /// <summary>Batches that hold or release records go when the markers of transactions do.</summary>
+    private CleaningPlan? PlanCleaning(CleaningRules rules) => CleaningPlan.Of(
+        _segments, Marks, LastStable, Waiting?.Kept < rules.TombstonesMax ? rules with { TombstonesMax = Waiting.Kept } : rules, NowMs());
 
     private AppendResult Take(ReadOnlyMemory<byte> batch, BatchView view, long nowMs)
     {
         Check.That(view.BaseOffset == _stagedEnd);
+        if (view.IsControl) WaitingRecords.Expect(this, _files, _clock, view);
         _producers.Note(view, nowMs, Settings);
         _epochs.Assign(view.Epoch, view.BaseOffset);
         var staged = new StagedBatch(batch, view.BaseOffset, view.LastOffset, view.MaxTimestamp);

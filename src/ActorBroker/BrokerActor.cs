@@ -1,5 +1,6 @@
 using ActorBroker.Cluster;
 using ActorBroker.Controller;
+using ActorBroker.Delays;
 using ActorBroker.Groups;
 using ActorBroker.Log;
 using ActorBroker.Membership;
@@ -104,6 +105,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         _groups = Context.ActorOf(Props.Create(() => new GroupsActor(self, groups, metadata, served, clock)), "groups");
         var (positions, transactions) = (_groups, settings.Transactions);
         _transactions = Context.ActorOf(Props.Create(() => new TransactionsActor(self, transactions, metadata, served, clock, positions)), "transactions");
+        var deadLetters = Context.ActorOf(Props.Create(() => new DeadLettersActor(self, defaults, metadata, served, world.NewId)), "dead-letters");
         Context.ActorOf(Props.Create(() => new JanitorActor(partitions, interval)), "janitor");
         var space = settings.Space;
         Context.ActorOf(Props.Create(() => new DiskWatchActor(disk, space)).WithDispatcher("broker.io-dispatcher"), "disk-watch");
@@ -143,6 +145,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         Receive<GroupChanged>(changed => _controller.Forward(changed));
         Receive<CheckTransaction>(_transactions.Forward);
         Receive<WriteForNode>(letter => _ownDoor?.Tell(new OwnProduce(new Produce(letter.Topic, null, letter.Value) { Partition = letter.Partition }, IsPassedOn: true), _audit));
+        Receive<IDeadLetterMessage>(deadLetters.Forward);
         Receive<INodeLetter>(_transactions.Forward);
         Receive<ClusterLeft>(_ => OnLeft());
         Receive<LeadershipHandedOver>(_ => OnHandedOver());

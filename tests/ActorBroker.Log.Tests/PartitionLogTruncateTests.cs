@@ -127,8 +127,8 @@ public sealed class PartitionLogTruncateTests
         _fixture.Written(17).Close();
         _fixture.Disk.CreateFolder("/data/topic-1");
 
-        PartitionLog.Delete(_fixture.Disk, Folder);
-        PartitionLog.Delete(_fixture.Disk, Folder);
+        LogFolders.Delete(_fixture.Disk, Folder);
+        LogFolders.Delete(_fixture.Disk, Folder);
 
         Assert.Equal(["topic-1"], _fixture.Disk.ListFolders("/data"));
         Assert.Equal(At(0), _fixture.Open().Offsets.End);
@@ -140,12 +140,12 @@ public sealed class PartitionLogTruncateTests
         _fixture.Written(17).Close();
         _fixture.Crash(CrashKind.LoseNothing);
         var files = _fixture.Disk.ListFiles(Folder);
-        PartitionLog.Delete(_fixture.Disk, Folder);
+        LogFolders.Delete(_fixture.Disk, Folder);
         _fixture.Crash(CrashKind.TearWrites, seed);
 
         var isThere = _fixture.Disk.FolderExists(Folder);
         if (isThere) Assert.Equal(files, _fixture.Disk.ListFiles(Folder));
-        PartitionLog.DeleteLeftovers(_fixture.Disk, "/data");
+        LogFolders.DeleteLeftovers(_fixture.Disk, "/data");
 
         Assert.Equal(isThere ? ["topic-0"] : [], _fixture.Disk.ListFolders("/data"));
     }
@@ -157,7 +157,7 @@ public sealed class PartitionLogTruncateTests
         _fixture.Disk.CreateFolder(Folder + ".deleted");
         _fixture.Disk.Replace(Folder + ".deleted/x", [1]);
 
-        PartitionLog.Delete(_fixture.Disk, Folder);
+        LogFolders.Delete(_fixture.Disk, Folder);
 
         Assert.Empty(_fixture.Disk.ListFolders("/data"));
         Assert.Empty(_fixture.Disk.Contents());

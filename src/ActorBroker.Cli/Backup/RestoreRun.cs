@@ -163,7 +163,7 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, CliIo i
     {
         RestoreTopic[] missing = [.. topics.Where(topic => topic.Existing is null)];
         NewTopic New(RestoreTopic topic, Dictionary<string, string> settings) => new(topic.State.Name, topic.Entry.Partitions.Count, topic.Replicas, settings);
-        foreach (var topic in missing) await admin.CreateTopicAsync(New(topic, topic.Settings.Own), isValidateOnly: true, ct: cancellationToken);
+        foreach (var topic in missing) await admin.CreateTopicAsync(New(topic, topic.Settings.Checkable), isValidateOnly: true, ct: cancellationToken);
         _state.Topics.AddRange(missing.Select(topic => topic.State));
         Save();    // first: who finds a topic that is not in the state takes it for somebody else's
         foreach (var topic in missing) await admin.CreateTopicAsync(New(topic, topic.Settings.WhileWritten), ct: cancellationToken);

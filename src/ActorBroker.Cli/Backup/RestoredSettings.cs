@@ -1,4 +1,5 @@
 using System.Globalization;
+using ActorBroker.Messages.Delivery;
 
 namespace ActorBroker.Cli.Backup;
 
@@ -37,13 +38,17 @@ internal sealed class RestoredSettings
         }
 
         var largest = topic.Partitions.SelectMany(partition => partition.Files).Select(file => file.LargestBatch).Append(BatchBytesMaxMin).Max();
-        WhileWritten = Own.Where(setting => !Later.Contains(setting.Key)).ToDictionary(StringComparer.Ordinal);
+        WhileWritten = Own.Where(setting => !Later.Contains(setting.Key) && !DeliverySettingNames.MakesWait(setting.Key))
+            .ToDictionary(StringComparer.Ordinal);
         WhileWritten["retention.ms"] = WhileWritten["retention.bytes"] = "-1";
         WhileWritten[BatchBytesMax] = $"{Math.Max(largest, int.TryParse(Own.GetValueOrDefault(BatchBytesMax), NumberStyles.None, CultureInfo.InvariantCulture, out var max) ? max : 0)}";
     }
 
     /// <summary>In the end.</summary>
     public Dictionary<string, string> Own { get; }
+
+    /// <summary>What the cluster can check before any topic is there: a retry topic needs its partner.</summary>
+    public Dictionary<string, string> Checkable => Own.Where(setting => !DeliverySettingNames.MakesWait(setting.Key)).ToDictionary(StringComparer.Ordinal);
 
     public Dictionary<string, string> WhileWritten { get; }
 

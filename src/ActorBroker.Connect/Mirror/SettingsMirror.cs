@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using ActorBroker.Client;
+using ActorBroker.Messages.Delivery;
 
 namespace ActorBroker.Connect.Mirror;
 
@@ -41,6 +42,7 @@ internal sealed class SettingsMirror(BrokerAdmin here, MirrorPositions positions
     private static Dictionary<string, string> Wanted(IReadOnlyList<ConfigEntry> entries)
     {
         var wanted = entries.Where(entry => entry.Value is not null && (entry.Source == ConfigSource.Topic || entry.Name == Limit || Keeping.Contains(entry.Name)))
+            .Where(entry => !DeliverySettingNames.MakesWait(entry.Name))    // what is copied has waited
             .Where(entry => !Local.Any(start => entry.Name.StartsWith(start, StringComparison.Ordinal))).ToDictionary(entry => entry.Name, entry => entry.Value!);
         wanted["message.timestamp.type"] = "CreateTime";
         wanted["message.timestamp.after.max.ms"] = $"{long.MaxValue}";

@@ -34,8 +34,8 @@ public static class BatchCheck
         BatchView batch, out RecordTimes times, int plainBytesMax = RecordReader.DecompressedBytesMax, bool keysRequired = false)
     {
         var visitor = new RecordTimes.Visitor(batch, keysRequired);
-        var error = PayloadScan.Run(batch, plainBytesMax, ref visitor);
-        times = visitor.Times;
+        var error = PayloadScan.Run(batch, plainBytesMax, ref visitor, out var mayAskForDelay);
+        times = visitor.Times with { MayAskForDelay = mayAskForDelay };
         return visitor.IsKeyMissing ? BatchError.MissingKey : error;
     }
 

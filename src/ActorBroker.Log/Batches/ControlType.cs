@@ -16,4 +16,10 @@ public enum ControlType : short
     SnapshotFooter = 4,
     RaftVersion = 5,
     RaftVoters = 6,
+
+    /// <summary>Records that wait, see <see cref="HeldBatchWriter"/>. Far from Kafka's numbers.</summary>
+    Held = 1000,
+
+    /// <summary>Some of them wait no longer.</summary>
+    Released = 1001,
 }

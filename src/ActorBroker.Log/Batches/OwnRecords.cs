@@ -4,7 +4,7 @@ using static ActorBroker.Log.BatchHeaderLayout;
 
 namespace ActorBroker.Log;
 
-/// <summary>The records that replicas write for themselves, about their leader and their group: consumers get an empty batch in their place, as compaction leaves
+/// <summary>The records that replicas write for themselves, about their leader, their group and records that wait: consumers get an empty batch in their place, as compaction leaves
 /// one. Not every client passes over control records where it expects no transactions.</summary>
 /// <remarks>It stays a control batch: where librdkafka gets an answer of nothing but an empty one of another kind, it takes its limit for too small for the next record, and tells
 /// the application so in the end.</remarks>
@@ -12,6 +12,9 @@ public static class OwnRecords
 {
     /// <summary>Whether the batch has such records; the markers of transactions are for consumers.</summary>
     public static bool IsOwn(in BatchView batch) => batch.IsControl && !batch.IsTransactional;
+
+    /// <summary>Whether consumers get something else for the batch. A producer's batch whose records all wait is in the log without them, for its sequence numbers.</summary>
+    public static bool IsReplaced(in BatchView batch) => IsOwn(batch) || (batch.RecordCount == 0 && batch.ProducerId >= 0 && !batch.IsControl);
 
     /// <summary>The same batches, with the same offsets, and none of those records.</summary>
     /// <param name="batches">Whole batches; disposed.</param>
@@ -23,8 +26,9 @@ public static class OwnRecords
         {
             Check.That(BatchView.ReadHeader(rest, rest.Length, out var batch) == BatchError.None);
             var size = batch.SizeInBytes;
-            rest[..size].CopyTo(buffer.AsSpan(length));
-            length += IsOwn(batch) ? Empty(buffer.AsSpan(length)) : size;
+            var isReplaced = IsReplaced(batch);
+            rest[..(isReplaced ? PayloadAt : size)].CopyTo(buffer.AsSpan(length));
+            length += isReplaced ? Empty(buffer.AsSpan(length)) : size;
             rest = rest[size..];
         }
 
@@ -34,6 +38,10 @@ public static class OwnRecords
     /// <returns>Its new size.</returns>
     private static int Empty(Span<byte> batch)
     {
+        BinaryPrimitives.WriteInt16BigEndian(batch[AttributesAt..], ControlBit);
+        BinaryPrimitives.WriteInt64BigEndian(batch[ProducerIdAt..], -1);
+        BinaryPrimitives.WriteInt16BigEndian(batch[ProducerEpochAt..], -1);
+        BinaryPrimitives.WriteInt32BigEndian(batch[BaseSequenceAt..], -1);
         BinaryPrimitives.WriteInt32BigEndian(batch[RecordCountAt..], 0);
         BinaryPrimitives.WriteInt32BigEndian(batch[LengthAt..], PayloadAt - BytesBeforeLengthCounts);
         BinaryPrimitives.WriteUInt32BigEndian(batch[CrcAt..], Crc32C.Of(batch[CrcFrom..PayloadAt]));

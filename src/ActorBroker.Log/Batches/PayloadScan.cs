@@ -7,7 +7,11 @@ internal static class PayloadScan
     /// <param name="batch">A whole batch, its CRC checked.</param>
     /// <param name="plainBytesMax">Bound on the unpacked payload, in bytes; above it <see cref="BatchError.TooLarge"/>.</param>
     /// <returns>What is wrong with the part that was looked at: a visitor that has seen enough ends the scan.</returns>
-    public static BatchError Run<TVisitor>(BatchView batch, int plainBytesMax, ref TVisitor visitor) where TVisitor : struct, IRecordVisitor
+    public static BatchError Run<TVisitor>(BatchView batch, int plainBytesMax, ref TVisitor visitor) where TVisitor : struct, IRecordVisitor =>
+        Run(batch, plainBytesMax, ref visitor, out _);
+
+    /// <summary>As the other, and tells <see cref="RecordTimes.MayAskForDelay"/>.</summary>
+    public static BatchError Run<TVisitor>(BatchView batch, int plainBytesMax, ref TVisitor visitor, out bool mayAskForDelay) where TVisitor : struct, IRecordVisitor
     {
         var scan = new RecordScan<TVisitor>(batch, visitor);
         var error = BatchError.None;
@@ -22,7 +26,7 @@ internal static class PayloadScan
             scan = target.Scan;
         }
 
-        visitor = scan.Visitor;
+        (visitor, mayAskForDelay) = (scan.Visitor, scan.MayAskForDelay);
         return scan.Error != BatchError.None ? scan.Error : error;
     }
 

@@ -41,6 +41,11 @@ internal struct RecordScan<TVisitor>(BatchView batch, TVisitor visitor) where TV
 
     public readonly TVisitor Visitor => _visitor;
 
+    /// <summary>False: no header of the records so far has a name that begins with <see cref="DelayPrefix"/>.</summary>
+    public bool MayAskForDelay { get; private set; }
+
+    private static ReadOnlySpan<byte> DelayPrefix => "deliver-"u8;
+
     /// <summary>Why the payload is not what the batch says.</summary>
     public BatchError Error { get; private set; }
 
@@ -77,6 +82,7 @@ internal struct RecordScan<TVisitor>(BatchView batch, TVisitor visitor) where TV
             var next = at;
             if (!RecordLayout.TryRead(piece, ref next, out var record)) return true;
             at = next;
+            MayAskForDelay |= record.HeaderCount > 0 && piece[record.HeadersAt..record.End].IndexOf(DelayPrefix) >= 0;
             if (!Visit(record.OffsetDelta, record.TimestampDelta, record.KeyBytes >= 0)) return false;
         }
 
@@ -204,6 +210,7 @@ internal struct RecordScan<TVisitor>(BatchView batch, TVisitor visitor) where TV
 
         // A header's key comes first, and cannot be null.
         var isHeaderKey = _next == Part.Headers && _headerPartsLeft % 2 == 0;
+        MayAskForDelay |= isHeaderKey && length >= DelayPrefix.Length && bytes[at..].CommonPrefixLength(DelayPrefix) == Math.Min(DelayPrefix.Length, bytes.Length - at);
         _skip = length < (isHeaderKey ? 0 : -1) ? int.MaxValue : Math.Max(length, 0);
         if (_next == Part.Headers) _headerPartsLeft--;
         else _next = Part.HeaderCount;

@@ -55,7 +55,7 @@ internal sealed class RewriteStep(IReadOnlyList<SealedFile> segments, RecordFilt
     private bool Take(BatchView batch)
     {
         var isLast = filter.IsLastOfProducer(batch);
-        if (batch is { IsControl: true, IsTransactional: true }) return TakeMarker(batch);
+        if (batch is { IsControl: true, IsTransactional: true } || WaitingBatch.TryRead(batch, out _)) return TakeMarker(batch);
 
         // What replicas wrote for themselves, and what covers offsets, is not worth writing all the others.
         if (batch.IsControl || (batch.RecordCount == 0 && !isLast))

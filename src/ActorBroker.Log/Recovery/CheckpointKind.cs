@@ -18,4 +18,7 @@ internal enum CheckpointKind : byte
 
     /// <summary>Two values: the first offset of a compacted segment that is taking its place, and the one after its last.</summary>
     Swap = 5,
+
+    /// <summary>One value: no record waits before this offset. Without the file none does at all.</summary>
+    Waiting = 6,
 }

@@ -93,7 +93,7 @@ internal sealed class LogReader(SegmentList segments)
 
             if (header.BaseOffset >= end || header.SizeInBytes > bytes.Length - length) break;
             length += header.SizeInBytes;
-            hasOwnRecords |= OwnRecords.IsOwn(header);
+            hasOwnRecords |= OwnRecords.IsReplaced(header);
             next = header.NextOffset;
         }
 

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using ActorBroker.Messages;
 using Akka.Actor;
 
@@ -14,6 +15,9 @@ public interface IClusterMetadata
 
     /// <summary>Takes commands that change the metadata, from any node of the cluster.</summary>
     IActorRef Controller { get; }
+
+    /// <summary>What another node has told of its version, see <see cref="MetadataState.EventsVersion"/>; null: it has not been met.</summary>
+    int? VersionOf(NodeId node) => null;
 }
 
 /// <summary>Where the controller puts its newest image.</summary>
@@ -22,6 +26,7 @@ internal sealed class PublishedImage
     private ClusterImage _current = ClusterImage.Empty;
     private int _leader = NodeId.None.Value;
     private IActorRef? _substitute;
+    private ImmutableDictionary<NodeId, int> _versions = ImmutableDictionary<NodeId, int>.Empty;
 
     /// <summary>There is a new image. Told on the controller's thread: who listens does next to nothing there.</summary>
     public event Action? Published;
@@ -41,6 +46,13 @@ internal sealed class PublishedImage
         set => Volatile.Write(ref _substitute, value);
     }
 
+    /// <summary>Of the other nodes that were met. Set by the controller alone.</summary>
+    public ImmutableDictionary<NodeId, int> Versions
+    {
+        get => Volatile.Read(ref _versions);
+        set => Volatile.Write(ref _versions, value);
+    }
+
     /// <summary>Called by the controller alone.</summary>
     public void Publish(ClusterImage image)
     {
@@ -58,4 +70,6 @@ internal sealed class ClusterMetadata(PublishedImage image, IActorRef controller
     public NodeId Leader => image.Leader;
 
     public IActorRef Controller => image.Substitute ?? controller;
+
+    public int? VersionOf(NodeId node) => image.Versions.TryGetValue(node, out var version) ? version : null;
 }

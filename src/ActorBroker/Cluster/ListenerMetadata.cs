@@ -29,6 +29,8 @@ internal sealed class ListenerMetadata(IClusterMetadata metadata, string listene
 
     public IActorRef Controller => metadata.Controller;
 
+    public int? VersionOf(NodeId node) => metadata.VersionOf(node);
+
     private ClusterImage Seen(ClusterImage image) => image with
     {
         Nodes = image.Nodes.SetItems(image.Nodes.Values

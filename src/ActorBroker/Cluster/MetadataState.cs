@@ -17,7 +17,7 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
 
     /// <summary>Which events this version of the broker knows; rises when there are others, which are written only when all nodes know them. The data folder's
     /// format rises with it (Storage/DataFolder.cs): an older version could not read them.</summary>
-    public const int EventsVersion = AccessSince;
+    public const int EventsVersion = DeliverySince;
 
     /// <summary>The first version that knows <see cref="ReplicasGivenUp"/>.</summary>
     public const int GivenUpSince = 1;
@@ -36,6 +36,9 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
 
     /// <summary>The first version that knows <see cref="UserConfigured"/> and <see cref="AccessChanged"/>.</summary>
     public const int AccessSince = 6;
+
+    /// <summary>The first version whose nodes keep and release records that wait.</summary>
+    public const int DeliverySince = Topics.DeliverySettings.Since;
 
     public static readonly MetadataState Empty = new(ClusterImage.Empty, 0, 1);
 

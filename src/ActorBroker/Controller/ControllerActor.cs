@@ -165,7 +165,11 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
         Command<TicketWanted>(wanted => _links.FindInCluster(wanted.Node)?.Tell(new AskPeerTicket(_settings.Node.Id.Value), Self));
         Command<NodeUnheard>(_links.Warn);
         Command<AskPeerTicket>(_links.GiveTicket);
-        Command<PeerTicket>(ticket => _links.TakeTicket(ticket, Sender.Path.Address));
+        Command<PeerTicket>(ticket =>
+        {
+            _links.TakeTicket(ticket, Sender.Path.Address);
+            _published.Versions = _peers.Versions;
+        });
         Command<RaftEnvelope>(OnRaft);
         Command<RegisterNode>(OnRegister);
         Command<NodeAccepted>(OnAccepted);

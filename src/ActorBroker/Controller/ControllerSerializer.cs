@@ -45,6 +45,8 @@ public sealed class ControllerSerializer(ExtendedActorSystem system) : Serialize
         ["end-transaction"] = typeof(TellPartitions),
         ["transaction-ended"] = typeof(PartitionsTold),
         ["write"] = typeof(WriteForNode),
+        ["dead-letters"] = typeof(PassDeadLetters),
+        ["dead-letters-passed"] = typeof(DeadLettersPassed),
     };
 
     /// <summary>What travels by Akka.Remote, too: how nodes find each other. Whoever reaches a node's Akka port could send it; so

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ActorBroker.Cluster;
 using ActorBroker.Messages;
+using ActorBroker.Messages.Delivery;
 using ActorBroker.Topics;
 using Akka.Event;
 
@@ -146,7 +147,7 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
 
         var defaults = isForAll ? Settings.Defaults : Settings.Defaults.With(Tip.TopicDefaults);
         var wrong = SettingChange.Apply(command.IsWhole ? topic.Configs.Clear() : topic.Configs, command.Changes, defaults, out var configs)
-            ?? defaults.Validate(configs);
+            ?? defaults.Validate(configs) ?? WrongDelivery(topic.Name, topic.Configs, configs);
         if (topic.IsInternal && configs.GetValueOrDefault("cleanup.policy", "compact") != "compact")
         {
             wrong = "the broker needs the last record of each key in it: cleanup.policy stays compact.";
@@ -172,6 +173,12 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
 
         Propose([new TopicConfigured(topic.Name, configs.ToDictionary())], topic with { Configs = configs }, sender, command.Id);
     }
+
+    /// <summary>What is wrong with delays and retries in this topic; null when nothing is. A retry topic that has lost its partner can still be changed.</summary>
+    private string? WrongDelivery(string name, ImmutableDictionary<string, string> before, ImmutableDictionary<string, string> configs) =>
+        name.Length == 0 || TopicNames.IsInternal(name) ? DeliverySettings.WhyNotForAll(configs)
+        : !configs.ContainsKey(DeliverySettingNames.RetryDelays) || before.ContainsKey(DeliverySettingNames.RetryDelays) ? null
+        : RetryPartner.WhyNot(name, Tip, Settings.Defaults);
 
     /// <summary>Stands for what all topics have in common.</summary>
     private TopicImage AllTopics => new(Guid.Empty, "", IsInternal: false, [], Tip.TopicDefaults);
@@ -263,7 +270,8 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
             return (ControllerError.InvalidAssignment, $"Topic {command.Name}: {wrong}");
         }
 
-        return Settings.Defaults.With(Tip.TopicDefaults).Validate(command.Configs) is { } wrongConfig ? (ControllerError.InvalidConfig, $"Topic {command.Name}: {wrongConfig}")
+        var wrongConfig = Settings.Defaults.With(Tip.TopicDefaults).Validate(command.Configs) ?? WrongDelivery(command.Name, command.Configs.Clear(), command.Configs);
+        return wrongConfig is not null ? (ControllerError.InvalidConfig, $"Topic {command.Name}: {wrongConfig}")
             : WhyNotYet(Since(command.Configs)) is { } reason ? (ControllerError.NotAvailable, reason)
             : command.Name == TopicNames.TransactionState && WhoHasNoTransactions() is { } node
                 ? (ControllerError.NotAvailable, $"Node {node} runs an older version of the broker, which has no transactions, or has not been met yet: upgrade all nodes first.")

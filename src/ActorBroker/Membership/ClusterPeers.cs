@@ -9,10 +9,12 @@ namespace ActorBroker.Membership;
 /// <remarks>Owner: the controller.</remarks>
 internal sealed class ClusterPeers(Address self)
 {
-    private readonly Dictionary<NodeId, int> _reads = [];
     private ImmutableArray<ClusterMember> _members = [];
 
     public Address Self { get; } = self;
+
+    /// <summary>What the nodes have told, see <see cref="Reads"/>.</summary>
+    public ImmutableDictionary<NodeId, int> Versions { get; private set; } = ImmutableDictionary<NodeId, int>.Empty;
 
     /// <summary>This node is a full member.</summary>
     public bool IsUp => _members.Any(member => member.Address.Equals(Self) && member.IsUp);
@@ -27,14 +29,14 @@ internal sealed class ClusterPeers(Address self)
     public void Follow(MembersSeen seen) => _members = seen.Members;
 
     /// <summary>A node has told which events of the metadata log it knows, see <see cref="MetadataState.EventsVersion"/>.</summary>
-    public void Reads(NodeId node, int events) => _reads[node] = events;
+    public void Reads(NodeId node, int events) => Versions = Versions.SetItem(node, events);
 
     /// <summary>A node that is there and does not understand the events of this version; null: there is none.</summary>
     public NodeId? WhoReadsLess(ClusterImage image, NodeId self, int events)
     {
         foreach (var node in image.OnlineNodes)
         {
-            if (node.Id != self && _reads.GetValueOrDefault(node.Id) < events)
+            if (node.Id != self && Versions.GetValueOrDefault(node.Id) < events)
             {
                 return node.Id;
             }

@@ -24,6 +24,7 @@ internal sealed class BrokerMeter : IDisposable
     {
         ShowTopics(node);
         ShowPartitions(node);
+        ShowDelivery(node);
         ShowGroups(node);
         ShowCluster(node);
         ShowResources(node);
@@ -54,6 +55,18 @@ internal sealed class BrokerMeter : IDisposable
         Gauge("actorbroker.partition.under_replicated", "{partition}", "Partitions that this node leads with replicas that are away or behind.", () => One(node.Partitions.UnderReplicated));
         Gauge("actorbroker.partition.under_min_in_sync", "{partition}", "Partitions that this node leads with too few replicas in sync for producers with acks=all (min.insync.replicas).", () => One(node.Partitions.UnderMinInSync));
         Count("actorbroker.partition.elections", "{election}", "Elections that made this node the leader of a partition.", () => One(node.Partitions.Elections));
+    }
+
+    /// <summary>Most topics have no delays, and no series for them.</summary>
+    private void ShowDelivery(INodeReadings node)
+    {
+        Gauge("actorbroker.delivery.waiting", "{record}", "Records of a partition whose time has not come, where there are any. Told by its leader.",
+            () => Of(node.Led.Where(static each => each.Figures.Waiting > 0), static figures => figures.Waiting));
+        Count("actorbroker.delivery.released", "{record}", "Records of a topic that became visible after a delay.", () => Some(static traffic => traffic.Released));
+        Count("actorbroker.delivery.cancelled", "{record}", "Records of a topic that were due, and had been cancelled.", () => Some(static traffic => traffic.Cancelled));
+        Count("actorbroker.delivery.dead_letters", "{record}", "Records that went from a retry topic to its dead letters.", () => Some(static traffic => traffic.DeadLetters));
+
+        IEnumerable<Measurement<long>> Some(Func<TopicTraffic, long> read) => Of(node.Traffic, read).Where(static measured => measured.Value > 0);
     }
 
     private void ShowGroups(INodeReadings node)

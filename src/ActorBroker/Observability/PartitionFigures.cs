@@ -9,6 +9,7 @@ internal sealed class PartitionFigures(TopicTraffic traffic)
     private long _end;
     private long _highWatermark;
     private long _bytes;
+    private long _waiting;
     private long _replicaLag = -1;
 
     public TopicTraffic Traffic => traffic;
@@ -25,6 +26,13 @@ internal sealed class PartitionFigures(TopicTraffic traffic)
     {
         get => Volatile.Read(ref _replicaLag);
         set => Volatile.Write(ref _replicaLag, value);
+    }
+
+    /// <summary>Records whose time has not come.</summary>
+    public long Waiting
+    {
+        get => Volatile.Read(ref _waiting);
+        set => Volatile.Write(ref _waiting, value);
     }
 
     public void Show(PartitionLog log) => Show(log.Offsets.End, log.Offsets.HighWatermark, log.SizeInBytes);

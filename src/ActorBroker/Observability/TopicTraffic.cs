@@ -8,6 +8,9 @@ internal sealed class TopicTraffic
     private long _bytesIn;
     private long _recordsOut;
     private long _bytesOut;
+    private long _released;
+    private long _cancelled;
+    private long _deadLetters;
 
     public long RecordsIn => Interlocked.Read(ref _recordsIn);
 
@@ -16,6 +19,23 @@ internal sealed class TopicTraffic
     public long RecordsOut => Interlocked.Read(ref _recordsOut);
 
     public long BytesOut => Interlocked.Read(ref _bytesOut);
+
+    /// <summary>Records that became visible after they had waited.</summary>
+    public long Released => Interlocked.Read(ref _released);
+
+    /// <summary>Records that were left out when they were due.</summary>
+    public long Cancelled => Interlocked.Read(ref _cancelled);
+
+    /// <summary>Records that went from this retry topic to its dead letters.</summary>
+    public long DeadLetters => Interlocked.Read(ref _deadLetters);
+
+    public void Delivered(long released, long cancelled)
+    {
+        Interlocked.Add(ref _released, released);
+        Interlocked.Add(ref _cancelled, cancelled);
+    }
+
+    public void GaveUp(long records) => Interlocked.Add(ref _deadLetters, records);
 
     public void Wrote(long records, long bytes)
     {

@@ -16,7 +16,7 @@ internal sealed class FolderActor : ReceiveActor
         {
             try
             {
-                PartitionLog.Delete(storage.Files, storage.FolderOf(command.Partition));
+                LogFolders.Delete(storage.Files, storage.FolderOf(command.Partition));
             }
             catch (LogIOException cause)
             {

@@ -16,7 +16,7 @@ internal static class FolderSweep
     {
         try
         {
-            PartitionLog.DeleteLeftovers(files, partitionsFolder);
+            LogFolders.DeleteLeftovers(files, partitionsFolder);
         }
         catch (LogIOException cause)
         {
@@ -57,7 +57,7 @@ internal static class FolderSweep
         if (id is null && !HasRecords(files, folder))
         {
             log.Info("{0}: deleted, it was being made when the node died or its disk was full", folder);
-            PartitionLog.Delete(files, folder);
+            LogFolders.Delete(files, folder);
         }
         else if (id is null || (id != had && image.Topic(id.Value)?.Partition(number) is null))
         {
@@ -67,7 +67,7 @@ internal static class FolderSweep
         {
             log.Info("{0}: deleted, its partition is {1}", folder, image.Topic(id.Value)?.Partition(number) is { } partition
                 ? $"on node {string.Join(", ", partition.Replicas)} now" : "one of a deleted topic");
-            PartitionLog.Delete(files, folder);
+            LogFolders.Delete(files, folder);
         }
     }
 

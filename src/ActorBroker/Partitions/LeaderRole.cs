@@ -39,7 +39,10 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
 
     /// <summary>Nobody waits for anything, and no disk is at work.</summary>
     public bool IsIdle => !_isStopped && !replica.IsFlushing && _collected.Count == 0 && AcksCount == 0 && (_readers?.Count ?? 0) + _doubted.Count == 0
-        && log.FirstOpenTransaction == Offset.None;
+        && log.FirstOpenTransaction == Offset.None && log.Waiting is null;
+
+    /// <summary>What it is given now will be written.</summary>
+    public bool TakesReleases => !_isStopped && replica.TakesProposals && !replica.IsBusy;
 
     /// <summary>Serves consumers. Made when the first comes.</summary>
     public ReaderRole Readers => _readers ??= new ReaderRole(log, identity, WriteCollected, self);
@@ -74,7 +77,9 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
         switch (result.Verdict)
         {
             case AppendVerdict.Appended:
-                identity.Figures.Traffic.Wrote(result.LastOffset + 1 - result.BaseOffset, command.Batch.Length);
+                var records = command.RecordsSent > 0 ? command.RecordsSent : result.LastOffset + 1 - result.BaseOffset;
+                identity.Figures.Traffic.Wrote(records, command.Batch.Length + (command.Held?.Length ?? 0));
+                _collectedBytes += command.Held?.Length ?? 0;
                 AcksOf(command).Add(producer, command.Id, result.BaseOffset, result.LastOffset + 1, logAppendTime);
                 Collect(command.Batch);
                 break;
@@ -114,11 +119,27 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
         OnAppend(new Append(command.Id, BatchLease.CopyOf(command.Marker.Span), Acks.All) { CurrentEpoch = command.CurrentEpoch }, coordinator);
     }
 
+    /// <summary>Writes a note about records that have waited, and behind it these records, if they are for this partition. Only while it <see cref="TakesReleases"/>.</summary>
+    /// <returns>False: they are larger than a segment, and nothing is written.</returns>
+    public bool TryRelease(byte[] note, byte[]? records)
+    {
+        var batch = BatchLease.CopyOf(records ?? note);
+        if (log.Stage(batch.Bytes, Epoch, before: records is null ? null : note).Verdict != AppendVerdict.Appended)
+        {
+            batch.Dispose();
+            return false;
+        }
+
+        _collected.Add(batch);
+        WriteCollected();
+        return true;
+    }
+
     private AppendResult Stage(Append command, IActorRef producer)
     {
         try
         {
-            return log.Stage(command.Batch.Bytes, Epoch, command.IsAfterUnwritten);
+            return log.Stage(command.Batch.Bytes, Epoch, command.IsAfterUnwritten, command.Held);
         }
         catch (LogIOException)
         {
@@ -233,6 +254,7 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
             return;
         }
 
+        before = NotPastWaiting(before);
         if (before > log.Offsets.Start)
         {
             replica.DeleteBefore(before);
@@ -329,6 +351,19 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
 
         _written.RefuseAll(error, self);
         _committed.RefuseAll(error, self);
+    }
+
+    /// <summary>Who deletes what was read must not take along what nobody has seen yet.</summary>
+    private Offset NotPastWaiting(Offset before)
+    {
+        if (log.Waiting is { } waiting && waiting.Kept < before)
+        {
+            waiting.BeginLetGo();
+            log.Flush();
+            waiting.TryLetGo();
+        }
+
+        return Offset.Min(before, log.Waiting?.Kept ?? before);
     }
 
     private AppendError? Refusal(Append command) =>

@@ -20,6 +20,7 @@ internal abstract class LogOwnerActor : UntypedPersistentActor
 
     private Func<object, bool> _role;
     private CleaningRole? _cleaning;
+    private DeliveryRole? _delivery;
     private bool _isReadOnly;
 
     protected LogOwnerActor(PartitionIdentity identity) => (Identity, Topic, _role) = (identity, identity.Topic, Opening);
@@ -79,6 +80,7 @@ internal abstract class LogOwnerActor : UntypedPersistentActor
             }
 
             ConsiderCleaning(message);
+            Deliver(message);
         }
         catch (LogIOException cause)
         {
@@ -136,6 +138,10 @@ internal abstract class LogOwnerActor : UntypedPersistentActor
         try
         {
             work();
+            if (Store?.Waiting is not null)
+            {
+                Self.Tell(DeliveryTick.AtOnce);    // it may lead now, and no other message need come
+            }
         }
         catch (LogIOException cause)
         {
@@ -209,6 +215,7 @@ internal abstract class LogOwnerActor : UntypedPersistentActor
     protected virtual void Abandon(AppendError append, FetchError fetch)
     {
         Flushes?.End();
+        EndDelivery();
         if (Leader is { } leader)
         {
             leader.Abandon(append, fetch);
@@ -224,6 +231,7 @@ internal abstract class LogOwnerActor : UntypedPersistentActor
     /// <summary>The log is closed.</summary>
     protected void End()
     {
+        EndDelivery();
         (Leader, Store, _cleaning) = (null, null, null);
         Take(Gone);
         Context.Stop(Self);
@@ -235,7 +243,7 @@ internal abstract class LogOwnerActor : UntypedPersistentActor
         Abandon(AppendError.NotLeader, FetchError.NotLeader);
         try
         {
-            PartitionLog.Delete(Identity.Storage.Files, Identity.Folder);
+            LogFolders.Delete(Identity.Storage.Files, Identity.Folder);
         }
         catch (LogIOException cause)
         {
@@ -287,9 +295,34 @@ internal abstract class LogOwnerActor : UntypedPersistentActor
         }
     }
 
-    /// <summary>A message of a role that is over: a late tick or flush, a fetch that was answered.</summary>
+    /// <summary>After every message, since any may have committed something. A log in which nothing waits costs a look.</summary>
+    private void Deliver(object message)
+    {
+        if (Store?.Waiting is not { } waiting || Flushes is null || _isReadOnly)
+        {
+            EndDelivery();
+            return;
+        }
+
+        if (_delivery?.Waiting != waiting)
+        {
+            EndDelivery();
+            _delivery = new DeliveryRole(waiting, Identity, Log, Context);
+        }
+
+        _delivery!.After(message, Leader, Flushes, Topic);
+    }
+
+    private void EndDelivery()
+    {
+        _delivery?.End();
+        _delivery = null;
+    }
+
+    /// <summary>A message of no role, or of one that is over: a late tick or flush, a fetch that was answered.</summary>
     private static bool IsLateForAny(object message) =>
-        message is TransactionChecked or CompleteFetch or AbandonFetch or RoomFree or DrainTick or FlushTick or Flushed or FlushFailed or ApplyRetention;
+        message is TransactionChecked or CompleteFetch or AbandonFetch or RoomFree or DrainTick or FlushTick or Flushed or FlushFailed or ApplyRetention
+            or DeliveryTick or DeadLettersWritten;
 
     private static RequestId? QuestionOf(object message) => message switch
     {

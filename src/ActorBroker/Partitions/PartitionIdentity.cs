@@ -13,7 +13,7 @@ namespace ActorBroker.Partitions;
 /// <param name="Pace">Of replicas that catch up; shared by all partitions of the node.</param>
 /// <param name="Unreadable">Shared by all partitions of the node.</param>
 /// <param name="Peers">The ways to the partition's other replicas.</param>
-/// <param name="Coordinators">Gets <see cref="CheckTransaction"/>.</param>
+/// <param name="Coordinators">Gets <see cref="CheckTransaction"/> and <see cref="WriteDeadLetters"/>.</param>
 internal sealed record PartitionIdentity(
     TopicPartition Name, Guid TopicId, NodeId Node, TopicSettings Topic, PartitionSettings Settings, NodeStorage Storage, IActorRef Flusher, IActorRef Cleaner,
     CatchUpPace Pace, UnreadableBatches Unreadable, IReplicaPeers Peers, IActorRef Coordinators)

@@ -65,6 +65,12 @@ public sealed record Append(RequestId Id, BatchLease Batch, Acks Acks) : IPartit
 
     /// <summary>Null: the batch is in none, or it ends one.</summary>
     public BatchTransaction? Transaction { get; init; }
+
+    /// <summary>A control batch with those of the producer's records that wait, which is written right before the others, or not at all; null: there is none.</summary>
+    public byte[]? Held { get; init; }
+
+    /// <summary>Records that the producer sent, where some of them wait; 0: as many as the batch has offsets.</summary>
+    public int RecordsSent { get; init; }
 }
 
 /// <summary>Reply: the batch has the offsets from <paramref name="BaseOffset"/> on.</summary>
@@ -183,7 +189,7 @@ public sealed record EpochEndFound(RequestId Id, EpochEnd End) : IPartitionMessa
 /// <param name="Before">The new log start; <see cref="Offset.None"/>: the high watermark.</param>
 public sealed record DeleteRecords(RequestId Id, Offset Before) : IPartitionMessage;
 
-/// <summary>Reply: the log begins here now.</summary>
+/// <summary>Reply: the log begins here now: before the offset that was asked for, where a record waits there.</summary>
 public sealed record RecordsDeleted(RequestId Id, Offset LogStart) : IPartitionMessage, IReply;
 
 /// <summary>Command: delete segments whose time is over. Not answered.</summary>

@@ -219,7 +219,7 @@ internal sealed class ReplicaActor(PartitionIdentity identity) : LogOwnerActor(i
 
         if (start.MustDelete)
         {
-            PartitionLog.Delete(Identity.Storage.Files, Identity.Folder);
+            LogFolders.Delete(Identity.Storage.Files, Identity.Folder);
         }
 
         if (start.State is not { } state)

@@ -53,10 +53,10 @@ internal static class SleepBook
         return [];
     }
 
-    /// <summary>Notes partitions that have closed their logs, but for those of internal topics, which are always opened.</summary>
+    /// <summary>Notes partitions that have closed their logs, but for those of internal topics and those in which records wait, which are always opened.</summary>
     public static void Write(NodeStorage storage, IEnumerable<HostedPartition> partitions, ILoggingAdapter log)
     {
-        var asleep = partitions.Where(partition => !TopicNames.IsInternal(partition.Name.Topic)).ToArray();
+        var asleep = partitions.Where(partition => !TopicNames.IsInternal(partition.Name.Topic) && !partition.Closed!.HasWaiting).ToArray();
         var bytes = new byte[HeaderBytes + (asleep.Length * EntryBytes) + CrcBytes];
         Magic.CopyTo(bytes);
         BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(Magic.Length), asleep.Length);

@@ -15,6 +15,9 @@ namespace ActorBroker.Partitions;
 internal sealed record SleepingLog(
     LeaderEpoch Epoch, Offset Start, LeaderEpoch StartEpoch, Offset End, long OldestMs, long OldestBytes, long Bytes, bool IsNew)
 {
+    /// <summary>Records wait in it, and no message will come when they are due: it is closed only with its node, and opened with it.</summary>
+    public bool HasWaiting { get; init; }
+
     /// <summary>A partition that nobody has used.</summary>
     public static SleepingLog New(LeaderEpoch epoch) => new(epoch, Offset.Zero, LeaderEpoch.None, Offset.Zero, -1, 0, 0, IsNew: true);
 
@@ -23,7 +26,10 @@ internal sealed record SleepingLog(
     {
         var oldest = log.Oldest;
         return new SleepingLog(
-            epoch, log.Offsets.Start, log.EpochAt(log.Offsets.Start), log.Offsets.End, oldest?.NewestMs ?? -1, oldest?.Bytes ?? 0, log.SizeInBytes, IsNew: false);
+            epoch, log.Offsets.Start, log.EpochAt(log.Offsets.Start), log.Offsets.End, oldest?.NewestMs ?? -1, oldest?.Bytes ?? 0, log.SizeInBytes, IsNew: false)
+        {
+            HasWaiting = log.Waiting is not null,
+        };
     }
 
     /// <summary>Whether retention would delete the oldest segment, or might: opening the log tells.</summary>

@@ -18,13 +18,12 @@ internal static class BatchAdmission
     /// <param name="bytes">What the producer sent for the partition.</param>
     /// <param name="clock">The records' times are compared with it.</param>
     /// <param name="batch">Usable only when the answer is null.</param>
-    /// <param name="maxTimestamp">What <see cref="Correct"/> is to be given.</param>
+    /// <param name="times">The newest is what <see cref="Correct"/> is to be given.</param>
     /// <returns>Null: it may be appended.</returns>
     public static BatchRefusal? Check(
-        TopicPartition partition, TopicSettings topic, ReadOnlySpan<byte> bytes, TimeProvider clock, out BatchView batch, out long maxTimestamp)
+        TopicPartition partition, TopicSettings topic, ReadOnlySpan<byte> bytes, TimeProvider clock, out BatchView batch, out RecordTimes times)
     {
-        var error = BatchCheck.Check(bytes, topic.BatchBytesMax, out batch, out var times, topic.IsCompacted);
-        maxTimestamp = times.Newest;
+        var error = BatchCheck.Check(bytes, topic.BatchBytesMax, out batch, out times, topic.IsCompacted);
         return error != BatchError.None ? new BatchRefusal(error, $"{partition}: {Describe(error, bytes, topic)}")
             : topic.LogAppendTime ? CheckType(partition, batch)
             : CheckTimes(partition, topic, times, clock.GetUtcNow().ToUnixTimeMilliseconds());

@@ -44,6 +44,8 @@ internal sealed class LostLeaders
         public NodeId Leader => metadata.Leader;
 
         public IActorRef Controller => metadata.Controller;
+
+        public int? VersionOf(NodeId node) => metadata.VersionOf(node);
     }
 
     private sealed class SeenDirectory(PartitionDirectory directory, LostLeaders lost) : PartitionDirectory

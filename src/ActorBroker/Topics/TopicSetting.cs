@@ -2,6 +2,7 @@ using System.Collections.Frozen;
 using System.Collections.Immutable;
 using System.Globalization;
 using ActorBroker.Configuration;
+using ActorBroker.Messages.Delivery;
 
 namespace ActorBroker.Topics;
 
@@ -29,7 +30,8 @@ public sealed record TopicSetting(
     public const int BatchBytesMax = 100 * ByteSizes.MiB;
 
     /// <summary>All settings by name.</summary>
-    public static readonly FrozenDictionary<string, TopicSetting> All = Define().Concat(IdleTopicSettings.All()).ToFrozenDictionary(setting => setting.Name, StringComparer.Ordinal);
+    public static readonly FrozenDictionary<string, TopicSetting> All = Define().Concat(IdleTopicSettings.All()).Concat(DeliverySettings.All())
+        .ToFrozenDictionary(setting => setting.Name, StringComparer.Ordinal);
 
     /// <summary>It has no effect, whatever its value: see <see cref="IdleTopicSettings"/>.</summary>
     public bool IsIdle { get; init; }
@@ -49,6 +51,7 @@ public sealed record TopicSetting(
         "delete.retention.ms" or "min.compaction.lag.ms" or "max.compaction.lag.ms" => $"log.cleaner.{Name}",
         "min.cleanable.dirty.ratio" => "log.cleaner.min.cleanable.ratio",
         "min.insync.replicas" or "unclean.leader.election.enable" => Name,
+        _ when DeliverySettingNames.MakesWait(Name) => null,
         _ when Name.StartsWith("compression.", StringComparison.Ordinal) => Name,
         _ when Name.StartsWith("remote.", StringComparison.Ordinal) || Name.EndsWith(".throttled.replicas", StringComparison.Ordinal) => null,
         _ => $"log.{Name}",
@@ -158,7 +161,7 @@ public sealed record TopicSetting(
 
     private const long MillisecondsMax = 100L * 365 * 24 * 3600 * 1000;
 
-    private static TopicSetting Number(
+    internal static TopicSetting Number(
         string name, TopicSettingType type, long min, long max, string documentation, Func<TopicSettings, long, TopicSettings> apply, Func<TopicSettings, long> show)
     {
         return new TopicSetting(

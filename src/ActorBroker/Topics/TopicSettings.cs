@@ -98,6 +98,8 @@ public sealed record TopicSettings(
     /// <summary>Replicas that are copied at a limited rate, see <see cref="ReplicaList"/>.</summary>
     public string ThrottledFollowers { get; init; } = "";
 
+    public DeliverySettings Delivery { get; init; } = DeliverySettings.Default;
+
     /// <summary>Reads <c>broker.log</c>.</summary>
     public static TopicSettings ReadDefaults(SettingsReader at)
     {
@@ -119,7 +121,7 @@ public sealed record TopicSettings(
             InSyncMin: 1,
             ProducerExpiry: at.Duration("producer-expiry", TimeSpan.FromSeconds(1), TimeSpan.FromDays(365)));
         var named = at.Texts("defaults").ToImmutableDictionary(setting => setting.Name, setting => setting.Value);
-        return settings.Validate(named) is { } wrong ? throw new SettingsException("broker.log.defaults", $"broker.log.defaults: {wrong}") : settings.With(named);
+        return (settings.Validate(named) ?? DeliverySettings.WhyNotForAll(named)) is { } wrong ? throw new SettingsException("broker.log.defaults", $"broker.log.defaults: {wrong}") : settings.With(named);
     }
 
     /// <summary>These settings with what a topic was given in place of the defaults.</summary>
@@ -158,7 +160,7 @@ public sealed record TopicSettings(
 
         var (least, most) = (TopicSetting.All["min.compaction.lag.ms"], TopicSetting.All["max.compaction.lag.ms"]);
         var all = With(configs);
-        return all.CompactionLagMin <= (all.CompactionLagMax ?? TimeSpan.MaxValue) ? null
+        return all.CompactionLagMin <= (all.CompactionLagMax ?? TimeSpan.MaxValue) ? all.Delivery.WhatIsWrong(configs, all.IsCompacted)
             : $"{least.Name}={least.ValueOf(configs, all)} cannot be used with {most.Name}={most.ValueOf(configs, all)}: the least time must not be above the most.";
     }
 

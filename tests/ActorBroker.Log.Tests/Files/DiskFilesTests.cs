@@ -163,7 +163,7 @@ public sealed class DiskFilesTests : IDisposable
         Assert.Equal((false, LogFixture.At(51)), (log.Recovery.WasClean, log.Offsets.End));
         log.Dispose();
 
-        PartitionLog.Delete(_disk, folder);
+        LogFolders.Delete(_disk, folder);
         Assert.Empty(_disk.ListFolders(In("data")));
     }
 

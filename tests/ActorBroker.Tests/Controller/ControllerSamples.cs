@@ -54,6 +54,8 @@ internal static class ControllerSamples
         new TransactionCheckAnswered(5, 3),
         new TellPartitions("tx", 9, 7, IsCommitted: true, [1, 2, 3], [new TopicPartition("orders", 1)]),
         new WriteForNode("audit", 2, [1, 2]),
+        new PassDeadLetters(new Guid(1, 2, 3, new byte[8]), new TopicPartition("billing.dead-letters", 1), [1, 2]),
+        new DeadLettersPassed(new Guid(1, 2, 3, new byte[8]), "no leader"),
         new PartitionsTold("tx", 9, [new TopicPartition("orders", 1)]),
     ];
 

@@ -16,7 +16,7 @@ public static class Layers
         "ActorBroker.Configuration", "ActorBroker.Limits", "ActorBroker.Security", "ActorBroker.Observability",
         "ActorBroker.Topics", "ActorBroker.Storage", "ActorBroker.Replication", "ActorBroker.Cluster",
         "ActorBroker.Partitions", "ActorBroker.Membership", "ActorBroker.Controller",
-        "ActorBroker.Coordination", "ActorBroker.Groups", "ActorBroker.Transactions", "ActorBroker.Sessions", "ActorBroker.Testing",
+        "ActorBroker.Coordination", "ActorBroker.Groups", "ActorBroker.Transactions", "ActorBroker.Delays", "ActorBroker.Sessions", "ActorBroker.Testing",
     ];
 
     /// <summary>What a layer does without, besides.</summary>

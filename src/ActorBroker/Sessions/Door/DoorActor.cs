@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ActorBroker.Configuration;
 using ActorBroker.Controller;
+using ActorBroker.Delays;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Messages.Door;
@@ -222,6 +223,11 @@ internal sealed class DoorActor : ReceiveActor, IWithTimers
         }
 
         Check.That(BatchView.Read(batch, batch.Length, out var view) == BatchError.None);
+        if (!_isOwn && HasDelayed(call, route, view))
+        {
+            return;
+        }
+
         if (BatchAdmission.Recompress(call.Place, route.Settings, view, int.MaxValue, out var packed) is { } refusal)
         {
             call.Fail(refusal.Message, isRetriable: false, Self);
@@ -229,6 +235,30 @@ internal sealed class DoorActor : ReceiveActor, IWithTimers
         }
 
         route.Actor.Tell(new Append(Begin(call), packed ?? BatchLease.CopyOf(batch), Acks.All), Self);
+    }
+
+    /// <returns>False: the record does not wait, and is still to be appended.</returns>
+    private bool HasDelayed(DoorCall call, PartitionRoute route, BatchView batch)
+    {
+        if (BatchCheck.CheckRecords(batch, out var times) != BatchError.None || !DelayAdmission.MayWait(route.Settings, times))
+        {
+            return false;
+        }
+
+        var admission = new DelayAdmission(_node.Node, _node.Metadata, _node.TopicDefaults, _rights);
+        if (admission.Split(call.Place, route.Settings, batch, _node.Clock.GetUtcNow().ToUnixTimeMilliseconds(), int.MaxValue, out var split) is { } refusal)
+        {
+            call.Fail(refusal.Message, refusal.IsRetriable, Self);
+            return true;
+        }
+
+        if (split is not null)
+        {
+            call.IsDelayed = true;
+            route.Actor.Tell(new Append(Begin(call), BatchLease.CopyOf(split.Batch), Acks.All) { Held = split.Held, RecordsSent = split.Records }, Self);
+        }
+
+        return split is not null;
     }
 
     private void Fetch(DoorCall call, Read read, Offset from)
@@ -284,7 +314,7 @@ internal sealed class DoorActor : ReceiveActor, IWithTimers
                 EndCreation(call.Topic, each => each.Fail(refused.Message, refused.Error == ControllerError.NotAvailable, Self));
                 break;
             case Appended appended:
-                call.Client.Tell(new Produced(call.Topic, call.Place.Partition, appended.BaseOffset.Value, call.Correlation), Self);
+                call.Client.Tell(new Produced(call.Topic, call.Place.Partition, call.IsDelayed ? -1 : appended.BaseOffset.Value, call.Correlation), Self);
                 break;
             case AppendRefused refused:
                 call.Fail($"{call.Place}: {refused.Error}", refused.Error != AppendError.TooLargeForSegment, Self);

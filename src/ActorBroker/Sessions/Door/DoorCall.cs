@@ -32,6 +32,9 @@ internal sealed class DoorCall(IActorRef client, IDoorMessage message, bool isPa
     /// <summary>The partition has nothing to read yet, and keeps the question.</summary>
     public bool IsParked { get; set; }
 
+    /// <summary>Its record waits, and has no offset yet.</summary>
+    public bool IsDelayed { get; set; }
+
     /// <summary>As long as the question says.</summary>
     public bool HasWaited { get; set; }
 

@@ -1,4 +1,5 @@
 using ActorBroker.Cluster;
+using ActorBroker.Delays;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Log;
@@ -45,6 +46,7 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
         private readonly List<ProduceResponse.PartitionProduceResponse> _answers = [];
         private readonly List<SentBatch> _sent = new(1);
         private readonly ProduceResponse _response = new();
+        private HashSet<int>? _delayed;
         private string? _firstError;
         private string? _refusal;
 
@@ -90,7 +92,7 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
             var answer = _answers[part];
             if (reply is Appended appended)
             {
-                answer.BaseOffset = appended.BaseOffset.Value;
+                answer.BaseOffset = _delayed?.Contains(part) == true ? -1 : appended.BaseOffset.Value;
                 answer.LogAppendTimeMs = appended.LogAppendTime;
                 answer.LogStartOffset = appended.LogStart.Value;
                 Request.Sequences.End(_sent[part], isWritten: true);
@@ -112,7 +114,7 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
             var isAfterUnwritten = Request.Sequences.Begin(sent);
             _sent.Add(sent);
             var route = Request.Node.Partitions.FindLeader(partition);
-            var error = Admit(partition, route, records, answer, out var batch, out var message);
+            var error = Admit(partition, route, records, answer, out var batch, out var split, out var message);
             if (error != ErrorCode.None)
             {
                 Refuse(answer, error.OrElsewhere(Request.Node, partition), partition.ToString(), message);
@@ -121,7 +123,18 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
             }
 
             var part = _answers.Count - 1;
-            Ask(part, route!.Actor, new Append(Request.Part(part), batch!, (Acks)body.Acks) { IsAfterUnwritten = isAfterUnwritten, Transaction = TransactionOf(sent, batch!) });
+            if (split is not null)
+            {
+                (_delayed ??= []).Add(part);
+            }
+
+            Ask(part, route!.Actor, new Append(Request.Part(part), batch!, (Acks)body.Acks)
+            {
+                IsAfterUnwritten = isAfterUnwritten,
+                Transaction = TransactionOf(sent, batch!),
+                Held = split?.Held,
+                RecordsSent = split?.Records ?? 0,
+            });
         }
 
         /// <summary>Null: the batch is in none.</summary>
@@ -135,12 +148,12 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
             error == AppendError.InvalidTransaction && Request.Header.Version >= FirstVersionWithAbortable ? ErrorCode.TransactionAbortable : error.ToErrorCode();
 
         /// <param name="taken">What is to be appended; null: nothing.</param>
+        /// <param name="split">Null: no record of it waits.</param>
         private ErrorCode Admit(
             TopicPartition partition, PartitionRoute? route, ReadOnlyMemory<byte>? records, ProduceResponse.PartitionProduceResponse answer,
-            out BatchLease? taken, out string? message)
+            out BatchLease? taken, out SplitBatch? split, out string? message)
         {
-            taken = null;
-            message = null;
+            (taken, split, message) = (null, null, null);
             if (TopicNames.IsInternal(partition.Topic))
             {
                 message = $"{partition.Topic} is the broker's own topic";
@@ -170,7 +183,7 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
                 return ErrorCode.InvalidRecord;
             }
 
-            if (BatchAdmission.Check(partition, route.Settings, bytes.Span, Request.Node.Clock, out var batch, out var maxTimestamp) is { } refusal)
+            if (BatchAdmission.Check(partition, route.Settings, bytes.Span, Request.Node.Clock, out var batch, out var times) is { } refusal)
             {
                 return Refuse(refusal, answer, out message);
             }
@@ -186,7 +199,45 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
                 return ErrorCode.InvalidTxnState;
             }
 
-            if (BatchAdmission.Recompress(partition, route.Settings, batch, Request.RoomLeft, out taken) is { } tooLarge)
+            var error = DelayAdmission.MayWait(route.Settings, times) ? Split(partition, route.Settings, batch, answer, out split, out message) : ErrorCode.None;
+            return error != ErrorCode.None ? error : Take(partition, route.Settings, bytes, split, times.Newest, answer, out taken, out message);
+        }
+
+        private ErrorCode Split(
+            TopicPartition partition, TopicSettings topic, BatchView batch, ProduceResponse.PartitionProduceResponse answer, out SplitBatch? split, out string? message)
+        {
+            var node = Request.Node;
+            var admission = new DelayAdmission(node.Node, node.Metadata, node.TopicDefaults, Request.Login.Rights);
+            var refusal = admission.Split(partition, topic, batch, node.Clock.GetUtcNow().ToUnixTimeMilliseconds(), Request.RoomLeft, out split);
+            message = refusal?.Message;
+            if (refusal?.Record is { } record)
+            {
+                answer.RecordErrors.Add(new() { BatchIndex = record, BatchIndexErrorMessage = message });
+            }
+
+            if (refusal?.Error == ErrorCode.TopicAuthorizationFailed)
+            {
+                Request.Audit(nameof(ApiKey.Produce), partition.Topic, message);
+            }
+
+            return refusal?.Error ?? ErrorCode.None;
+        }
+
+        /// <summary>Makes the broker's own copy of a batch that has passed all checks.</summary>
+        private ErrorCode Take(
+            TopicPartition partition, TopicSettings topic, ReadOnlyMemory<byte> bytes, SplitBatch? split, long maxTimestamp,
+            ProduceResponse.PartitionProduceResponse answer, out BatchLease? taken, out string? message)
+        {
+            message = null;
+            if (split is not null)
+            {
+                taken = BatchLease.CopyOf(split.Batch);
+                Request.HoldMore(split.Batch.Length + (split.Held?.Length ?? 0));
+                return ErrorCode.None;
+            }
+
+            Check.That(BatchView.ReadHeader(bytes.Span, bytes.Length, out var batch) == BatchError.None);
+            if (BatchAdmission.Recompress(partition, topic, batch, Request.RoomLeft, out taken) is { } tooLarge)
             {
                 return Refuse(tooLarge, answer, out message);
             }
@@ -200,7 +251,7 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
                 Request.HoldMore(taken.Length);
             }
 
-            BatchAdmission.Correct(route.Settings, taken, maxTimestamp);
+            BatchAdmission.Correct(topic, taken, maxTimestamp);
             return ErrorCode.None;
         }
 

@@ -1,0 +1,28 @@
+using ActorBroker.Log.Files;
+
+namespace ActorBroker.Log;
+
+/// <summary>The folders of logs that are not open.</summary>
+public static class LogFolders
+{
+    /// <summary>Deletes a closed log with its folder. The folder is renamed first, so that a crash leaves it whole or gone, never half;
+    /// what a crash leaves of it, <see cref="DeleteLeftovers"/> clears away.</summary>
+    public static void Delete(ILogFiles files, string folder)
+    {
+        if (!files.FolderExists(folder)) return;
+        var doomed = FolderName.WithEnding(folder, SegmentFileName.DeletedSuffix);
+        files.DeleteFolder(doomed);
+        files.Rename(folder, doomed);
+        if (Path.GetDirectoryName(folder) is { Length: > 0 } parent) files.FlushFolder(parent);
+        files.DeleteFolder(doomed);
+    }
+
+    /// <summary>Deletes the folders under <paramref name="parent"/> whose deletion a crash interrupted; for the start of a node.</summary>
+    public static void DeleteLeftovers(ILogFiles files, string parent)
+    {
+        foreach (var name in files.ListFolders(parent))
+        {
+            if (name.EndsWith(SegmentFileName.DeletedSuffix, StringComparison.Ordinal)) files.DeleteFolder(Path.Combine(parent, name));
+        }
+    }
+}

@@ -1,0 +1,22 @@
+using System.Runtime.InteropServices;
+
+namespace ActorBroker.Log;
+
+/// <summary>What the index knows of a record that waits: 40 bytes, which go into its files as they are in memory. Ordered by when they are due, then as they were written.</summary>
+/// <param name="DueMs">Since 1970.</param>
+/// <param name="Batch">Offset of the batch that holds it.</param>
+/// <param name="Since">Offset at which it began to wait: of its batch, or of the marker that committed it.</param>
+/// <param name="At">Where its entry begins in the batch, in bytes.</param>
+/// <param name="Length">Of its entry, in bytes.</param>
+/// <param name="BatchPosition">Where the batch was in its segment; compaction moves it.</param>
+/// <param name="Crc">Of its entry.</param>
+[StructLayout(LayoutKind.Sequential)]
+internal readonly record struct WaitingRecord(long DueMs, long Batch, long Since, int At, int Length, int BatchPosition, uint Crc) : IComparable<WaitingRecord>
+{
+    public const int Bytes = 40;
+
+    public int CompareTo(WaitingRecord other) =>
+        DueMs != other.DueMs ? DueMs.CompareTo(other.DueMs)
+        : Batch != other.Batch ? Batch.CompareTo(other.Batch)
+        : At.CompareTo(other.At);
+}

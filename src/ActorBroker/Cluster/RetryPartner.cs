@@ -1,0 +1,23 @@
+using ActorBroker.Messages.Delivery;
+using ActorBroker.Topics;
+
+namespace ActorBroker.Cluster;
+
+/// <summary>The dead-letter topic without which a retry topic would have to drop records.</summary>
+internal static class RetryPartner
+{
+    /// <summary>Why a topic cannot be a retry topic now; null: it can.</summary>
+    /// <param name="defaults">Of the node's file.</param>
+    public static string? WhyNot(string retryTopic, ClusterImage image, TopicSettings defaults)
+    {
+        if (RetryTopics.GroupOf(retryTopic) is not { } group)
+        {
+            return $"{DeliverySettingNames.RetryDelays} is for the retry topic of a group, whose name is GROUP{RetryTopics.RetrySuffix}.";
+        }
+
+        var name = RetryTopics.DeadLettersOf(group);
+        return image.Topic(name) is not { } partner ? $"its partner {name} does not exist, where records go after the last attempt: create that topic."
+            : defaults.With(image.TopicDefaults).With(partner.Configs).IsCompacted ? $"its partner {name} is compacted, and would lose dead letters: set its cleanup.policy to delete."
+            : null;
+    }
+}

@@ -1,0 +1,109 @@
+using ActorBroker.Cluster;
+using ActorBroker.Controller;
+using ActorBroker.Log;
+using ActorBroker.Messages;
+using ActorBroker.Messages.Delivery;
+using ActorBroker.Partitions;
+using ActorBroker.Topics;
+using Akka.Actor;
+
+namespace ActorBroker.Delays;
+
+/// <summary>Carries dead letters from the partitions of retry topics on this node to those of their partners, wherever these are led.</summary>
+/// <remarks>It keeps nothing that could not be lost: a partition sends its batch until it hears that it is committed, and has one under way at a time.</remarks>
+internal sealed class DeadLettersActor : ReceiveActor, IWithTimers
+{
+    /// <summary>Who waits for an answer is forgotten after so long.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+
+    private readonly NodeId _node;
+    private readonly TopicSettings _defaults;
+    private readonly IClusterMetadata _metadata;
+    private readonly PartitionDirectory _directory;
+    private readonly Func<Guid> _newId;
+
+    /// <summary>How to answer: by the number of an append here, or by the id of a letter to another node.</summary>
+    private readonly Dictionary<object, Action<string?>> _calls = [];
+    private long _appends;
+
+    /// <param name="defaults">Of the node's file.</param>
+    public DeadLettersActor(NodeId node, TopicSettings defaults, IClusterMetadata metadata, PartitionDirectory directory, Func<Guid> newId)
+    {
+        (_node, _defaults, _metadata, _directory, _newId) = (node, defaults, metadata, directory, newId);
+        Receive<WriteDeadLetters>(OnWrite);
+        Receive<PassDeadLetters>(OnPass);
+        Receive<DeadLettersPassed>(passed => Answer(passed.Call, passed.Problem));
+        Receive<Appended>(appended => Answer(appended.Id, null));
+        Receive<AppendRefused>(refused => Answer(refused.Id, $"the dead-letter topic refuses them: {refused.Error}"));
+        Receive<CallExpired>(expired => _calls.Remove(expired.Call));
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    private void OnWrite(WriteDeadLetters command)
+    {
+        var (partition, image) = (Sender, _metadata.Current);
+        void Reply(string? problem) => partition.Tell(new DeadLettersWritten(command.Batch, problem));
+        if (RetryPartner.WhyNot(command.From.Topic, image, _defaults) is { } reason)
+        {
+            Reply(reason);
+            return;
+        }
+
+        var topic = image.Topic(RetryTopics.DeadLettersOf(RetryTopics.GroupOf(command.From.Topic)!))!;
+        var to = new TopicPartition(topic.Name, command.From.Partition % topic.Partitions.Length);
+        var (leader, _) = _directory.LeaderOf(image, topic, topic.Partitions[to.Partition], _node);
+        if (leader == _node || leader == NodeId.None)
+        {
+            AppendHere(to, command.Batch, Reply);
+        }
+        else
+        {
+            _metadata.Controller.Tell(new TellNode(leader, new PassDeadLetters(Begin(_newId(), Reply), to, command.Batch)));
+        }
+    }
+
+    private void OnPass(PassDeadLetters command)
+    {
+        var node = Sender;
+        void Reply(string? problem) => node.Tell(new DeadLettersPassed(command.Call, problem));
+        if (BatchCheck.Check(command.Batch, int.MaxValue, out _) is var error and not BatchError.None)
+        {
+            Reply($"the batch came damaged to node {_node}: {error}");
+            return;
+        }
+
+        AppendHere(command.To, command.Batch, Reply);
+    }
+
+    private void AppendHere(TopicPartition to, byte[] batch, Action<string?> reply)
+    {
+        if (_directory.FindLeader(to) is { } leader)
+        {
+            leader.Actor.Tell(new Append(Begin(new RequestId(++_appends, 0), reply), BatchLease.CopyOf(batch), Acks.All), Self);
+        }
+        else
+        {
+            reply($"{to} has no leader now");
+        }
+    }
+
+    private T Begin<T>(T call, Action<string?> reply)
+        where T : notnull
+    {
+        _calls.Add(call, reply);
+        Timers.StartSingleTimer(call, new CallExpired(call), Patience);
+        return call;
+    }
+
+    private void Answer(object call, string? problem)
+    {
+        if (_calls.Remove(call, out var reply))
+        {
+            Timers.Cancel(call);
+            reply(problem);
+        }
+    }
+
+    private sealed record CallExpired(object Call);
+}

@@ -1,0 +1,117 @@
+using ActorBroker.Cluster;
+using ActorBroker.Kafka;
+using ActorBroker.Log;
+using ActorBroker.Messages;
+using ActorBroker.Messages.Delivery;
+using ActorBroker.Security.Access;
+using ActorBroker.Topics;
+
+namespace ActorBroker.Delays;
+
+/// <summary>Takes the records that are to wait out of a producer's batch, whichever door it came through.</summary>
+/// <param name="defaults">Of the node's file.</param>
+/// <param name="rights">Of the producer.</param>
+internal readonly struct DelayAdmission(NodeId self, IClusterMetadata metadata, TopicSettings defaults, ClientRights rights)
+{
+    /// <summary>Records wait unpacked. A batch may hold so much of them, or what its topic allows a batch, if that is more.</summary>
+    private const int HeldBytesMax = 16 * ByteSizes.MiB;
+
+    /// <summary>False for nearly all batches, which cost nothing more.</summary>
+    public static bool MayWait(TopicSettings topic, in RecordTimes times) => times.MayAskForDelay || topic.Delivery.DelayMs > 0 || topic.Delivery.IsRetry;
+
+    /// <param name="batch">Has passed <see cref="BatchCheck"/>.</param>
+    /// <param name="nowMs">Since 1970.</param>
+    /// <param name="roomBytes">What there is memory for.</param>
+    /// <param name="split">Null: no record waits, or the batch is refused.</param>
+    /// <returns>Null: it may be appended.</returns>
+    public DelayRefusal? Split(TopicPartition partition, TopicSettings topic, BatchView batch, long nowMs, int roomBytes, out SplitBatch? split)
+    {
+        split = null;
+        if (topic.Delivery.IsRetry && WhyNoRetry(partition) is { } noRetry)
+        {
+            return noRetry;
+        }
+
+        using var records = new RecordReader(batch);
+        if (topic.Delivery is { DelayMs: 0, IsRetry: false } && !DeliveryWishes.AreIn(records))
+        {
+            return null;    // something looked like a header of ours
+        }
+
+        var bytesMax = Math.Min(Math.Max(HeldBytesMax, topic.BatchBytesMax), roomBytes);
+        var (rules, held, rest) = (new DeliveryRules(partition.Topic, topic.Delivery, nowMs), new HeldBatchWriter(batch), BatchWriter.Like(batch));
+        (rest.Codec, rest.DeleteHorizon) = (topic.Compression ?? batch.Codec, null);
+        foreach (var record in records)
+        {
+            if (rules.Judge(record, out var hold) is { } reason)
+            {
+                return new DelayRefusal(ErrorCode.InvalidRecord, $"{partition}: record {record.OffsetDelta} of the batch {reason}", record.OffsetDelta);
+            }
+
+            if ((long)held.SizeInBytes + rest.SizeInBytes + record.SizeInBytes > bytesMax)
+            {
+                return new DelayRefusal(ErrorCode.MessageTooLarge, $"{partition}: a batch with delayed records holds more than {bytesMax} bytes when it is unpacked; send smaller ones");
+            }
+
+            if (hold is { } waits)
+            {
+                held.Add(waits, record, rules.Headers);
+            }
+            else
+            {
+                rest.Add(record);
+            }
+        }
+
+        if (WhyNotYet(partition) is { } notYet)
+        {
+            return notYet;
+        }
+
+        split = Join(held, rest, batch, nowMs);
+        return null;
+    }
+
+    private static SplitBatch Join(HeldBatchWriter held, BatchWriter rest, BatchView sent, long nowMs)
+    {
+        if (rest.Count == 0)
+        {
+            (rest.Codec, rest.MaxTimestamp) = (CompressionCodec.None, nowMs);
+        }
+
+        return rest.Count == 0 && sent.ProducerId < 0
+            ? new SplitBatch(held.ToArray(isFollowed: false, nowMs), null, sent.RecordCount)
+            : new SplitBatch(rest.ToArray(), held.ToArray(isFollowed: true, nowMs), sent.RecordCount);
+    }
+
+    /// <summary>What is written to a retry topic may end in its partner, so that the producer needs the right for that one, too.</summary>
+    private DelayRefusal? WhyNoRetry(TopicPartition partition)
+    {
+        var partner = RetryTopics.DeadLettersOf(RetryTopics.GroupOf(partition.Topic) ?? "");
+        return !rights.Allows(AccessOperation.Write, ResourceKind.Topic, partner)
+                ? new DelayRefusal(ErrorCode.TopicAuthorizationFailed, $"{rights.User} is not allowed to: Write Topic {partner}, where records of {partition.Topic} go after the last attempt")
+            : RetryPartner.WhyNot(partition.Topic, metadata.Current, defaults) is { } reason ? new DelayRefusal(ErrorCode.InvalidRecord, $"{partition}: {reason}")
+            : null;
+    }
+
+    /// <summary>An older node would copy the records, and never release them when it leads.</summary>
+    private DelayRefusal? WhyNotYet(TopicPartition partition)
+    {
+        var image = metadata.Current;
+        foreach (var node in image.OnlineNodes)
+        {
+            var version = node.Id == self ? MetadataState.EventsVersion : metadata.VersionOf(node.Id);
+            if (version < MetadataState.DeliverySince)
+            {
+                return new DelayRefusal(ErrorCode.InvalidRecord, $"{partition}: node {node.Id} runs an older version of the broker, which knows no delays: upgrade all nodes first");
+            }
+
+            if (version is null && image.Partition(partition)?.Replicas.Contains(node.Id) == true)
+            {
+                return new DelayRefusal(ErrorCode.NotEnoughReplicas, $"{partition}: node {node.Id} has not been met yet, and may know no delays");
+            }
+        }
+
+        return null;
+    }
+}

@@ -1,0 +1,160 @@
+using System.Globalization;
+using System.Text;
+using ActorBroker.Log;
+using ActorBroker.Messages.Delivery;
+using ActorBroker.Topics;
+using static ActorBroker.Delays.DeliveryWishes;
+
+namespace ActorBroker.Delays;
+
+/// <summary>Decides of each record of a batch whether it waits, for how long, where it goes then and with which headers. No clock, no I/O; allocates nothing for a record
+/// that it takes.</summary>
+internal sealed class DeliveryRules
+{
+    private static readonly byte[] ReasonName = Utf8(DeadLetterHeaders.Reason);
+    private static readonly byte[] OriginName = Utf8(DeadLetterHeaders.Origin);
+    private static readonly byte[] TriesName = Utf8(DeadLetterHeaders.Attempt);
+    private static readonly byte[] TimeName = Utf8(DeadLetterHeaders.Time);
+    private static readonly byte[] ExceptionName = Utf8(DeadLetterHeaders.Exception);
+    private static readonly byte[] DeadLetterPrefix = Utf8(DeadLetterHeaders.Prefix);
+
+    private readonly string _topic;
+    private readonly DeliverySettings _settings;
+    private readonly long _nowMs;
+    private readonly long[] _retryDelaysMs = [];
+    private readonly byte[] _group = [];
+    private readonly byte[] _topicName = [];
+    private bool _isDeadLetter;
+
+    /// <param name="nowMs">Since 1970.</param>
+    public DeliveryRules(string topic, DeliverySettings settings, long nowMs)
+    {
+        (_topic, _settings, _nowMs, Headers) = (topic, settings, nowMs, new HeaderChange(IsDropped));
+        if (settings.IsRetry)
+        {
+            (_retryDelaysMs, _group, _topicName) = (settings.RetryDelaysMs(), Utf8(RetryTopics.GroupOf(topic)!), Utf8(topic));
+        }
+    }
+
+    private delegate bool Parser(ReadOnlySpan<char> text, out long ms);
+
+    /// <summary>What becomes of the headers of the record that was judged last, if it waits.</summary>
+    public HeaderChange Headers { get; }
+
+    /// <param name="hold">Null: it does not wait.</param>
+    /// <returns>Why it is refused, to follow "the record"; null: it is not.</returns>
+    public string? Judge(Record record, out Hold? hold)
+    {
+        (hold, _isDeadLetter) = (null, false);
+        var wishes = new DeliveryWishes(record);
+        if (ReadTimes(wishes, out var atMs, out var afterMs) is { } wrong)
+        {
+            return wrong;
+        }
+
+        if (wishes.Cancels && record.Key.IsNull)
+        {
+            return $"has {DeliveryHeaders.Cancel} and no key: records are cancelled by their key";
+        }
+
+        var asked = new Hold(Destination.Partition, atMs, Math.Max(afterMs, _settings.DelayMs), wishes.Cancels);
+        if (wishes is { Cancels: true, HasTime: false })
+        {
+            hold = asked with { Destination = Destination.Nowhere };
+        }
+        else if (_settings.IsRetry)
+        {
+            return JudgeRetry(wishes, asked, out hold);
+        }
+        else if (wishes.HasTime || _settings.DelayMs > 0)
+        {
+            hold = asked;
+        }
+
+        return null;
+    }
+
+    private string? ReadTimes(in DeliveryWishes wishes, out long atMs, out long afterMs)
+    {
+        var isTime = TryParse(wishes.At, DeliveryTimes.TryParseTime, out atMs);
+        var isDuration = TryParse(wishes.After, DeliveryTimes.TryParseDuration, out afterMs);
+        return !isTime ? $"has {DeliveryHeaders.At}={Shown(wishes.At)}: it must be milliseconds since 1970, or a time with its zone, as in 2026-12-24T18:00:00Z"
+            : !isDuration ? $"has {DeliveryHeaders.After}={Shown(wishes.After)}: it must be milliseconds, or a whole number with ms, s, m, h or d, as in 30s"
+            : afterMs > _settings.DelayMaxMs ? TooLong(DeliveryHeaders.After, wishes.After)
+            : atMs - _nowMs > _settings.DelayMaxMs ? TooLong(DeliveryHeaders.At, wishes.At)
+            : null;
+    }
+
+    private string TooLong(string name, NullableBytes value) =>
+        $"has {name}={Shown(value)}, and may wait {DeliveryTimes.Format(_settings.DelayMaxMs)} at most ({DeliverySettingNames.DelayMax}); the broker's clock says {_nowMs}";
+
+    private string? JudgeRetry(in DeliveryWishes wishes, Hold asked, out Hold? hold)
+    {
+        hold = null;
+        var attempt = 0;
+        if (!wishes.Attempt.IsNull && (!int.TryParse(wishes.Attempt.Span, NumberStyles.None, CultureInfo.InvariantCulture, out attempt) || attempt == int.MaxValue))
+        {
+            return $"has {RetryHeaders.Attempt}={Shown(wishes.Attempt)}: it must be the number that the broker gave it, or missing";
+        }
+
+        if (wishes.DeadLetterOf.Span.SequenceEqual(_group))
+        {
+            return $"is a dead letter of this group, and would go round for ever between it and {_topic}: to replay it, take off its {DeadLetterHeaders.Prefix}* headers";
+        }
+
+        if (wishes.GivesUp || attempt >= _retryDelaysMs.Length)
+        {
+            MakeDeadLetter(wishes, attempt + 1);
+            hold = new Hold(Destination.DeadLetters, 0, 0, asked.Cancels);
+        }
+        else
+        {
+            AddHeader(AttemptName, attempt + 1, default);
+            hold = wishes.HasTime ? asked : asked with { AfterMs = Math.Max(asked.AfterMs, _retryDelaysMs[attempt]) };
+        }
+
+        return null;
+    }
+
+    private void MakeDeadLetter(in DeliveryWishes wishes, int tries)
+    {
+        _isDeadLetter = true;
+        Headers.Add(ReasonName, !wishes.Reason.IsNull ? wishes.Reason.Span : wishes.GivesUp ? "given up by its consumer"u8 : "no attempt is left"u8);
+        Headers.Add(OriginName, wishes.Origin.IsNull ? _topicName : wishes.Origin.Span);
+        AddHeader(TriesName, tries, default);
+        AddHeader(TimeName, DateTimeOffset.FromUnixTimeMilliseconds(_nowMs), "O");
+        if (!wishes.Exception.IsNull)
+        {
+            Headers.Add(ExceptionName, wishes.Exception);
+        }
+
+        Headers.Add(GroupName, _group);
+    }
+
+    private void AddHeader<T>(byte[] name, T value, ReadOnlySpan<char> format)
+        where T : IUtf8SpanFormattable
+    {
+        Span<byte> text = stackalloc byte[DeliveryTimes.LengthMax];
+        Check.That(value.TryFormat(text, out var length, format, CultureInfo.InvariantCulture));
+        Headers.Add(name, text[..length]);
+    }
+
+    /// <summary>A dead letter of another group that is given up again says why it was this time.</summary>
+    private bool IsDropped(ReadOnlySpan<byte> name) =>
+        IsOfDelay(name) || (_isDeadLetter ? IsOfRetry(name) || name.StartsWith(DeadLetterPrefix) : _settings.IsRetry && name.SequenceEqual(AttemptName));
+
+    /// <param name="ms">0 where the header is missing.</param>
+    private static bool TryParse(NullableBytes value, Parser parse, out long ms)
+    {
+        ms = 0;
+        Span<char> text = stackalloc char[DeliveryTimes.LengthMax];
+        return value.IsNull || (Encoding.UTF8.TryGetChars(value.Span, text, out var length) && parse(text[..length], out ms));
+    }
+
+    /// <summary>For a message, and so for the node's log: it may be anything.</summary>
+    private static string Shown(NullableBytes value)
+    {
+        var shown = value.Span[..Math.Min(value.Span.Length, DeliveryTimes.LengthMax)].ToArray();
+        return $"'{string.Concat(shown.Select(each => each is >= 0x20 and < 0x7f ? (char)each : '?'))}{(shown.Length < value.Span.Length ? "…" : "")}'";
+    }
+}

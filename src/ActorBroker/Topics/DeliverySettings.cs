@@ -1,0 +1,87 @@
+using System.Collections.Immutable;
+using System.Globalization;
+using ActorBroker.Messages.Delivery;
+using static ActorBroker.Messages.Delivery.DeliverySettingNames;
+
+namespace ActorBroker.Topics;
+
+/// <summary>How long the records of a topic wait, and how a retry topic deals with those that are handed back.</summary>
+/// <param name="DelayMs">Every record waits so long at least.</param>
+/// <param name="DelayMaxMs">No record may ask for more.</param>
+/// <param name="Delays">Before each attempt, as <see cref="RetryDelays"/> has them; empty: it is no retry topic.</param>
+/// <param name="Attempts">How often a record comes again; null: once for each delay.</param>
+/// <param name="Backoff">Each delay behind the last one is so many times the one before.</param>
+public sealed record DeliverySettings(long DelayMs, long DelayMaxMs, string Delays, int? Attempts, double Backoff)
+{
+    /// <summary>See <see cref="TopicSetting.Since"/>.</summary>
+    public const int Since = 7;
+
+    private const long DayMs = 24 * 3600 * 1000;
+    private const long DelayLimitMs = 366 * DayMs;
+    private const int AttemptsMax = 1000;
+    private const int BackoffMax = 100;
+
+    /// <summary>The longest delay is the usual retention, since a log is kept from its oldest waiting record on.</summary>
+    public static readonly DeliverySettings Default = new(0, 7 * DayMs, "", null, 1);
+
+    public bool IsRetry => Delays.Length > 0;
+
+    /// <summary>The delay in ms before each time that a record comes again.</summary>
+    public long[] RetryDelaysMs()
+    {
+        var given = ParseDelays(Delays) ?? [];
+        var all = new long[given.Length == 0 ? 0 : Attempts ?? given.Length];
+        for (var i = 0; i < all.Length; i++)
+        {
+            all[i] = (long)Math.Min(DelayMaxMs, i < given.Length ? given[i] : all[i - 1] * Backoff);
+        }
+
+        return all;
+    }
+
+    /// <summary>Why these cannot be the defaults of all topics, nor the settings of the broker's own; null: they can.</summary>
+    internal static string? WhyNotForAll(ImmutableDictionary<string, string> configs) =>
+        configs.Keys.Where(MakesWait).Order(StringComparer.Ordinal).FirstOrDefault() is { } name ? $"{name} can only be set for a single topic, and for none of the broker's own." : null;
+
+    internal static IEnumerable<TopicSetting> All() => Define().Select(setting => setting with { Since = Since });
+
+    /// <summary>What does not go together; null when all does.</summary>
+    /// <param name="configs">What the topic was given.</param>
+    internal string? WhatIsWrong(ImmutableDictionary<string, string> configs, bool isCompacted) =>
+        DelayMs > DelayMaxMs ? $"{Delay}={DelayMs} is above {DelayMax}={DelayMaxMs}: lower the one, or raise the other."
+        : ParseDelays(Delays)?.Max() > DelayMaxMs ? $"{RetryDelays}={Delays} has a delay above {DelayMax}={DelayMaxMs}: lower the one, or raise the other."
+        : !IsRetry && (configs.ContainsKey(RetryAttempts) || configs.ContainsKey(RetryBackoff)) ? $"{RetryAttempts} and {RetryBackoff} need {RetryDelays}, as in {RetryDelays}=1s,30s,5m."
+        : IsRetry && isCompacted ? $"{RetryDelays} cannot be used with cleanup.policy=compact: a record that is to be retried would vanish behind another one of its key."
+        : null;
+
+    private static IEnumerable<TopicSetting> Define()
+    {
+        yield return Duration(Delay, "Every record becomes visible so long after it was written, at the earliest.", (s, v) => s with { DelayMs = v }, s => s.DelayMs);
+        yield return Duration(DelayMax, "A record that asks for a longer delay is refused.", (s, v) => s with { DelayMaxMs = v }, s => s.DelayMaxMs);
+        yield return new TopicSetting(
+            RetryDelays, TopicSettingType.List, $"it must be a list of at most {AttemptsMax} durations, as in 1s,30s,5m",
+            "Makes GROUP.retry the group's retry topic: how long a record waits that is handed back, before each attempt.",
+            (s, v) => ParseDelays(v) is null ? null : s with { Delivery = s.Delivery with { Delays = v } }, s => s.Delivery.Delays);
+        yield return TopicSetting.Number(
+            RetryAttempts, TopicSettingType.Int, 0, AttemptsMax, "How often a record comes again before it goes to GROUP.dead-letters; by default once for each of retry.delays.",
+            (s, v) => s with { Delivery = s.Delivery with { Attempts = (int)v } }, s => s.Delivery.RetryDelaysMs().Length);
+        yield return new TopicSetting(
+            RetryBackoff, TopicSettingType.Double, $"it must be a number from 1 to {BackoffMax}", "Behind the last of retry.delays, each delay is so many times the one before.",
+            (s, v) => double.TryParse(v, NumberStyles.Float, CultureInfo.InvariantCulture, out var factor) && factor is >= 1 and <= BackoffMax
+                ? s with { Delivery = s.Delivery with { Backoff = factor } }
+                : null,
+            s => s.Delivery.Backoff.ToString(CultureInfo.InvariantCulture));
+    }
+
+    private static TopicSetting Duration(string name, string documentation, Func<DeliverySettings, long, DeliverySettings> apply, Func<DeliverySettings, long> show) => new(
+        name, TopicSettingType.Long, $"it must be milliseconds, or a duration such as 30s, up to {DeliveryTimes.Format(DelayLimitMs)}", documentation,
+        (settings, text) => DeliveryTimes.TryParseDuration(text, out var ms) && ms <= DelayLimitMs ? settings with { Delivery = apply(settings.Delivery, ms) } : null,
+        settings => show(settings.Delivery).ToString(CultureInfo.InvariantCulture));
+
+    /// <returns>Null: it is no list of delays.</returns>
+    private static long[]? ParseDelays(string text)
+    {
+        var delays = Array.ConvertAll(text.Split(',', AttemptsMax, StringSplitOptions.TrimEntries), each => DeliveryTimes.TryParseDuration(each, out var ms) ? ms : -1);
+        return delays.Contains(-1) ? null : delays;
+    }
+}

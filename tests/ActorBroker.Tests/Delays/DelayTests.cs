@@ -1,0 +1,206 @@
+using System.Globalization;
+using ActorBroker.Kafka;
+using ActorBroker.Kafka.Messages;
+using ActorBroker.Log;
+using ActorBroker.Messages.Door;
+using ActorBroker.Tests.Observability;
+using ActorBroker.Tests.Support;
+using ActorBroker.Tests.Transactions;
+using Akka.Actor;
+
+namespace ActorBroker.Tests.Delays;
+
+/// <summary>Records that become visible when their time has come.</summary>
+[Collection(nameof(DeliveryNode))]
+public sealed class DelayTests(DeliveryNode at)
+{
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+
+    [Fact]
+    public async Task Records_come_in_the_order_of_their_times_as_they_were_sent_without_the_headers_that_delayed_them()
+    {
+        await at.Client.CreateTopicAsync("times");
+        var sentMs = at.NowMs;
+        var iso = DateTimeOffset.FromUnixTimeMilliseconds(sentMs + 20_000).ToOffset(TimeSpan.FromHours(2)).ToString("yyyy-MM-dd'T'HH:mm:ss.fffzzz", CultureInfo.InvariantCulture);
+
+        Assert.Equal(-1, await at.SendAsync("times", "a:third x=1 deliver-after=30s y", $"second deliver-at={iso}", $"first deliver-at={sentMs + 10_000} deliver-after=5"));
+        at.Pass((10 * Second) - TimeSpan.FromMilliseconds(1));
+        Assert.Empty(await at.TextsAsync("times"));
+        at.Pass(TimeSpan.FromMilliseconds(1));
+        Assert.Equal(["first"], await at.TextsAsync("times"));
+        at.Pass(20 * Second);
+
+        Assert.Equal(["first", "second", "a:third x=1 y"], await at.TextsAsync("times"));
+        Assert.All(await at.DueAsync("times"), record => Assert.Equal(sentMs, record.TimestampMs));
+    }
+
+    [Theory]
+    [InlineData(CompressionCodec.None)]
+    [InlineData(CompressionCodec.Gzip)]
+    [InlineData(CompressionCodec.Zstd)]
+    public async Task The_others_of_a_batch_keep_their_place_and_a_batch_that_is_sent_again_is_written_once(CompressionCodec codec)
+    {
+        var topic = $"mixed-{codec}";
+        await at.Client.CreateTopicAsync(topic);
+        string[][] sent = [["a", "late-1 deliver-after=1s", "b"], ["late-2 deliver-after=1s"], ["c"], ["d", "late-3 deliver-after=1s"], ["late-4 deliver-after=1s"]];
+        var batches = sent.Select((records, i) =>
+            at.Batch(new BatchWriter { Codec = codec, ProducerId = 7, ProducerEpoch = 0, BaseSequence = sent[..i].Sum(before => before.Length) }, records)).ToArray();
+
+        foreach (var (batch, i) in batches.Concat(batches).Select((batch, i) => (batch, i % sent.Length)))
+        {
+            var answer = await at.Client.ProduceBatchAsync(topic, 0, batch);
+            Assert.Equal((0, i != 2), (answer.ErrorCode, answer.BaseOffset == -1));
+        }
+
+        var gap = await at.Client.ProduceBatchAsync(topic, 0, at.Batch(new BatchWriter { ProducerId = 7, ProducerEpoch = 0, BaseSequence = 9 }, "never deliver-after=0"));
+        Assert.Equal(ErrorCode.OutOfOrderSequenceNumber, (ErrorCode)gap.ErrorCode);
+        at.Pass(Second);
+        Assert.Equal(["a", "b", "c", "d", "late-1", "late-2", "late-3", "late-4"], await at.TextsAsync(topic));
+    }
+
+    [Fact]
+    public async Task A_header_is_found_wherever_unpacking_cuts_the_batch_and_what_only_looks_like_one_delays_nothing()
+    {
+        await at.Client.CreateTopicAsync("cut");
+        Assert.Equal(0, await at.SendAsync("cut", "deliver-at deliver-to=me note=deliver-after"));
+        for (var length = (128 * 1024) - 30; length < 128 * 1024; length++)
+        {
+            var batch = at.Batch(new BatchWriter { Codec = CompressionCodec.Gzip }, $"{new string('v', length)} deliver-after=1d");
+            Assert.Equal(-1, (await at.Client.ProduceBatchAsync("cut", 0, batch)).BaseOffset);
+        }
+    }
+
+    [Fact]
+    public async Task A_topic_delays_all_its_records_and_a_header_only_makes_it_longer()
+    {
+        await at.Client.CreateTopicAsync("slow", 1, ("delivery.delay.ms", "5s"), ("message.timestamp.type", "LogAppendTime"));
+        await at.SendAsync("slow", "last deliver-after=6s", "plain", "hasty deliver-after=0");
+        at.Pass(5 * Second);
+
+        Assert.Equal(["plain", "hasty"], await at.AwaitAsync("slow", 2));
+        Assert.All(await at.Node.ReadAsync("slow"), record => Assert.Equal(at.NowMs, record.TimestampMs));
+        at.Pass(Second);
+        Assert.Equal(["plain", "hasty", "last"], await at.AwaitAsync("slow", 3));
+    }
+
+    [Fact]
+    public async Task A_cancellation_takes_the_earlier_records_of_its_key_and_no_others_and_all_is_counted()
+    {
+        using var meter = new MeterReading(DeliveryNode.Id);
+        await at.Client.CreateTopicAsync("timeouts");
+        await at.SendAsync("timeouts", "a:1 deliver-after=1s", "b:1 deliver-after=1s", "c:1 deliver-after=1s", "a:2 deliver-after=2s");
+        await at.SendAsync("timeouts", "a:- deliver-cancel", "a:3 deliver-after=3s", "c:2 deliver-cancel deliver-after=4s", "d:1 deliver-after=1s", "d:- deliver-cancel=yes");
+        await Eventually.GetAsync(meter.Read, seen => seen.GetValueOrDefault("delivery.waiting timeouts 0") == 7);
+        at.Pass(4 * Second);
+
+        Assert.Equal(["b:1", "a:3", "c:2"], await at.AwaitAsync("timeouts", 3));
+        var seen = await Eventually.GetAsync(meter.Read, seen => !seen.ContainsKey("delivery.waiting timeouts 0"));
+        Assert.Equal((9, 3, 4), (seen["produce.records timeouts"], seen["delivery.released timeouts"], seen["delivery.cancelled timeouts"]));
+    }
+
+    [Fact]
+    public async Task In_a_transaction_the_delay_counts_from_the_commit_and_what_is_aborted_neither_comes_nor_cancels()
+    {
+        await at.Client.CreateTopicAsync("deals");
+        await at.SendAsync("deals", "k:plain deliver-after=25s");
+        var producer = new TransactionalClient(at.Client, "dealer");
+        await producer.BeginAsync();
+        await SendAsync(0, "aborted deliver-after=1s", "k:- deliver-cancel");
+        Assert.Equal(ErrorCode.None, await producer.EndAsync(isCommitted: false));
+        await SendAsync(2, "committed deliver-after=10s");
+
+        at.Pass(20 * Second);
+        Assert.Empty(await at.TextsAsync("deals"));
+        Assert.Equal(ErrorCode.None, await producer.EndAsync(isCommitted: true));
+        await Eventually.TrueAsync(async () => await producer.AddAsync("deals") == ErrorCode.None);    // the partition knows of the commit
+        at.Pass(9 * Second);
+        Assert.Equal(["k:plain"], await at.TextsAsync("deals"));
+        at.Pass(Second);
+        Assert.Equal(["k:plain", "committed"], await at.TextsAsync("deals"));
+
+        async Task SendAsync(int sequence, params string[] records)
+        {
+            await Eventually.TrueAsync(async () => await producer.AddAsync("deals") == ErrorCode.None);
+            var batch = new BatchWriter { IsTransactional = true, ProducerId = producer.ProducerId, ProducerEpoch = producer.Epoch, BaseSequence = sequence };
+            var request = KafkaRequests.Produce("deals", 0, at.Batch(batch, records));
+            request.TransactionalId = "dealer";
+            Assert.Equal(0, (await at.Client.AskAsync<ProduceResponse>(request, 9)).Responses[0].PartitionResponses[0].ErrorCode);
+        }
+    }
+
+    [Fact]
+    public async Task Neither_retention_nor_a_deletion_takes_what_waits_and_both_go_on_when_it_is_released()
+    {
+        await at.Client.CreateTopicAsync("short", 1, ("retention.ms", "60000"), ("segment.ms", "1000"));
+        await at.SendAsync("short", "old");
+        await at.DueAsync("short");
+        at.Pass(2 * Second);
+        await at.SendAsync("short", "waits deliver-after=1h");
+        at.Pass(2 * Second);
+        await at.SendAsync("short", "behind");
+        at.Pass(TimeSpan.FromMinutes(59));
+        await Eventually.GetAsync(() => at.Node.ReadAsync("short"), records => records is [{ ValueText: "behind" }]);
+
+        var delete = new DeleteRecordsRequest { TimeoutMs = 10_000, Topics = [new() { Name = "short", Partitions = [new() { PartitionIndex = 0, Offset = -1 }] }] };
+        var deleted = (await at.Client.AskAsync<DeleteRecordsResponse>(delete, 2)).Topics[0].Partitions[0];
+        Assert.Equal((0, (await at.Node.ReadAsync("short"))[0].Offset - 1), (deleted.ErrorCode, deleted.LowWatermark));
+
+        at.Pass(TimeSpan.FromMinutes(1));
+        await Eventually.GetAsync(() => at.Node.ReadAsync("short"), records => records is [{ ValueText: "waits" }]);
+        at.Pass(TimeSpan.FromMinutes(2));
+        await Eventually.GetAsync(() => at.Node.ReadAsync("short"), records => records.Count == 0);
+    }
+
+    [Fact]
+    public async Task A_node_that_starts_releases_what_became_due_although_nobody_asks_the_partition()
+    {
+        using var meter = new MeterReading(DeliveryNode.Id);
+        await at.Client.CreateTopicAsync("overnight");
+        await at.SendAsync("overnight", "before deliver-after=0", "after deliver-after=1h");
+        await at.AwaitAsync("overnight", 1);
+        await at.StopAsync();
+        at.Pass(TimeSpan.FromHours(1));
+        await at.InitializeAsync();
+
+        await Eventually.GetAsync(meter.Read, seen => seen.GetValueOrDefault("delivery.released overnight") == 1);
+        Assert.Equal(["before", "after"], await at.TextsAsync("overnight"));
+    }
+
+    [Fact]
+    public async Task The_door_delays_as_the_port_does()
+    {
+        await at.Client.CreateTopicAsync("door");
+        var produce = new Produce("door", null, "later"u8.ToArray()) { Headers = [new DoorHeader("deliver-after", "1s"u8.ToArray())] };
+        var door = at.Node.System.ActorSelection(BrokerDoor.Path);
+
+        Assert.Equal(-1, (await door.Ask<Produced>(produce, TimeSpan.FromSeconds(30))).Offset);
+        Assert.Empty(await at.TextsAsync("door"));
+        at.Pass(Second);
+        Assert.Equal(["later"], await at.TextsAsync("door"));
+    }
+
+    [Theory]
+    [InlineData("v deliver-after=soon", "deliver-after='soon': it must be milliseconds")]
+    [InlineData("v deliver-after=-5", "deliver-after='-5': it must be")]
+    [InlineData("v deliver-after", "deliver-after='': it must be")]
+    [InlineData("v deliver-after=9223372036854775807d", "it must be")]
+    [InlineData("v deliver-after=9223372036854775807", "may wait 7d at most (delivery.delay.max.ms)")]
+    [InlineData("v deliver-after=8d", "may wait 7d at most")]
+    [InlineData("v deliver-at=2099-01-01T00:00:00Z", "may wait 7d at most")]
+    [InlineData("v deliver-at=2030-01-01T00:00:00", "a time with its zone")]
+    [InlineData("v deliver-cancel", "and no key")]
+    public async Task A_delay_that_is_absurd_is_refused_with_its_batch_and_the_reason(string record, string reason)
+    {
+        var topic = $"absurd-{Convert.ToHexString(System.Text.Encoding.UTF8.GetBytes(record))}";
+        await at.Client.CreateTopicAsync(topic);
+
+        var answer = await at.TrySendAsync(topic, "good", record);
+
+        Assert.Equal((ErrorCode.InvalidRecord, 1), ((ErrorCode)answer.ErrorCode, Assert.Single(answer.RecordErrors).BatchIndex));
+        Assert.Contains(reason, answer.ErrorMessage, StringComparison.Ordinal);
+        Assert.Empty(await at.Node.ReadAsync(topic));
+    }
+}
+
+[CollectionDefinition(nameof(DeliveryNode))]
+public sealed class SharedDeliveryNode : ICollectionFixture<DeliveryNode>;
