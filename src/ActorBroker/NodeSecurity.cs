@@ -83,7 +83,7 @@ internal sealed class NodeSecurity
         var rights = new ClientRights(_settings.Access, () => _image!.Current.Access, address);
         if (user is not null)
         {
-            if (!_desk!.Users.Knows(user, password))
+            if (_desk!.Users.Recognize(user, password) is null)
             {
                 if (_wrongPasswords.TryPass(out var held, address))
                 {

@@ -22,7 +22,8 @@ internal sealed class SessionLogin(NodeServices node, IClientConnection connecti
     private bool _areTokensRaw;
     private bool _isIn = node.Listener?.Mechanisms is not { Count: > 0 };
     private bool _hasLookedAtCertificate;
-    private bool _hasPassword;
+    private ScramCredential? _password;
+    private bool _isPasswordGone;
     private TimeSpan _until = TimeSpan.MaxValue;
     private ImmutableDictionary<string, UserImage>? _known;
 
@@ -58,16 +59,25 @@ internal sealed class SessionLogin(NodeServices node, IClientConnection connecti
                     return $"its certificate names no user ({certificate.Subject}; broker.security.certificate-user, certificate-user-rules)";
                 }
 
+                if (node.Security.Desk?.IsAdministrator(user) == true)
+                {
+                    return NoPassword(user, "certificate");
+                }
+
                 Rights.User = user;
             }
         }
 
         return request is ApiKey.ApiVersions or ApiKey.SaslHandshake or ApiKey.SaslAuthenticate ? null
             : IsWanted ? $"it has not logged in, and asks for {request}: set security.protocol to one with SASL, and sasl.mechanism to {string.Join(" or ", _mechanisms)}"
-            : node.Now() > _until ? $"the login of {Rights.User} has expired"
-            : IsGone() ? $"there is no user {Rights.User} any more"
-            : null;
+            : WhyOver();
     }
+
+    /// <summary>Why the login holds no longer; null: it does.</summary>
+    public string? WhyOver() =>
+        _until != TimeSpan.MaxValue && node.Now() > _until ? $"the login of {Rights.User} has expired"
+        : IsPasswordGone() ? $"{Rights.User} has been removed, or has another password"
+        : null;
 
     /// <summary>Begins a login.</summary>
     /// <param name="areTokensRaw">The client sends the mechanism's messages as they are.</param>
@@ -112,22 +122,34 @@ internal sealed class SessionLogin(NodeServices node, IClientConnection connecti
             return $"it was {Rights.User}, and now logs in as {step.User}";
         }
 
+        if (step.Password is null && node.Security.Desk!.IsAdministrator(step.User!))
+        {
+            return NoPassword(step.User!, "token");
+        }
+
+        if (step.Password is { } password && !node.Security.Desk!.Users.Has(step.User!, password))
+        {
+            return "its password was changed while it logged in";
+        }
+
         Rights.User = step.User!;
-        (_isIn, _hasPassword, _known) = (true, _mechanism != LoginDesk.Token, null);
+        (_isIn, _password, _known, _isPasswordGone) = (true, step.Password, null, false);
         _until = lifetime == TimeSpan.MaxValue ? lifetime : node.Now() + lifetime;
         return null;
     }
 
-    /// <summary>Whoever is taken from the list of users is out at once. A new password is for the next login.</summary>
-    private bool IsGone()
+    /// <summary>Names at an issuer or an authority are not chosen by whoever runs the cluster.</summary>
+    private static string NoPassword(string administrator, string proof) =>
+        $"its {proof} names {administrator}, who is one of broker.security.administrators and logs in by password alone";
+
+    /// <summary>Whoever has come with a password is out once the user has it no longer: it may have been stolen.</summary>
+    private bool IsPasswordGone()
     {
-        var users = node.Metadata.Current.Users;
-        if (!_hasPassword || ReferenceEquals(users, _known))
+        if (_password is not null && node.Metadata.Current.Users is var users && !ReferenceEquals(users, _known))
         {
-            return false;
+            (_known, _isPasswordGone) = (users, !node.Security.Desk!.Users.Has(Rights.User, _password));
         }
 
-        _known = users;
-        return !node.Security.Desk!.Users.Exists(Rights.User);
+        return _isPasswordGone;
     }
 }

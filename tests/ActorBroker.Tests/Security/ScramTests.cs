@@ -80,6 +80,7 @@ public sealed class ScramTests
 
         Assert.Matches(@"^r=x.+,s=[\w+/=]{24},i=4096$", first);
         Assert.Equal(first, again);
+        Assert.NotEqual(Users().Find("nobody", ScramMechanism.Sha256).Salt, Users().Find("nobody", ScramMechanism.Sha512).Salt);
         Assert.Equal("wrong user or password", (await HearAsync(login, $"c=biws,r=x{ServersNonce},p={Convert.ToBase64String(new byte[32])}")).Refusal);
     }
 

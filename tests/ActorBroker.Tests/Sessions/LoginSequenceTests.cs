@@ -19,7 +19,8 @@ public sealed class LoginSequenceTests : KafkaKit
 {
     private static readonly ImmutableArray<ScramCredential> Known = [ScramCredential.Of(ScramMechanism.Sha256, "pencil", [1, 2, 3, 4])];
     private static readonly string[] Mechanisms = ["PLAIN", "SCRAM-SHA-256"];
-    private readonly HashSet<string> _users = ["alice", "bob"];
+    private static readonly ImmutableArray<ScramCredential> Another = [ScramCredential.Of(ScramMechanism.Sha256, "crayon", [5, 6, 7, 8])];
+    private readonly Dictionary<string, ImmutableArray<ScramCredential>> _users = new() { ["alice"] = Known, ["bob"] = Known };
 
     [Fact]
     public async Task Nothing_but_a_login_is_served_before_one()
@@ -64,14 +65,33 @@ public sealed class LoginSequenceTests : KafkaKit
         Assert.Equal((ErrorCode.UnsupportedSaslMechanism, 2), (Error(refused.ErrorCode), refused.Mechanisms.Count));
     }
 
-    [Fact]
-    public async Task A_user_that_is_removed_is_out_at_once()
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_user_that_is_removed_is_out_at_once_also_where_another_gets_the_name(bool isMadeAgain)
     {
         var client = Open();
         await LogInAsync(client, "alice", "pencil");
-        _users.Remove("alice");
+        _users["alice"] = isMadeAgain ? Another : [];
         Image = Image with { Users = Image.Users.Add("x", new("x", Known)) };
         await Assert.ThrowsAsync<EndOfStreamException>(() => client.AskAsync<MetadataResponse>(new MetadataRequest(), 9));
+    }
+
+    [Fact]
+    public void A_login_that_was_begun_with_a_password_does_not_end_when_that_is_replaced()
+    {
+        var login = new SessionLogin(Closed(LoginSettings.None), new ProbedConnection());
+        _users["alice"] = Another;
+
+        Assert.Contains("was changed", login.Take(new LoginStep([], "alice") { Password = Known[0] }, TimeSpan.MaxValue), StringComparison.Ordinal);
+        Assert.True(login.IsWanted);
+    }
+
+    [Fact]
+    public void A_token_makes_nobody_an_administrator()
+    {
+        var login = new SessionLogin(Closed(new LoginSettings(ImmutableDictionary<string, ScramCredential>.Empty.Add("admin", Known[0]), null)), new ProbedConnection());
+
+        Assert.Contains("by password alone", login.Take(new LoginStep([], "admin"), TimeSpan.FromHours(1)), StringComparison.Ordinal);
+        Assert.Null(login.Take(new LoginStep([], "carol"), TimeSpan.FromHours(1)));
     }
 
     /// <summary>The memory of a node is for those whom it knows.</summary>
@@ -139,11 +159,16 @@ public sealed class LoginSequenceTests : KafkaKit
     private ProbedConnection Open()
     {
         var connection = new ProbedConnection();
-        var desk = new LoginDesk(LoginSettings.None, user => _users.Contains(user) ? Known : [], count => new byte[count], _ => Task.FromResult(""), TimeProvider.System);
-        var node = Node();
-        node = node with { Security = new ClientSecurity(AccessSettings.Off, CertificateUser.Cn, desk), Listener = node.Settings.Listeners[0] with { Mechanisms = Mechanisms } };
+        var node = Closed(LoginSettings.None);
         var table = RequestTable.Default();
         Sys.ActorOf(Props.Create(() => new ClientSessionActor(connection, node, table, new SessionClock(node.Settings))));
         return connection;
+    }
+
+    private NodeServices Closed(LoginSettings settings)
+    {
+        var desk = new LoginDesk(settings, user => _users.GetValueOrDefault(user, []), count => new byte[count], _ => Task.FromResult(""), TimeProvider.System);
+        var node = Node();
+        return node with { Security = new ClientSecurity(AccessSettings.Off, CertificateUser.Cn, desk), Listener = node.Settings.Listeners[0] with { Mechanisms = Mechanisms } };
     }
 }

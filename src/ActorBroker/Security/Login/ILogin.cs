@@ -17,5 +17,8 @@ internal interface ILogin
 /// <param name="Until">When it has to prove it again; null: never.</param>
 internal sealed record LoginStep(byte[] Answer, string? User = null, string? Refusal = null, DateTimeOffset? Until = null, string? Claimed = null)
 {
+    /// <summary>By which it has proved it; null: by none.</summary>
+    public ScramCredential? Password { get; init; }
+
     public static LoginStep Refused(string why, string? claimed = null) => new([], Refusal: why, Claimed: claimed);
 }

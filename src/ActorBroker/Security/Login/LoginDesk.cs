@@ -37,6 +37,9 @@ internal sealed class LoginDesk
 
     public UserDirectory Users { get; }
 
+    /// <summary>Whether the node knows the user by its own settings: the password there counts, and nothing else.</summary>
+    public bool IsAdministrator(string user) => _settings.Administrators.ContainsKey(user);
+
     /// <param name="mechanism">One of <see cref="Mechanisms"/>.</param>
     public ILogin Begin(string mechanism) => mechanism switch
     {

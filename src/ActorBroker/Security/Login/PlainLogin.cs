@@ -23,8 +23,8 @@ internal sealed class PlainLogin(UserDirectory users) : ILogin
         }
 
         return parts is not [var asWhom, { Length: > 0 } user, var password] ? LoginStep.Refused("its message is not one of PLAIN")
-            : !users.Knows(user, password) ? LoginStep.Refused("wrong user or password", user)
+            : users.Recognize(user, password) is not { } kept ? LoginStep.Refused("wrong user or password", user)
             : asWhom.Length > 0 && asWhom != user ? LoginStep.Refused("it wants to act for somebody else", user)
-            : new LoginStep([], user);
+            : new LoginStep([], user) { Password = kept };
     }
 }

@@ -81,7 +81,7 @@ internal sealed class ScramLogin(ScramMechanism mechanism, UserDirectory users, 
         var said = Encoding.UTF8.GetBytes($"{_said},{parts[0]},{parts[1]}");
         var key = Scram.Combine(mechanism, proof, credential.StoredKey, said);
         return CryptographicOperations.FixedTimeEquals(Scram.Hash(mechanism, key), credential.StoredKey)
-            ? new LoginStep(Encoding.UTF8.GetBytes($"v={Convert.ToBase64String(Scram.Hmac(mechanism, credential.ServerKey, said))}"), _user)
+            ? new LoginStep(Encoding.UTF8.GetBytes($"v={Convert.ToBase64String(Scram.Hmac(mechanism, credential.ServerKey, said))}"), _user) { Password = credential }
             : LoginStep.Refused(Wrong, _user);
     }
 

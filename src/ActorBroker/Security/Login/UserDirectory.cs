@@ -12,15 +12,20 @@ internal sealed class UserDirectory(Func<string, IReadOnlyList<ScramCredential>>
 {
     public ScramCredential Find(string user, ScramMechanism mechanism) => find(user).FirstOrDefault(each => each.Mechanism == mechanism) ?? Decoy(user, mechanism);
 
-    /// <summary>Whether this is the user's password.</summary>
-    public bool Knows(string user, string password) => (find(user) is [var known, ..] ? known : Decoy(user, ScramMechanism.Sha256)).Matches(password);
+    /// <summary>What is kept of the user's password, if this is it; else null.</summary>
+    public ScramCredential? Recognize(string user, string password)
+    {
+        var kept = find(user) is [var known, ..] ? known : Decoy(user, ScramMechanism.Sha256);
+        return kept.Matches(password) ? kept : null;
+    }
 
-    public bool Exists(string user) => find(user).Count > 0;
+    /// <summary>Whether the user still has the password that a login was by.</summary>
+    public bool Has(string user, ScramCredential password) => find(user).Any(each => each.StoredKey.AsSpan().SequenceEqual(password.StoredKey));
 
-    /// <summary>Always the same for a name, and no password fits.</summary>
+    /// <summary>Always the same for a name, another one for each mechanism as with real users, and no password fits.</summary>
     private ScramCredential Decoy(string user, ScramMechanism mechanism)
     {
-        var salt = HMACSHA256.HashData(secret, Encoding.UTF8.GetBytes(user))[..Scram.SaltBytes];
+        var salt = HMACSHA256.HashData(secret, Encoding.UTF8.GetBytes($"{mechanism} {user}"))[..Scram.SaltBytes];
         return new ScramCredential(
             mechanism, Scram.IterationsMin, salt, Scram.Hmac(mechanism, secret, salt), Scram.Hmac(mechanism, salt, secret));
     }

@@ -32,6 +32,10 @@ internal sealed class AlterUserScramCredentialsHandler() : RequestHandler<AlterU
                 {
                     Refuse(part, ErrorCode.DuplicateResource, $"{user.Key} stands in the request more than once for a mechanism");
                 }
+                else if (user.Any(change => change.Credential is not null) && Request.Node.Security.Desk?.IsAdministrator(user.Key) == true)
+                {
+                    Refuse(part, ErrorCode.PolicyViolation, $"{user.Key} has the password in broker.security.administrators: put there what `actorbroker users hash` prints, and restart the nodes");
+                }
                 else
                 {
                     Ask(part, Request.Node.Metadata.Controller, new ChangeUsers(

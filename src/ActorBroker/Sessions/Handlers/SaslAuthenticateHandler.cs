@@ -39,7 +39,7 @@ internal sealed class SaslAuthenticateHandler() : RequestHandler<SaslAuthenticat
         var why = request.Login.Take(step, lifetime);
         if (step.User is not null || why is not null)
         {
-            request.Audit("Login", request.Login.Mechanism, why, step.Claimed);
+            request.Audit("Login", request.Login.Mechanism, why, step.Claimed ?? step.User);
         }
 
         if (why is null)
