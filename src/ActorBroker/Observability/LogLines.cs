@@ -22,7 +22,9 @@ public class LogLines : MinimalLogger
         if (said.Cause is { } cause)
         {
             // What the system refused is said by its message; who asked for it says an operator nothing.
-            var detail = cause is IOException or UnauthorizedAccessException or TimeoutException or System.Net.Sockets.SocketException ? cause.Message : cause.ToString();
+            var detail = cause is IOException or UnauthorizedAccessException or TimeoutException or System.Net.Sockets.SocketException ? cause.Message
+                : cause.GetBaseException() is System.Security.Authentication.AuthenticationException refused ? refused.Message
+                : cause.ToString();
             text += text.Contains(detail, StringComparison.Ordinal) ? "" : $"\n{detail}";
         }
 

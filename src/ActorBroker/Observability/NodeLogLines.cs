@@ -23,7 +23,8 @@ public sealed partial class NodeLogLines : LogLines
         }
     }
 
-    private static bool IsOfStranger(LogEvent said) => said.Cause is not null && said.LogClass.Namespace?.StartsWith("Akka.Remote", StringComparison.Ordinal) == true;
+    private static bool IsOfStranger(LogEvent said) =>
+        said.LogClass.Namespace?.StartsWith(said.Cause is null ? "Akka.Remote.Transport" : "Akka.Remote", StringComparison.Ordinal) == true;
 
     internal static bool IsForOperators(LogEvent said) =>
         said.LogClass.Namespace is not { } name || !name.StartsWith("Akka", StringComparison.Ordinal)
