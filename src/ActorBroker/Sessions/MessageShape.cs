@@ -29,14 +29,6 @@ internal static class MessageShape
         return (IResponse)response;
     }
 
-    /// <summary>The names that a request has in it: of topics, users, groups and settings. What these hold is not among them.</summary>
-    public static string SubjectsOf(IRequest request)
-    {
-        const int NamesMax = 20, LettersMax = 1000;
-        var names = string.Join(", ", NamesIn(request).Distinct().Take(NamesMax));
-        return names.Length <= LettersMax ? names : names[..LettersMax];
-    }
-
     /// <summary>Adds to an answer what another one of the same kind has in its lists.</summary>
     public static void Add(IResponse answer, IResponse other)
     {
@@ -59,14 +51,6 @@ internal static class MessageShape
     public static bool Names(object message, string topic, Guid? topicId) => Lists(message).Any(list =>
         list.Items.Any(item => list.IsOfTopics && (item is string text ? text == topic : Scalars(item).Any(value => value is string name ? name == topic : value.Equals(topicId)))
             || (item is not string && Names(item, topic, topicId))));
-
-    private static IEnumerable<string> NamesIn(object message) => message.GetType().GetProperties().SelectMany(property => property.GetValue(message) switch
-    {
-        string text => text.Length > 0 && (property.Name.EndsWith("Name", StringComparison.Ordinal) || property.Name is "Topic" or "Principal" or "GroupId") ? [text] : [],
-        List<string> names when property.Name.EndsWith("Names", StringComparison.Ordinal) => names,
-        IEnumerable items and not (string or List<string>) when ItemOf(property) is { IsClass: true } => items.Cast<object>().SelectMany(NamesIn),
-        _ => Array.Empty<string>(),
-    });
 
     private static bool HasTopics(Type message) => message.GetProperties().Any(property =>
         ItemOf(property) is { } item && (IsOfTopics(property) || (item.IsClass && item != typeof(string) && HasTopics(item))));

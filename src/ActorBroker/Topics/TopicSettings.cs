@@ -166,4 +166,9 @@ public sealed record TopicSettings(
 
     /// <summary>A segment can be compacted when the next one has begun, which therefore does not wait longer than compaction may.</summary>
     public LogSettings ToLogSettings() => new(SegmentBytes, IsCompacted && CompactionLagMax < SegmentAge ? CompactionLagMax.Value : SegmentAge, IndexIntervalBytes, BatchBytesMax, ProducerExpiry) { IndexBytesMax = IndexBytesMax };
+
+    /// <summary>What a topic is given so that it has these settings whatever the defaults of its cluster are.</summary>
+    public ImmutableDictionary<string, string> AsConfigs() => TopicSetting.All.Values
+        .Where(setting => setting is { BrokerName: not null, IsIdle: false } && setting.Apply(this, setting.Show(this)) is not null)
+        .ToImmutableDictionary(setting => setting.Name, setting => setting.Show(this));
 }

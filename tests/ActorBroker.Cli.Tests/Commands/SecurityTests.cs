@@ -54,7 +54,7 @@ public sealed class SecurityTests : IDisposable
         // All of it was taken down, for whoever may read it, and no password.
         var entries = (await RunAsync(administrator, "", "consume", "audit")).Ok().Output;
         Assert.Matches("\"user\":\"shop\",\"address\":\"127.0.0.1\",[^}]*Topic orders\",\"allowed\":false", entries);
-        Assert.Contains("\"action\":\"AlterUserScramCredentials\",\"what\":\"shop\",\"allowed\":true", entries, StringComparison.Ordinal);
+        Assert.Contains("\"action\":\"AlterUserScramCredentials\",\"what\":\"shop: a new password for Sha256\",\"allowed\":true", entries, StringComparison.Ordinal);
         Assert.Contains("wrong user or password", entries, StringComparison.Ordinal);
         Assert.DoesNotContain("sesame", entries, StringComparison.Ordinal);
         Assert.Empty(entries.Split('\n').Except(File.ReadAllText(Directory.EnumerateFiles(_folder["data/audit"]).Single()).Split('\n')));

@@ -184,6 +184,33 @@ public sealed class RequestRulesTests : KafkaKit
         Assert.Equal(ErrorCode.TopicAuthorizationFailed, Error(second.Responses[0].Partitions[0].ErrorCode));
     }
 
+    [Fact]
+    public async Task A_consumer_that_waits_gets_nothing_that_comes_after_its_right_has_ended()
+    {
+        var partition = Topic("t");
+        using var client = Connect([(Read, ResourceKind.Topic, "t")], handler => handler);
+        var waiting = client.AskAsync<FetchResponse>(KafkaRequests.Fetch("t", 0, 0, maxWaitMs: 20_000), 11);
+        var fetch = partition.ExpectMsg<Fetch>();
+
+        Image = Image with { Access = AccessBook.Empty };
+        partition.Reply(new Fetched(fetch.Id, BatchLease.CopyOf(KafkaRequests.Batch("late")), new Offset(1), new Offset(1), Offset.Zero));
+
+        var answer = (await waiting).Responses[0].Partitions[0];
+        Assert.Equal((ErrorCode.TopicAuthorizationFailed, 0), (Error(answer.ErrorCode), answer.Records?.Length));
+    }
+
+    [Fact]
+    public async Task Who_asks_by_the_id_of_a_topic_does_not_hear_its_name()
+    {
+        Topic("secret");
+        using var client = Connect([], handler => handler);
+
+        var answer = await client.AskAsync<DeleteTopicsResponse>(new DeleteTopicsRequest { Topics = [new() { Name = null, TopicId = Image.Topic("secret")!.Id }] }, 6);
+
+        Assert.Equal(ErrorCode.TopicAuthorizationFailed, Error(answer.Responses[0].ErrorCode));
+        Assert.DoesNotContain("secret", $"{answer.Responses[0].Name} {answer.Responses[0].ErrorMessage}", StringComparison.Ordinal);
+    }
+
     private static Row OnCluster(IRequest request, short version, AccessOperation operation) => new(request, version, (operation, ResourceKind.Cluster, AccessRule.ClusterName));
 
     /// <returns>Whether the handler got it, and nothing was refused.</returns>

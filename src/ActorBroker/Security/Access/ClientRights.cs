@@ -47,7 +47,7 @@ internal sealed class ClientRights(AccessSettings settings, Func<AccessBook> boo
             return true;
         }
 
-        if (resource == ResourceKind.Topic && name == settings.AuditTopic && operation is not (AccessOperation.Read or AccessOperation.Describe or AccessOperation.DescribeConfigs))
+        if (ChangesAudit(operation, resource, name))
         {
             return false;
         }
@@ -76,7 +76,7 @@ internal sealed class ClientRights(AccessSettings settings, Func<AccessBook> boo
 
     /// <summary>For what the same right on the cluster allows as well, such as creating a topic.</summary>
     public bool AllowsOrOnCluster(AccessOperation operation, ResourceKind resource, string name) =>
-        Allows(operation, resource, name) || (Allows(operation, ResourceKind.Cluster, AccessRule.ClusterName)
+        Allows(operation, resource, name) || (Allows(operation, ResourceKind.Cluster, AccessRule.ClusterName) && !ChangesAudit(operation, resource, name)
             && (!ReservedNames.Has(resource, name) || Allows(AccessOperation.Alter, ResourceKind.Cluster, AccessRule.ClusterName)));
 
     /// <inheritdoc cref="AccessBook.AllowsSome"/>
@@ -93,4 +93,7 @@ internal sealed class ClientRights(AccessSettings settings, Func<AccessBook> boo
 
         return bits;
     }
+
+    private bool ChangesAudit(AccessOperation operation, ResourceKind resource, string name) =>
+        resource == ResourceKind.Topic && name == settings.AuditTopic && operation is not (AccessOperation.Read or AccessOperation.Describe or AccessOperation.DescribeConfigs);
 }

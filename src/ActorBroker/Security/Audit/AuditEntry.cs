@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace ActorBroker.Security.Audit;
 
-/// <summary>Who wanted what, from where, and whether it was allowed. It has no secrets, and nothing of what records and settings hold.</summary>
+/// <summary>Who wanted what, from where, and whether it was allowed. It has no secrets, and nothing of what records hold.</summary>
 /// <param name="ClientId">What the client calls itself; null: nothing.</param>
 /// <param name="Action">The kind of a request, or <c>Login</c>.</param>
 /// <param name="What">What it was about.</param>

@@ -16,6 +16,9 @@ internal sealed class AuditTrail(IActorRef writer, int node, TimeProvider clock)
     private int _waiting;
     private int _missing;
 
+    /// <summary>How many changes can be taken down for certain: 0 to 5,000. The rest of the room is for those who come meanwhile.</summary>
+    public int RoomForChanges => Math.Max(0, (WaitingMax / 2) - Volatile.Read(ref _waiting));
+
     public void Add(string user, string address, string? clientId, string action, string what, string? refusal = null)
     {
         var held = 0L;

@@ -138,8 +138,13 @@ internal sealed class DoorActor : ReceiveActor, IWithTimers
         var id = Begin(call);
         _creating.Add(call.Topic, [id]);
         _node.Metadata.Controller.Tell(
-            new CreateTopic(id, call.Topic, -1, -1, [], ImmutableDictionary<string, string>.Empty, ValidateOnly: false, IsInternal: false), Self);
+            new CreateTopic(id, call.Topic, -1, -1, [], ConfigsOf(call.Topic), ValidateOnly: false, IsInternal: false), Self);
     }
+
+    /// <summary>The audit log's topic says all of its settings itself: whoever may change the defaults of the cluster could empty it otherwise.</summary>
+    private ImmutableDictionary<string, string> ConfigsOf(string topic) => topic == _node.Security.Access.AuditTopic
+        ? (_node.TopicDefaults with { CleanupPolicy = CleanupPolicy.Delete }).AsConfigs()
+        : ImmutableDictionary<string, string>.Empty;
 
     /// <summary>Goes on with what waits for a topic, once this node knows it.</summary>
     private void CarryCreated(string topic)

@@ -5,6 +5,7 @@ using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Partitions;
 using ActorBroker.Sessions.Fetching;
+using ActorBroker.Sessions.Rights;
 
 namespace ActorBroker.Sessions.Handlers;
 
@@ -67,6 +68,7 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
         private bool _fits;
         private bool _mustAnswer;
         private bool _isOverdue;
+        private bool _hasToldOfRefusal;
 
         public void Start()
         {
@@ -171,7 +173,7 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
             }
 
             // Here, and not where all rights are looked at: which partitions there are the node may know from an earlier request, and their topics' names since now.
-            if (error == ErrorCode.None && !request.Login.Rights.Allows(AccessOperation.Read, ResourceKind.Topic, topic))
+            if (error == ErrorCode.None && !MayRead(topic))
             {
                 error = ErrorCode.TopicAuthorizationFailed;
             }
@@ -198,6 +200,19 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
             {
                 Finish(part, error == ErrorCode.None ? MissingRoute.ErrorFor(request.Node, name) : error, Offset.None, Offset.None, Offset.None);
             }
+        }
+
+        private bool MayRead(string topic)
+        {
+            var need = new Need(AccessOperation.Read, ResourceKind.Topic, topic);
+            var isMet = need.IsMet(request.Login.Rights);
+            if (!isMet && !_hasToldOfRefusal)
+            {
+                _hasToldOfRefusal = true;
+                RequestAccess.Tell(request, need);
+            }
+
+            return isMet;
         }
 
         private void Ask()
@@ -256,8 +271,17 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
 
         private void OnFetched(Part part, Fetched fetched)
         {
-            Finish(part, ErrorCode.None, fetched.HighWatermark, fetched.LastStable, fetched.LogStart);
             _bytesLeft += part.Reserved;
+            if (request.Login.WhyOver() is not null || !MayRead(part.Name.Topic))
+            {
+                // Taken back while the request waited.
+                ReplyReturns.GiveBack(fetched, request.Replies);
+                Finish(part, ErrorCode.TopicAuthorizationFailed, Offset.None, Offset.None, Offset.None);
+                _mustAnswer = true;
+                return;
+            }
+
+            Finish(part, ErrorCode.None, fetched.HighWatermark, fetched.LastStable, fetched.LogStart);
             if (fetched.ReadAt != NodeId.None)
             {
                 request.Standing.Referrals.Sent(part.Name, request.Node.Now());

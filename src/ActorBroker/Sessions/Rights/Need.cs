@@ -10,6 +10,12 @@ internal readonly record struct Need(AccessOperation Operation, ResourceKind Res
 {
     public static Need OnCluster(AccessOperation operation) => new(operation, ResourceKind.Cluster, AccessRule.ClusterName);
 
+    /// <summary>By which the client has asked, which may not know the name; empty: it has asked by that.</summary>
+    public Guid TopicId { get; init; }
+
+    /// <summary>What the client is told when it lacks.</summary>
+    public string Refusal => $"not allowed: {(TopicId == Guid.Empty ? this : this with { Name = $"{TopicId}" })}";
+
     /// <summary>How the protocol says that it lacks.</summary>
     public ErrorCode Error => Resource switch
     {

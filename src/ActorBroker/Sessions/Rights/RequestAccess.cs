@@ -1,3 +1,4 @@
+using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Sessions.Handlers;
 
@@ -59,9 +60,20 @@ internal sealed class RequestAccess
 
     private static void HandleAllowed(PendingRequest request, RequestHandler handler, IRequest body)
     {
-        if (request.Node.Security.Audit is not null && RequestRules.IsChange(handler.Key))
+        if (request.Node.Security.Audit is { } audit && AuditedChanges.Of(body, request.Node.Metadata.Current) is { } changes)
         {
-            request.Audit(handler.Key.ToString(), body is CreateAclsRequest rules ? string.Join("; ", rules.Creations.Select(CreateAclsHandler.RuleOf)) : MessageShape.SubjectsOf(body));
+            // What is not taken down is not done.
+            var room = audit.RoomForChanges;
+            string[] all = [.. changes.Take(room + 1)];
+            if (all.Length > room)
+            {
+                var why = $"the audit log can take down {room} changes now, and the request has more: send fewer at a time";
+                request.Audit(handler.Key.ToString(), all[0], why);
+                request.Refuse(body, ErrorCode.PolicyViolation, why);
+                return;
+            }
+
+            Array.ForEach(all, change => request.Audit(handler.Key.ToString(), change));
         }
 
         handler.Handle(request, body);
@@ -77,10 +89,11 @@ internal sealed class RequestAccess
     private static void Refuse(PendingRequest request, IRequest body, Need lack)
     {
         Tell(request, lack);
-        request.Refuse(body, lack.Error, $"not allowed: {lack}");
+        request.Refuse(body, lack.Error, lack.Refusal);
     }
 
-    private static void Tell(PendingRequest request, Need lack)
+    /// <summary>Says in the node's log and in the audit log that a right is lacking.</summary>
+    public static void Tell(PendingRequest request, Need lack)
     {
         var why = $"{request.Login.Rights.User} is not allowed to: {lack}";
         request.TellRefusal(why);

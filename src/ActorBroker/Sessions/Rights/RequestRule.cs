@@ -69,7 +69,7 @@ internal sealed class RequestRule<TRequest>(ApiKey key) : RequestRule(key)
             }
 
             Replace(items, forbidden);
-            lacks.Add((missing, MessageShape.Refuse(body, missing.Error, $"not allowed: {missing}")));
+            lacks.Add((missing, MessageShape.Refuse(body, missing.Error, missing.Refusal)));
             Replace(items, allowed);
             return allowed.Count > 0;
         });

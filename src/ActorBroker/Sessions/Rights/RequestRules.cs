@@ -44,7 +44,7 @@ internal static class RequestRules
         new RequestRule<CreateTopicsRequest>(ApiKey.CreateTopics).Each(body => body.Topics, (_, _, topic) => new Need(Create, Topic, topic.Name, OrOnCluster: true)),
         new RequestRule<DeleteTopicsRequest>(ApiKey.DeleteTopics)
             .Each(body => body.TopicNames, (_, _, name) => On(Delete, name))
-            .Each(body => body.Topics, (node, _, topic) => On(Delete, NameOf(node, topic.Name, topic.TopicId))),
+            .Each(body => body.Topics, (node, _, topic) => On(Delete, node, topic.Name, topic.TopicId)),
         new RequestRule<CreatePartitionsRequest>(ApiKey.CreatePartitions).Each(body => body.Topics, (_, _, topic) => On(Alter, topic.Name)),
         new RequestRule<DescribeConfigsRequest>(ApiKey.DescribeConfigs).Each(body => body.Resources, (_, _, each) => OnConfig(DescribeConfigs, each.ResourceType, each.ResourceName)),
         new RequestRule<AlterConfigsRequest>(ApiKey.AlterConfigs).Each(body => body.Resources, (_, _, each) => OnConfig(AlterConfigs, each.ResourceType, each.ResourceName)),
@@ -63,7 +63,7 @@ internal static class RequestRules
         OnGroup<ShareGroupHeartbeatRequest>(ApiKey.ShareGroupHeartbeat, Read, body => body.GroupId),
         OnGroup<ConsumerGroupHeartbeatRequest>(ApiKey.ConsumerGroupHeartbeat, Read, body => body.GroupId)
             .Lacks((_, rights, body) => (body.SubscribedTopicNames ?? []).Select(name => new Need(Describe, Topic, name)).Cast<Need?>().FirstOrDefault(need => !need!.Value.IsMet(rights))),
-        OnGroup<OffsetCommitRequest>(ApiKey.OffsetCommit, Read, body => body.GroupId).Each(body => body.Topics, (node, _, topic) => On(Read, NameOf(node, topic.Name, topic.TopicId))),
+        OnGroup<OffsetCommitRequest>(ApiKey.OffsetCommit, Read, body => body.GroupId).Each(body => body.Topics, (node, _, topic) => On(Read, node, topic.Name, topic.TopicId)),
         new RequestRule<OffsetFetchRequest>(ApiKey.OffsetFetch)
             .Whole(body => body.Groups.Count == 0 ? new Need(Describe, Group, body.GroupId) : null)
             .Each(body => body.Topics, (_, _, topic) => On(Describe, topic.Name))
@@ -113,11 +113,6 @@ internal static class RequestRules
 
     private static readonly FrozenDictionary<ApiKey, RequestRule> ByKey = All.ToFrozenDictionary(rule => rule.Key);
 
-    /// <summary>Whether the audit log tells of them all, and not only of those that are refused.</summary>
-    public static bool IsChange(ApiKey key) => key is ApiKey.CreateTopics or ApiKey.DeleteTopics or ApiKey.CreatePartitions or ApiKey.DeleteRecords or ApiKey.AlterConfigs
-        or ApiKey.IncrementalAlterConfigs or ApiKey.DeleteGroups or ApiKey.OffsetDelete or ApiKey.WriteTxnMarkers or ApiKey.ElectLeaders or ApiKey.AlterPartitionReassignments
-        or ApiKey.UnregisterBroker or ApiKey.AlterClientQuotas or ApiKey.AlterUserScramCredentials or ApiKey.CreateAcls or ApiKey.DeleteAcls;
-
     /// <exception cref="KeyNotFoundException">Nobody has said what the kind needs: then nobody may do it.</exception>
     public static RequestRule Of(ApiKey key) => ByKey[key];
 
@@ -127,7 +122,7 @@ internal static class RequestRules
         foreach (var group in answer.Groups)
         {
             var isNamed = body.Groups.Find(asked => asked.GroupId == group.GroupId)?.Topics is not null;
-            foreach (var topic in group.Topics.Where(topic => On(Describe, NameOf(node, topic.Name, topic.TopicId)) is { } need && !need.IsMet(rights)).ToArray())
+            foreach (var topic in group.Topics.Where(topic => On(Describe, node, topic.Name, topic.TopicId) is { } need && !need.IsMet(rights)).ToArray())
             {
                 if (!isNamed)
                 {
@@ -163,6 +158,8 @@ internal static class RequestRules
         where T : class, IRequest => new RequestRule<T>(key).Whole(body => new Need(Write, TransactionalId, id(body)));
 
     private static Need? On(AccessOperation operation, string? topic) => topic is null ? null : new Need(operation, Topic, topic);
+
+    private static Need? On(AccessOperation operation, NodeServices node, string? topic, Guid id) => On(operation, NameOf(node, topic, id)) is { } need ? need with { TopicId = id } : null;
 
     private static Need OnConfig(AccessOperation operation, sbyte type, string name) => type switch
     {

@@ -1,0 +1,67 @@
+using ActorBroker.Cluster;
+using ActorBroker.Kafka.Messages;
+using ActorBroker.Kafka.Sasl;
+using ActorBroker.Messages;
+using ActorBroker.Sessions.Handlers;
+using ActorBroker.Topics;
+
+namespace ActorBroker.Sessions.Rights;
+
+/// <summary>The requests that the audit log tells of also when they are allowed, and what it says of them.</summary>
+/// <remarks>Each thing that is changed has a text of its own, in which each name is cut by itself: no name, however long, and no number of them hides another one.</remarks>
+internal static class AuditedChanges
+{
+    /// <summary>No topic and no user has more.</summary>
+    private const int LettersMax = 255;
+
+    /// <returns>Made as they are asked for. Null: the request changes nothing that is taken down.</returns>
+    public static IEnumerable<string>? Of(IRequest request, ClusterImage image) => request switch
+    {
+        CreateTopicsRequest body => body.Topics.SelectMany(topic => topic.Configs.Select(config => Setting(topic.Name, config.Name, config.Value)).Prepend(Cut(topic.Name))),
+        DeleteTopicsRequest body => body.TopicNames.Concat(body.Topics.Select(topic => image.Topic(topic.TopicId)?.Name ?? topic.Name ?? $"{topic.TopicId}")).Select(Cut),
+        CreatePartitionsRequest body => body.Topics.Select(topic => $"{Cut(topic.Name)}: {topic.Count} partitions"),
+        DeleteRecordsRequest body => body.Topics.SelectMany(topic => topic.Partitions, (topic, each) => $"{Cut(topic.Name)}-{each.PartitionIndex}: before offset {each.Offset}"),
+        AlterConfigsRequest body => body.Resources.SelectMany(Replaced),
+        IncrementalAlterConfigsRequest body => body.Resources.SelectMany(resource => resource.Configs, (resource, config) =>
+            Setting(SubjectOf(resource.ResourceType, resource.ResourceName), config.Name, config.Value, (SettingOperation)config.ConfigOperation)),
+        DeleteGroupsRequest body => body.GroupsNames.Select(Cut),
+        OffsetDeleteRequest body => body.Topics.Select(topic => $"{Cut(body.GroupId)}: positions in {Cut(topic.Name)}"),
+        WriteTxnMarkersRequest body => body.Markers.SelectMany(marker => marker.Topics, (marker, topic) => $"{Cut(topic.Name)}: the transaction of producer {marker.ProducerId}"),
+        ElectLeadersRequest body => (body.TopicPartitions?.Select(topic => Cut(topic.Topic)) ?? ["all topics"]).Select(topic => $"{topic}: {(body.ElectionType == 0 ? "preferred" : "unclean")}"),
+        AlterPartitionReassignmentsRequest body => body.Topics.Select(topic => $"{Cut(topic.Name)}: {Words.Count(topic.Partitions.Count, "partition")}"),
+        UnregisterBrokerRequest body => [$"node {body.BrokerId}{(body.MayLoseData ? ", also if data is lost" : "")}"],
+        AlterClientQuotasRequest body => body.Entries.SelectMany(entry => entry.Ops, (entry, limit) =>
+            $"{string.Join(' ', entry.Entity.Take(3).Select(who => $"{Cut(who.EntityType)} {Cut(who.EntityName ?? "(default)")}"))}: {Cut(limit.Key)}{(limit.Remove ? " removed" : $" = {limit.Value}")}"),
+        AlterUserScramCredentialsRequest body => body.Deletions.Select(each => $"{Cut(each.Name)}: no password for {(ScramMechanism)each.Mechanism}")
+            .Concat(body.Upsertions.Select(each => $"{Cut(each.Name)}: a new password for {(ScramMechanism)each.Mechanism}")),
+        CreateAclsRequest body => body.Creations.Select(CreateAclsHandler.RuleOf).Select(Rule),
+        DeleteAclsRequest body => image.Access.Rules.Where(rule => body.Filters.Exists(filter => AclFilter.Of(filter).Finds(rule))).Select(Rule),
+        _ => null,
+    };
+
+    private static IEnumerable<string> Replaced(AlterConfigsRequest.AlterConfigsResource resource)
+    {
+        var subject = SubjectOf(resource.ResourceType, resource.ResourceName);
+        return resource.Configs.Select(config => Setting(subject, config.Name, config.Value)).Prepend($"{subject}: all settings are replaced");
+    }
+
+    private static string Rule(AccessRule rule) => (rule with { Principal = Cut(rule.Principal), Host = Cut(rule.Host), Name = Cut(rule.Name) }).ToString();
+
+    private static string SubjectOf(sbyte resource, string name) => resource != NodeConfigs.Resource ? Cut(name) : name.Length == 0 ? "all nodes" : $"node {Cut(name)}";
+
+    /// <summary>No setting of ours is a secret; one that a client has made up may be, and its value is left out.</summary>
+    private static string Setting(string subject, string name, string? value, SettingOperation operation = SettingOperation.Set)
+    {
+        var isKnown = TopicSetting.All.ContainsKey(name) || name == NodeConfigs.Drain || NodeConfigs.RateOf(name) is not null || NodeConfigs.DefaultOf(name) is not null;
+        var change = !isKnown ? "" : operation switch
+        {
+            SettingOperation.Delete => " reset",
+            SettingOperation.Append => $" += {value}",
+            SettingOperation.Subtract => $" -= {value}",
+            _ => $" = {value}",
+        };
+        return $"{Cut(subject)}: {Cut(name)}{Cut(change)}";
+    }
+
+    private static string Cut(string text) => text.Length <= LettersMax ? text : $"{text.AsSpan(0, LettersMax)}…";
+}
