@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using ActorBroker.Messages;
 using ActorBroker.Security.Tls;
+using ActorBroker.Sessions.Rights;
 using ActorBroker.Sessions.Transport;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -117,7 +118,7 @@ internal sealed class HealthEndpoint : IAsyncDisposable
         "/health" => TellHealthAsync(context),
         "/health/live" => TellAsync(context, "live", isWell: true),
         "/health/ready" => Node is null ? TellAsync(context, "not ready", isWell: false) : TellAsync(context, "ready", isWell: true),
-        "/metrics" => MayLook(context) ? TellMetricsAsync(context) : RefuseAsync(context, StatusCodes.Status401Unauthorized),
+        "/metrics" => MayLook(context) ? TellMetricsAsync(context) : RefuseMetricsAsync(context),
         _ => RefuseAsync(context),
     };
 
@@ -149,6 +150,24 @@ internal sealed class HealthEndpoint : IAsyncDisposable
 
         var (user, password) = BasicLogin.Read(context.Request.Headers.Authorization);
         return Node is { } node && node.MayLook(user, password, AddressOf(context));
+    }
+
+    /// <summary>Says whether it is the login or the right that lacks, also in the audit log.</summary>
+    private Task RefuseMetricsAsync(HttpContext context)
+    {
+        try
+        {
+            if (Node is { } node)
+            {
+                HttpCaller.LogIn(node, context).Demand("Metrics", Need.OnCluster(AccessOperation.Describe));
+            }
+
+            return RefuseAsync(context, StatusCodes.Status401Unauthorized);
+        }
+        catch (HttpRefusal refusal)
+        {
+            return refusal.SendAsync(context);
+        }
     }
 
     /// <summary>As rules name it.</summary>

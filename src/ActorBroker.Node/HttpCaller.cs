@@ -1,7 +1,9 @@
+using ActorBroker.Cluster;
 using ActorBroker.Messages;
 using ActorBroker.Security.Access;
 using ActorBroker.Security.Audit;
 using ActorBroker.Security.Tls;
+using ActorBroker.Sessions;
 using ActorBroker.Sessions.Rights;
 using ActorBroker.Sessions.Transport;
 using Microsoft.AspNetCore.Http;
@@ -43,6 +45,22 @@ internal sealed class HttpCaller(ClientRights rights, string address, AuditTrail
         var why = $"{rights.User} is not allowed to: {need}";
         Audit(action, need.ToString(), why);
         throw new HttpRefusal(StatusCodes.Status403Forbidden, $"{why}. An administrator allows it: actorbroker access allow.");
+    }
+
+    /// <summary>Counts records against the quota of the caller's user, which it shares with its Kafka clients at this node.</summary>
+    /// <exception cref="HttpRefusal">It has had more than that.</exception>
+    public void Produce(BrokerNode node, int bytes)
+    {
+        if (rights.User == ClientRights.Anonymous) return;    // the node's own client is counted for them
+        var quotas = new SessionQuotas(node.Services, address, wake: _ => { });
+        quotas.Meet(ClientId, rights.User);
+        if (quotas.DebtOf(QuotaKey.ProducerByteRate) is { Ticks: > 0 } debt)
+        {
+            var seconds = (int)Math.Ceiling(debt.TotalSeconds);
+            throw new HttpRefusal(StatusCodes.Status429TooManyRequests, $"{rights.User} has sent more than its {QuotaKey.ProducerByteRate}. Send it again in {seconds} s.") { RetrySeconds = seconds };
+        }
+
+        quotas.Spend(QuotaKey.ProducerByteRate, bytes);
     }
 
     public void Audit(string action, string what, string? refusal) => audit?.Add(rights.User, address, ClientId, action, what, refusal);

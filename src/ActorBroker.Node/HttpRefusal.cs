@@ -15,6 +15,9 @@ internal sealed class HttpRefusal(int status, string message) : Exception(messag
         DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
     };
 
+    /// <summary>After which a request that may pass later is worth sending again.</summary>
+    public int RetrySeconds { get; init; } = 1;
+
     public static HttpRefusal NotReady() => new(StatusCodes.Status503ServiceUnavailable, "The node starts, or ends. Try again, or ask another one.");
 
     public static HttpRefusal BadRequest(string message) => new(StatusCodes.Status400BadRequest, message);
@@ -22,7 +25,7 @@ internal sealed class HttpRefusal(int status, string message) : Exception(messag
     public async Task SendAsync(HttpContext context)
     {
         await HealthEndpoint.RefuseAsync(context, status);
-        if (status is StatusCodes.Status429TooManyRequests or StatusCodes.Status503ServiceUnavailable) context.Response.Headers.RetryAfter = "1";
+        if (status is StatusCodes.Status429TooManyRequests or StatusCodes.Status503ServiceUnavailable) context.Response.Headers.RetryAfter = $"{RetrySeconds}";
         await context.Response.WriteAsJsonAsync(new { error_code = status, Message }, Json, context.RequestAborted);
     }
 }

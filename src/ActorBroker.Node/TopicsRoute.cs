@@ -28,6 +28,7 @@ internal sealed class TopicsRoute(BrokerNode node, BrokerClient client)
             throw HttpRefusal.BadRequest($"Topic {topic} has no partition {wrong}. Use 0 to {partitions - 1}, or name none.");
         }
 
+        caller.Produce(node, body.Length);
         var outcomes = await Task.WhenAll(records.Select(record => StoreAsync(record, ct))).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         context.Response.StatusCode = outcomes.Select(outcome => outcome.Status).Append(StatusCodes.Status200OK).Max();
         await context.Response.WriteAsJsonAsync(isBatch ? outcomes.Select(outcome => outcome.Told) : outcomes[0].Told, HttpRefusal.Json, context.RequestAborted);

@@ -27,7 +27,7 @@ namespace ActorBroker;
 internal sealed record AwaitReady;
 
 /// <summary>Reply: clients are served; every partition is led, or fenced.</summary>
-internal sealed record BrokerReady(IClusterMetadata Metadata, ClientSecurity Security);
+internal sealed record BrokerReady(IClusterMetadata Metadata, NodeServices Services);
 
 /// <summary>Command: stop serving, flush and close everything. Answered by <see cref="BrokerStopped"/>.</summary>
 internal sealed record StopBroker;
@@ -333,7 +333,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
 
         foreach (var client in _waitingForReady)
         {
-            client.Tell(new BrokerReady(new ClusterMetadata(_image, _controller), _security));
+            client.Tell(new BrokerReady(new ClusterMetadata(_image, _controller), _services));
         }
 
         _waitingForReady.Clear();

@@ -93,7 +93,10 @@ public sealed class BrokerNode : IAsyncDisposable
     internal IClusterMetadata Metadata { get; private set; } = null!;
 
     /// <summary>How clients are let in, and taken down; set when the node has been started.</summary>
-    internal Sessions.ClientSecurity Clients { get; private set; } = null!;
+    internal Sessions.ClientSecurity Clients => Services.Security;
+
+    /// <summary>What its sessions share.</summary>
+    internal Sessions.NodeServices Services { get; private set; } = null!;
 
     /// <summary>Starts a node and waits until it serves clients.</summary>
     /// <exception cref="NodeStartException">A setting, the data folder or a port cannot be used; the message says which and why.</exception>
@@ -163,7 +166,7 @@ public sealed class BrokerNode : IAsyncDisposable
                 return null;
             }
 
-            (node.Metadata, node.Clients) = await starting.ConfigureAwait(false);
+            (node.Metadata, node.Services) = await starting.ConfigureAwait(false);
             return node;
         }
         catch (Exception failed)

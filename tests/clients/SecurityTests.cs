@@ -140,7 +140,7 @@ public sealed class SecurityTests(ClosedNode closed) : IClassFixture<ClosedNode>
         Assert.Equal("""{"status":"ok"}""", await http.GetStringAsync("/health"));
         Assert.Equal(HttpStatusCode.Unauthorized, (await http.GetAsync("/metrics")).StatusCode);
         http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{ClosedNode.User}:{ClosedNode.Password}")));
-        Assert.Equal(HttpStatusCode.Unauthorized, (await http.GetAsync("/metrics")).StatusCode);
+        Assert.Equal(HttpStatusCode.Forbidden, (await http.GetAsync("/metrics")).StatusCode);
         using (var admin = closed.Administrator())
         {
             await admin.AddAccessAsync([new(ResourceKind.Cluster, AccessRule.ClusterName, false, $"User:{ClosedNode.User}", "127.0.0.1", AccessOperation.Describe, true)]);

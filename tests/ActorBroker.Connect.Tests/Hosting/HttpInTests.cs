@@ -22,6 +22,18 @@ public sealed class HttpInTests(ClosedNode node)
     }
 
     [Fact]
+    public async Task A_user_posts_no_more_than_its_quota()
+    {
+        await node.Administrator.Admin.SetPasswordAsync("slow", node.Password);
+        await node.Administrator.Admin.AlterQuotaAsync([new("user", "slow")], new Dictionary<string, double> { ["producer_byte_rate"] = 100 });
+        var record = new string('x', 50_000);
+
+        Assert.Equal(200, (await node.AskAsync("slow", "POST /topics/for-all-users", record)).Status);
+        Assert.Equal(429, (await node.AskAsync("slow", "POST /topics/for-all-users", record)).Status);
+        Assert.Equal(200, (await node.AskAsync("shop", "POST /topics/for-all-users", record)).Status);
+    }
+
+    [Fact]
     public async Task Records_are_stored_as_they_were_sent_and_a_broken_batch_is_not()
     {
         Assert.Equal((200, """{"partition":0,"offset":0}"""), await node.AskAsync("wide", "POST /topics/shop-in?key=a&header=from:x:y", "tea"));

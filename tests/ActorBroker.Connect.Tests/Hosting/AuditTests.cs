@@ -1,0 +1,68 @@
+using ActorBroker.Client;
+using ActorBroker.Messages;
+
+namespace ActorBroker.Connect.Tests.Hosting;
+
+/// <summary>What the audit log of a closed node has, whatever somebody does to keep it out.</summary>
+[Collection(nameof(ClosedNode))]
+public sealed class AuditTests(ClosedNode node)
+{
+    private BrokerAdmin Admin => node.Administrator.Admin;
+
+    [Fact]
+    public async Task A_change_does_not_hide_behind_others_and_too_many_are_not_made()
+    {
+        await Admin.AddAccessAsync([.. Padding(30), Rule("needle")]);
+        await node.AuditedAsync("admin", "may Read Topic needle");
+
+        var refused = await Assert.ThrowsAnyAsync<BrokerException>(() => Admin.AddAccessAsync([.. Padding(5000), Rule("pin")]));
+        Assert.Contains("send fewer", refused.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain(Rule("pin"), await Admin.ListAccessAsync());
+
+        static IEnumerable<AccessRule> Padding(int count) => Enumerable.Range(0, count).Select(number => Rule($"{number}".PadLeft(240, 'x')));
+
+        static AccessRule Rule(string topic) => new(ResourceKind.Topic, topic, false, "User:nobody", "*", AccessOperation.Read, true);
+    }
+
+    [Fact]
+    public async Task Settings_are_taken_down_with_their_values_but_for_those_that_may_be_secrets()
+    {
+        await Admin.CreateTopicAsync(new NewTopic("noted", Configs: new Dictionary<string, string> { ["retention.ms"] = "12345678" }));
+        await Assert.ThrowsAnyAsync<BrokerException>(() => Admin.AlterConfigsAsync("noted", new Dictionary<string, string> { ["ssl.key.password"] = "sesame" }));
+
+        await node.AuditedAsync("admin", "\"noted: retention.ms = 12345678\"");
+        await node.AuditedAsync("admin", "\"noted: ssl.key.password\"");
+    }
+
+    [Fact]
+    public async Task Refused_reads_are_taken_down()
+    {
+        await Admin.CreateTopicAsync(new NewTopic("shop-unread"));
+        await using var consumer = node.ClientOf("shop").CreateConsumer<string, string>(new());
+        consumer.Assign([new TopicPartitionStart(new("shop-unread", 0), Start.Earliest)]);
+
+        await Assert.ThrowsAnyAsync<BrokerException>(async () => await consumer.FirstAsync());
+        Assert.Equal(403, (await node.AskAsync("shop", "GET /metrics")).Status);
+
+        await node.AuditedAsync("shop", "\"action\":\"Fetch\",\"what\":\"Read Topic shop-unread\",\"allowed\":false");
+        await node.AuditedAsync("shop", "\"action\":\"Metrics\"");
+    }
+
+    [Fact]
+    public async Task No_default_of_the_cluster_reaches_its_topic()
+    {
+        await Eventually.GetAsync(() => Admin.FindTopicAsync("audit"), topic => topic is not null);
+
+        var own = (await Admin.DescribeConfigsAsync("audit")).Where(setting => !setting.IsDefault).Select(setting => setting.Name);
+
+        Assert.Empty(((string[])["retention.ms", "retention.bytes", "cleanup.policy", "max.message.bytes", "min.insync.replicas", "message.timestamp.before.max.ms"]).Except(own));
+    }
+
+    [Fact]
+    public async Task An_administrator_of_the_settings_is_not_given_a_password_that_would_not_count()
+    {
+        var refused = await Assert.ThrowsAnyAsync<BrokerException>(() => Admin.SetPasswordAsync("admin", "another"));
+
+        Assert.Contains("broker.security.administrators", refused.Message, StringComparison.Ordinal);
+    }
+}
