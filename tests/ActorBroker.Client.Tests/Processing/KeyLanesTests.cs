@@ -1,0 +1,173 @@
+using ActorBroker.Client.Processing;
+using ActorBroker.Log;
+using ActorBroker.Messages;
+
+namespace ActorBroker.Client.Tests.Processing;
+
+public sealed class KeyLanesTests
+{
+    private static readonly TopicPartition Orders = new("orders", 0);
+
+    /// <summary>Handlers that take long and fail, reads of any length, commits, and crashes after which only the last commit is left.</summary>
+    [Fact]
+    public void In_any_life_every_record_is_done_and_none_before_those_of_its_key()
+    {
+        for (var seed = 0; seed < 150; seed++) new Life(seed).Run();
+    }
+
+    [Fact]
+    public void A_key_that_waits_holds_no_memory_and_stops_no_other_key()
+    {
+        var lanes = new KeyLanes(concurrency: 2, countMax: 10, bytesMax: 1_000);
+        var partition = lanes.Open(Orders, ProgressNote.Of(Offset.Zero, []), 0);
+        lanes.Add(partition, Record(0, 1));
+        lanes.Failed(lanes.Begin()!, dueMs: 500);
+
+        for (var offset = 1; offset < 10_000; offset++) lanes.Add(partition, Record(offset, 1));
+        Assert.Equal((0, true), (lanes.Held, lanes.WantsMore));
+        lanes.Add(partition, Record(10_000, 2));
+        lanes.Done(lanes.Begin()!);
+
+        var note = ProgressNote.Read(Offset.Zero, partition.Progress().Write());
+        Assert.Equal((10_001, 1, 500), (note.End.Value, Assert.Single(note.Keys).Failures, note.Keys[0].DueMs));
+    }
+
+    [Fact]
+    public void A_slow_key_leaves_room_for_the_others()
+    {
+        var lanes = new KeyLanes(concurrency: 4, countMax: 100, bytesMax: 1_000_000);
+        var partition = lanes.Open(Orders, ProgressNote.Of(Offset.Zero, []), 0);
+        for (var offset = 0; offset < 3_000; offset++)
+        {
+            Assert.True(lanes.WantsMore);
+            lanes.Add(partition, Record(offset, offset / 1_000));
+            lanes.Begin();
+        }
+    }
+
+    [Fact]
+    public void A_note_with_too_many_keys_claims_less_and_fits_into_a_commit()
+    {
+        var keys = Enumerable.Range(0, 5_000).Select(i => new OpenKey((ulong)i, new Offset(100 + (i * 1_000L)), 3, 1_800_000_000_000)).ToArray();
+
+        var text = ProgressNote.Of(new Offset(9_000_000), keys).Write();
+        var read = ProgressNote.Read(new Offset(100), text);
+
+        Assert.InRange(text.Length, 3_000, 4_096);
+        Assert.Equal(keys.Where(key => key.First < read.End), read.Keys);
+        Assert.InRange(read.Keys.Length, 150, 200);
+    }
+
+    [Fact]
+    public void A_note_that_is_damaged_or_of_another_position_skips_nothing()
+    {
+        var text = ProgressNote.Of(new Offset(50), [new OpenKey(7, new Offset(10), 1, 0)]).Write();
+
+        Assert.Equal(50, ProgressNote.Read(new Offset(10), text).End.Value);
+        Assert.Equal(11, ProgressNote.Read(new Offset(11), text).End.Value);
+        Assert.All([text[..^4], text + "!", "keys1:", "somebody else's"], other => Assert.Equal(10, ProgressNote.Read(new Offset(10), other).End.Value));
+        Assert.Equal(("", "other"), (CommittedOffset.InCopy(new Offset(10), text).Metadata, CommittedOffset.InCopy(new Offset(10), "other").Metadata));
+    }
+
+    private static ConsumeResult<byte[]?, byte[]?> Record(long offset, int? key) =>
+        new(Orders, new Offset(offset), 0, key is { } some ? BitConverter.GetBytes(some) : null, [1, 2, 3], [], LeaderEpoch.None);
+
+    private sealed class Life
+    {
+        private const int Concurrency = 4;
+        private const int CountMax = 24;
+        private readonly int _seed;
+        private readonly Random _random;
+        private readonly ConsumeResult<byte[]?, byte[]?>[] _log;
+        private readonly HashSet<Offset> _done = [];
+        private readonly HashSet<Offset> _doneForNextOwner = [];
+        private readonly List<KeyLane> _running = [];
+        private KeyLanes _lanes = null!;
+        private PartitionLanes _partition = null!;
+        private (Offset Position, string Metadata) _commit = (Offset.Zero, "");
+        private long _nowMs;
+
+        public Life(int seed)
+        {
+            (_seed, _random) = (seed, new Random(seed));
+            var keys = 1 + _random.Next(40);
+            _log = [.. Enumerable.Range(0, 150).Select(i => Record((2 * i) + _random.Next(2), _random.Next(10) == 0 ? null : _random.Next(1 + _random.Next(keys))))];
+        }
+
+        public void Run()
+        {
+            Restart();
+            for (var step = 0; _partition.ReadEnd <= _log[^1].Offset || _partition.Lanes.Count > 0; step++)
+            {
+                Assert.True(step < 200_000, $"seed {_seed}: stuck");
+                Step(_random.Next(1_000));
+            }
+
+            Assert.True(_done.Count == _log.Length && _lanes.Held == 0, $"seed {_seed}: records are left");
+        }
+
+        private void Step(int chance)
+        {
+            _lanes.Wake(++_nowMs);
+            if (chance < 3) Restart();
+            else if (chance < 30) Commit();
+            else if (chance < 400) Pull();
+            else if (chance < 500) Refill();
+            else if (chance < 800) Begin();
+            else if (_running.Count > 0) Finish(_running[_random.Next(_running.Count)]);
+        }
+
+        /// <summary>Exactly what was done at the last commit does not come again.</summary>
+        private void Restart()
+        {
+            _running.Clear();
+            _done.IntersectWith(_doneForNextOwner);
+            _lanes = new KeyLanes(Concurrency, CountMax, 1_000_000);
+            _partition = _lanes.Open(Orders, ProgressNote.Read(_commit.Position, _commit.Metadata), long.MaxValue);
+        }
+
+        private void Commit()
+        {
+            var note = _partition.Progress();
+            _commit = (note.Position, note.Write());
+            _doneForNextOwner.UnionWith(_done);
+            Assert.True(_log.Where(record => record.Offset < note.Position).All(record => _done.Contains(record.Offset)), $"seed {_seed}: committed too far");
+        }
+
+        private void Pull()
+        {
+            if (_lanes.WantsMore && Array.Find(_log, record => record.Offset >= _partition.ReadEnd) is { } next) _lanes.Add(_partition, next);
+        }
+
+        private void Refill()
+        {
+            if (!_lanes.HasRoom || _partition.Hungry.Count == 0) return;
+            var from = _partition.Hungry.Min(lane => lane.LeftFrom);
+            var end = from + 1 + _random.Next(40);
+            _lanes.Refill(_partition, from, end, _log.Where(record => record.Offset >= from && record.Offset < end));
+            Assert.True(_lanes.Held <= CountMax + 40, $"seed {_seed}: holds {_lanes.Held}");
+        }
+
+        private void Begin()
+        {
+            if (_lanes.Begin() is not { } lane) return;
+            var first = Array.Find(_log, record => KeyLane.KeyOf(record) == lane.Key && !_done.Contains(record.Offset));
+            Assert.True(first?.Offset == lane.Held.Peek().Record.Offset, $"seed {_seed}: {lane.First} is begun, not {first?.Offset}");
+            Assert.True(_running.Count < Concurrency && _running.TrueForAll(other => other.Key != lane.Key), $"seed {_seed}: too much at a time");
+            _running.Add(lane);
+        }
+
+        private void Finish(KeyLane lane)
+        {
+            _running.Remove(lane);
+            if (_random.Next(5) == 0)
+            {
+                _lanes.Failed(lane, _nowMs + _random.Next(300));
+                return;
+            }
+
+            _done.Add(lane.First);
+            _lanes.Done(lane);
+        }
+    }
+}

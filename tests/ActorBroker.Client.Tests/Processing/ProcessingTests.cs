@@ -1,0 +1,193 @@
+using System.Collections.Concurrent;
+using System.Threading.Channels;
+using ActorBroker.Client.Tests.Retrying;
+using ActorBroker.Kafka;
+using ActorBroker.Tests.Support;
+
+namespace ActorBroker.Client.Tests.Processing;
+
+[Collection(nameof(RetryNode))]
+public sealed class ProcessingTests(RetryNode node)
+{
+    [Fact]
+    public async Task Keys_of_one_partition_go_on_beside_a_slow_one_and_only_what_is_done_is_committed()
+    {
+        await node.WriteAsync("beside", ["b1", "a1", "a2", "b2", "c1", "b3"]);
+        var seen = Channel.CreateUnbounded<string>();
+        await using (Start(Options("beside") with { ConcurrencyByKey = 3 }, (record, ct) =>
+        {
+            seen.Writer.TryWrite(record.Value);
+            return record.Value == "a1" ? new TaskCompletionSource().Task.WaitAsync(ct) : Task.CompletedTask;
+        }))
+        {
+            Assert.Equal(["a1", "b1", "b2", "b3", "c1"], (await TakeAsync(seen, 5)).Order());
+            await node.UntilPositionAsync("beside", 1);
+        }
+
+        // The next member does what was not done, and nothing else.
+        await using var next = Start(Options("beside"), async (record, ct) => await seen.Writer.WriteAsync(record.Value, ct));
+        await node.UntilPositionAsync("beside", 6);
+        Assert.Equal(["a1", "a2"], await TakeAsync(seen, seen.Reader.Count));
+    }
+
+    [Fact]
+    public async Task Without_retries_an_exception_ends_it_before_its_record()
+    {
+        await node.WriteAsync("thrown", ["a1", "a2", "a3"]);
+
+        await using var run = Start(Options("thrown"), (record, _) => record.Value == "a2" ? throw new InvalidDataException("no") : Task.CompletedTask);
+
+        await Assert.ThrowsAsync<InvalidDataException>(() => run.Ended);
+        Assert.Equal(1, await node.PositionAsync("thrown"));
+    }
+
+    [Fact]
+    public async Task Without_order_a_key_goes_on_while_its_record_waits_in_the_retry_topic()
+    {
+        await node.WriteAsync("loose", ["a1", "a2"]);
+        var seen = Channel.CreateUnbounded<string>();
+
+        await using var run = Start(Options("loose", "10ms"), (record, _) =>
+        {
+            seen.Writer.TryWrite($"{record.Value}/{record.Retries} {record.Topic}");
+            return record.Value == "a1" ? throw new InvalidDataException("no stock") : Task.CompletedTask;
+        });
+
+        Assert.Equal(["a1/0 loose", "a1/1 loose.retry", "a2/0 loose"], (await TakeAsync(seen, 3)).Order());
+        Assert.StartsWith("System.IO.InvalidDataException: no stock", Assert.Single(await node.LettersAsync("loose", 1)).Exception, StringComparison.Ordinal);
+        await node.UntilPositionAsync("loose", 2);
+    }
+
+    [Fact]
+    public async Task With_order_a_key_waits_until_its_record_is_a_dead_letter()
+    {
+        await node.WriteAsync("strict", ["a1", "a2"]);
+        var seen = Channel.CreateUnbounded<string>();
+
+        await using var run = Start(Options("strict", "10ms,20ms") with { KeepsKeyOrder = true }, (record, _) =>
+        {
+            seen.Writer.TryWrite($"{record.Value}/{record.Retries}");
+            if (record.Value == "a1") record.Nack("no stock");
+            return Task.CompletedTask;
+        });
+
+        Assert.Equal(["a1/0", "a1/1", "a1/2", "a2/0"], await TakeAsync(seen, 4));
+        var letter = Assert.Single(await node.LettersAsync("strict", 1));
+        Assert.Equal(("no stock", "strict-0@0", 3), (letter.Reason, letter.Origin, letter.Attempts));
+    }
+
+    [Fact]
+    public async Task A_key_that_waits_does_so_over_a_restart_with_its_attempts_and_the_others_do_not()
+    {
+        await node.WriteAsync("restart", ["a1", "b1", "a2", "b2"]);
+        var seen = Channel.CreateUnbounded<string>();
+        await using (Start(Options("restart", "1h") with { KeepsKeyOrder = true }, HandleAsync))
+        {
+            Assert.Equal(["a1/0", "b1/0", "b2/0"], await TakeAsync(seen, 3));
+        }
+
+        await node.WriteAsync("restart", ["a3", "b3"]);
+        await using (Start(Options("restart", "1h") with { KeepsKeyOrder = true }, HandleAsync))
+        {
+            Assert.Equal(["b3/0"], await TakeAsync(seen, 1));
+        }
+
+        // No key waits longer than the group allows: that ends the hour.
+        Assert.Equal(0, await node.PositionAsync("restart"));
+        await node.Client.Admin.AlterConfigsAsync("restart.retry", new Dictionary<string, string> { ["retry.delays"] = "1ms", ["delivery.delay.max.ms"] = "1" });
+        await using var last = Start(Options("restart", "1ms") with { KeepsKeyOrder = true }, HandleAsync);
+        await node.UntilPositionAsync("restart", 6);
+        Assert.Equal(["a1/1", "a2/0", "a3/0"], await TakeAsync(seen, seen.Reader.Count));
+
+        Task HandleAsync(ConsumeResult<string, string> record, CancellationToken ct)
+        {
+            if (record is { Value: "a1", Retries: 0 }) record.Nack();
+            seen.Writer.TryWrite($"{record.Value}/{record.Retries}");
+            return Task.CompletedTask;
+        }
+    }
+
+    [Fact]
+    public async Task Each_key_keeps_its_order_while_members_come_and_go_and_records_fail()
+    {
+        const int Rounds = 4, Each = 10;
+        var options = Options("members", "5ms") with { KeepsKeyOrder = true, ConcurrencyByKey = 4, MaxPending = 16 };
+        ConcurrentDictionary<string, int> next = [];
+        ConcurrentQueue<string> wrong = [];
+        List<Run> members = [];
+        for (var round = 0; round < Rounds; round++)
+        {
+            await node.WriteAsync("members", from number in Enumerable.Range(round * Each, Each) from key in "abcdefghijkl" select $"{key}{number}", partitions: 4);
+            members.Add(Start(options, HandleAsync));
+            await Eventually.TrueAsync(async () => (await node.Client.Admin.DescribeGroupAsync("members")).Members.Length == members.Count);
+            if (members.Count < 3) continue;
+            await members[0].DisposeAsync();
+            members.RemoveAt(0);
+        }
+
+        await Eventually.TrueAsync(() => next.Values.Sum() >= 12 * Rounds * Each || !wrong.IsEmpty, RetryNode.Patience);
+        foreach (var member in members) await member.DisposeAsync();
+        Assert.Empty(wrong);
+
+        Task HandleAsync(ConsumeResult<string, string> record, CancellationToken ct)
+        {
+            var (number, due) = (int.Parse(record.Value.AsSpan(1), provider: null), next.GetValueOrDefault(record.Key));
+            if (number > due) wrong.Enqueue($"{record.Value} before {due}");
+            if (number % 3 == 0 && record.Retries == 0) record.Nack();
+            else if (number == due) next[record.Key] = due + 1;
+            return Task.CompletedTask;
+        }
+    }
+
+    [Fact]
+    public async Task A_record_that_the_broker_does_not_take_back_is_not_passed()
+    {
+        await node.WriteAsync("refused", ["a1", "b1", "c1"]);
+        using var refusal = node.Node.Faults.Refuse(ApiKey.Produce, ErrorCode.InvalidRecord, topic: "refused.retry");
+
+        await using var run = Start(Options("refused", "1ms"), (record, _) => record.Value == "b1" ? throw new InvalidDataException("no") : Task.CompletedTask);
+
+        await Assert.ThrowsAsync<ProduceException>(() => run.Ended);
+        Assert.Equal(1, await node.PositionAsync("refused"));
+    }
+
+    [Fact]
+    public async Task Options_that_cannot_be_used_are_named()
+    {
+        await RefusedAsync("set Retry", Options("wrong") with { KeepsKeyOrder = true });
+        await RefusedAsync("ConcurrencyByKey is 0", Options("wrong") with { ConcurrencyByKey = 0 });
+        await RefusedAsync("commits periodically", Options("wrong") with { Consumer = new() { GroupId = "g", CommitMode = CommitMode.Manual } });
+        await RefusedAsync("would go round", Options("wrong", "1s") with { Topics = ["wrong.dead-letters"] });
+
+        async Task RefusedAsync(string words, ProcessingOptions<string, string> options) => Assert.Contains(
+            words, (await Assert.ThrowsAsync<ArgumentException>(() => Start(options, (_, _) => Task.CompletedTask).Ended)).Message, StringComparison.Ordinal);
+    }
+
+    private static ProcessingOptions<string, string> Options(string name, string? delays = null) => new()
+    {
+        Topics = [name],
+        Consumer = new() { GroupId = name, Retry = delays is null ? null : RetrySettings.After(delays) },
+    };
+
+    private static Task<List<string>> TakeAsync(Channel<string> seen, int count) =>
+        seen.Reader.ReadAllAsync().Take(count).ToListAsync().AsTask().WaitAsync(RetryNode.Patience);
+
+    private Run Start(ProcessingOptions<string, string> options, Func<ConsumeResult<string, string>, CancellationToken, Task> handler)
+    {
+        var stop = new CancellationTokenSource();
+        return new Run(node.Client.ProcessAsync(options, handler, stop.Token), stop);
+    }
+
+    private sealed class Run(Task processing, CancellationTokenSource stop) : IAsyncDisposable
+    {
+        public Task Ended => processing.WaitAsync(RetryNode.Patience);
+
+        public async ValueTask DisposeAsync()
+        {
+            using var owned = stop;
+            if (processing.IsCompleted) return;
+            await stop.CancelAsync();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Ended);
+        }
+    }
+}
