@@ -29,6 +29,7 @@ public static class BannedCalls
             new Allowance("src/ActorBroker.Client/Producing/", "records are dated"),
             new Allowance("src/ActorBroker.Client/DeadLetters/", "records are dated"),
             new Allowance(Cli, "records are dated"),
+            new Allowance("src/Samples/Retries/ConfluentByHand.cs", "shows what it takes where no broker keeps the time"),
             new Allowance(Connect, "records, statuses and signatures are dated"),
             new Allowance(Broker + "Controller/Replication/", "records of the metadata are dated"),
             new Allowance(Broker + "Replication/ReplicatedLog.cs", "dates records of the group's own"),

@@ -18,6 +18,7 @@ public static class ProjectFiles
         ["ActorBroker.Connect"] = ["ActorBroker.Client"],
         ["ActorBroker.Hosting"] = ["ActorBroker", "ActorBroker.Client"],
         ["ActorBroker.Samples.Shop"] = ["ActorBroker.Hosting"],
+        ["ActorBroker.Samples.Retries"] = ["ActorBroker.Client"],
         ["ActorBroker.Samples"] = ["ActorBroker.Streams", "ActorBroker.Connect"],
         ["ActorBroker.Node"] = ["ActorBroker", "ActorBroker.Connect"],
         ["ActorBroker.Cli"] = ["ActorBroker.Client", "ActorBroker.Kafka", "ActorBroker.Log"],
