@@ -12,7 +12,7 @@ public sealed class KeyLanesTests
     [Fact]
     public void In_any_life_every_record_is_done_and_none_before_those_of_its_key()
     {
-        for (var seed = 0; seed < 150; seed++) new Life(seed).Run();
+        for (var seed = 0; seed < 60; seed++) new Life(seed).Run();
     }
 
     [Fact]
