@@ -21,6 +21,7 @@ internal sealed class CommonSettings(ConnectorSettings settings, string name, bo
     /// <summary>Whether a sink reads a topic. No pattern leads to what is a broker's own, or round in a circle of dead letters.</summary>
     public bool Reads(string topic) => topic != DeadLetterTopic && (_topics.Contains(topic) || (
         !topic.StartsWith("__", StringComparison.Ordinal) && !topic.EndsWith(DeadLetterEnding, StringComparison.Ordinal)
+        && !topic.EndsWith("dead-letters.replayed", StringComparison.Ordinal)
         && _topics.Any(pattern => FileSystemName.MatchesSimpleExpression(pattern, topic, ignoreCase: false))));
 
     /// <summary>The names and patterns of a sink that none of these topics fits.</summary>
