@@ -122,6 +122,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
             DefaultPartitions = settings.DefaultPartitions,
             FetchSessions = new FetchSessions(settings.Kafka.FetchSessionsMax, world.NewId),
             Times = meter?.Requests,
+            Positions = settings.Groups.Positions,
         };
         var (doors, table) = (listeners, faults?.Table ?? RequestTable.Default());
         _leaderships = new LostLeaderships(settings.NodeId, directory);

@@ -51,6 +51,9 @@ internal sealed record NodeServices(
 
     public FetchSessions FetchSessions { get; init; } = new(Settings.FetchSessionsMax, Guid.NewGuid);
 
+    /// <summary>Of the groups that this node coordinates.</summary>
+    public Groups.CommittedPositions Positions { get; init; } = new();
+
     /// <summary>Null: nobody wants to know them.</summary>
     public RequestTimes? Times { get; init; }
 

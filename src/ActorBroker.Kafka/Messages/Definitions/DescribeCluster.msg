@@ -2,6 +2,7 @@ request DescribeClusterRequest key=60 versions=0-2 flexible=0+
   IncludeClusterAuthorizedOperations bool 0+
   EndpointType int8 1+ default=1
   IncludeFencedBrokers bool 2+
+  IncludeFigures bool 0+ tag=1000:0+ default=false
 
 response DescribeClusterResponse key=60 versions=0-2 flexible=0+
   ThrottleTimeMs int32 0+
@@ -17,3 +18,25 @@ response DescribeClusterResponse key=60 versions=0-2 flexible=0+
     Rack string 0+ null=0+ default=null
     IsFenced bool 2+
   ClusterAuthorizedOperations int32 0+ default=-2147483648
+  Figures FiguresData 0+ null=0+ tag=1000:0+ default=null
+    DiskBytes int64 0+
+    DiskFreeBytes int64 0+
+    IsDiskFull bool 0+
+    Connections int32 0+
+    Topics []TopicData 0+
+      Name string 0+
+      RecordsIn int64 0+
+      BytesIn int64 0+
+      RecordsOut int64 0+
+      BytesOut int64 0+
+      Replicas []ReplicaData 0+
+        PartitionIndex int32 0+
+        IsLeader bool 0+
+        IsFenced bool 0+
+        HighWatermark int64 0+
+        Bytes int64 0+
+    Positions []PositionData 0+
+      GroupId string 0+
+      Topic string 0+
+      PartitionIndex int32 0+
+      CommittedOffset int64 0+

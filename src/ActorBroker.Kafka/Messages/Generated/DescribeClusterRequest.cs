@@ -19,6 +19,8 @@ public sealed class DescribeClusterRequest : IRequest
 
     public bool IncludeFencedBrokers { get; set; }
 
+    public bool IncludeFigures { get; set; }
+
     public static DescribeClusterRequest Read(ref WireReader reader, short version)
     {
         if (version < 0 || version > 2)
@@ -39,7 +41,22 @@ public sealed class DescribeClusterRequest : IRequest
             message.IncludeFencedBrokers = reader.ReadBool();
         }
 
-        reader.SkipTags();
+        var tags = reader.ReadTagCount();
+        var tag = -1;
+        for (var i = 0; i < tags && reader.Error == WireError.None; i++)
+        {
+            tag = reader.ReadTag(tag, out var end);
+            switch (tag)
+            {
+                case 1000:
+                    message.IncludeFigures = reader.ReadBool();
+                    reader.ExpectAt(end);
+                    break;
+                default:
+                    reader.SkipTo(end);
+                    break;
+            }
+        }
 
         return message;
     }
@@ -58,7 +75,21 @@ public sealed class DescribeClusterRequest : IRequest
             writer.WriteBool(IncludeFencedBrokers);
         }
 
-        writer.WriteUnsignedVarInt(0);
+        var tags = 0u;
+        if (IncludeFigures)
+        {
+            tags++;
+        }
+
+        writer.WriteUnsignedVarInt(tags);
+        if (IncludeFigures)
+        {
+            writer.WriteTag(1000, (Message: this, Version: version), static (inner, state) =>
+            {
+                inner.WriteBool(state.Message.IncludeFigures);
+            });
+        }
+
 
     }
 }

@@ -29,6 +29,8 @@ public sealed class DescribeClusterResponse : IResponse
 
     public int ClusterAuthorizedOperations { get; set; } = -2147483648;
 
+    public FiguresData? Figures { get; set; }
+
     public static DescribeClusterResponse Read(ref WireReader reader, short version)
     {
         if (version < 0 || version > 2)
@@ -72,7 +74,22 @@ public sealed class DescribeClusterResponse : IResponse
 
         message.ClusterAuthorizedOperations = reader.ReadInt32();
 
-        reader.SkipTags();
+        var tags = reader.ReadTagCount();
+        var tag = -1;
+        for (var i = 0; i < tags && reader.Error == WireError.None; i++)
+        {
+            tag = reader.ReadTag(tag, out var end);
+            switch (tag)
+            {
+                case 1000:
+                    message.Figures = reader.ReadInt8() < 0 ? null : FiguresData.Read(ref reader, version);
+                    reader.ExpectAt(end);
+                    break;
+                default:
+                    reader.SkipTo(end);
+                    break;
+            }
+        }
 
         return message;
     }
@@ -102,7 +119,22 @@ public sealed class DescribeClusterResponse : IResponse
 
         writer.WriteInt32(ClusterAuthorizedOperations);
 
-        writer.WriteUnsignedVarInt(0);
+        var tags = 0u;
+        if (Figures is not null)
+        {
+            tags++;
+        }
+
+        writer.WriteUnsignedVarInt(tags);
+        if (Figures is not null)
+        {
+            writer.WriteTag(1000, (Message: this, Version: version), static (inner, state) =>
+            {
+                inner.WriteInt8(state.Message.Figures is null ? (sbyte)-1 : (sbyte)1);
+                state.Message.Figures?.Write(inner, state.Version);
+            });
+        }
+
 
     }
 
@@ -153,6 +185,260 @@ public sealed class DescribeClusterResponse : IResponse
             {
                 writer.WriteBool(IsFenced);
             }
+
+            writer.WriteUnsignedVarInt(0);
+
+        }
+    }
+
+    public sealed class FiguresData
+    {
+        public long DiskBytes { get; set; }
+
+        public long DiskFreeBytes { get; set; }
+
+        public bool IsDiskFull { get; set; }
+
+        public int Connections { get; set; }
+
+        public List<TopicData> Topics { get; set; } = [];
+
+        public List<PositionData> Positions { get; set; } = [];
+
+        public static FiguresData Read(ref WireReader reader, short version)
+        {
+            var message = new FiguresData();
+            message.DiskBytes = reader.ReadInt64();
+
+            message.DiskFreeBytes = reader.ReadInt64();
+
+            message.IsDiskFull = reader.ReadBool();
+
+            message.Connections = reader.ReadInt32();
+
+            {
+                var count = reader.ReadArrayCount(true, 35);
+                if (count < 0)
+                {
+                    reader.NotNull();
+                }
+                else
+                {
+                    var list = new List<TopicData>(Math.Min(count, 1024));
+                    for (var n = 0; n < count && reader.Error == WireError.None; n++)
+                    {
+                        list.Add(TopicData.Read(ref reader, version));
+                    }
+
+                    message.Topics = list;
+                }
+            }
+
+            {
+                var count = reader.ReadArrayCount(true, 15);
+                if (count < 0)
+                {
+                    reader.NotNull();
+                }
+                else
+                {
+                    var list = new List<PositionData>(Math.Min(count, 1024));
+                    for (var n = 0; n < count && reader.Error == WireError.None; n++)
+                    {
+                        list.Add(PositionData.Read(ref reader, version));
+                    }
+
+                    message.Positions = list;
+                }
+            }
+
+            reader.SkipTags();
+
+            return message;
+        }
+
+        public void Write(WireWriter writer, short version)
+        {
+            writer.WriteInt64(DiskBytes);
+
+            writer.WriteInt64(DiskFreeBytes);
+
+            writer.WriteBool(IsDiskFull);
+
+            writer.WriteInt32(Connections);
+
+            writer.WriteArrayCount(Topics.Count, true);
+            foreach (var element in Topics)
+            {
+                element.Write(writer, version);
+            }
+
+            writer.WriteArrayCount(Positions.Count, true);
+            foreach (var element in Positions)
+            {
+                element.Write(writer, version);
+            }
+
+            writer.WriteUnsignedVarInt(0);
+
+        }
+    }
+
+    public sealed class TopicData
+    {
+        public string Name { get; set; } = "";
+
+        public long RecordsIn { get; set; }
+
+        public long BytesIn { get; set; }
+
+        public long RecordsOut { get; set; }
+
+        public long BytesOut { get; set; }
+
+        public List<ReplicaData> Replicas { get; set; } = [];
+
+        public static TopicData Read(ref WireReader reader, short version)
+        {
+            var message = new TopicData();
+            message.Name = reader.ReadString(true);
+
+            message.RecordsIn = reader.ReadInt64();
+
+            message.BytesIn = reader.ReadInt64();
+
+            message.RecordsOut = reader.ReadInt64();
+
+            message.BytesOut = reader.ReadInt64();
+
+            {
+                var count = reader.ReadArrayCount(true, 23);
+                if (count < 0)
+                {
+                    reader.NotNull();
+                }
+                else
+                {
+                    var list = new List<ReplicaData>(Math.Min(count, 1024));
+                    for (var n = 0; n < count && reader.Error == WireError.None; n++)
+                    {
+                        list.Add(ReplicaData.Read(ref reader, version));
+                    }
+
+                    message.Replicas = list;
+                }
+            }
+
+            reader.SkipTags();
+
+            return message;
+        }
+
+        public void Write(WireWriter writer, short version)
+        {
+            writer.WriteString(Name, true);
+
+            writer.WriteInt64(RecordsIn);
+
+            writer.WriteInt64(BytesIn);
+
+            writer.WriteInt64(RecordsOut);
+
+            writer.WriteInt64(BytesOut);
+
+            writer.WriteArrayCount(Replicas.Count, true);
+            foreach (var element in Replicas)
+            {
+                element.Write(writer, version);
+            }
+
+            writer.WriteUnsignedVarInt(0);
+
+        }
+    }
+
+    public sealed class ReplicaData
+    {
+        public int PartitionIndex { get; set; }
+
+        public bool IsLeader { get; set; }
+
+        public bool IsFenced { get; set; }
+
+        public long HighWatermark { get; set; }
+
+        public long Bytes { get; set; }
+
+        public static ReplicaData Read(ref WireReader reader, short version)
+        {
+            var message = new ReplicaData();
+            message.PartitionIndex = reader.ReadInt32();
+
+            message.IsLeader = reader.ReadBool();
+
+            message.IsFenced = reader.ReadBool();
+
+            message.HighWatermark = reader.ReadInt64();
+
+            message.Bytes = reader.ReadInt64();
+
+            reader.SkipTags();
+
+            return message;
+        }
+
+        public void Write(WireWriter writer, short version)
+        {
+            writer.WriteInt32(PartitionIndex);
+
+            writer.WriteBool(IsLeader);
+
+            writer.WriteBool(IsFenced);
+
+            writer.WriteInt64(HighWatermark);
+
+            writer.WriteInt64(Bytes);
+
+            writer.WriteUnsignedVarInt(0);
+
+        }
+    }
+
+    public sealed class PositionData
+    {
+        public string GroupId { get; set; } = "";
+
+        public string Topic { get; set; } = "";
+
+        public int PartitionIndex { get; set; }
+
+        public long CommittedOffset { get; set; }
+
+        public static PositionData Read(ref WireReader reader, short version)
+        {
+            var message = new PositionData();
+            message.GroupId = reader.ReadString(true);
+
+            message.Topic = reader.ReadString(true);
+
+            message.PartitionIndex = reader.ReadInt32();
+
+            message.CommittedOffset = reader.ReadInt64();
+
+            reader.SkipTags();
+
+            return message;
+        }
+
+        public void Write(WireWriter writer, short version)
+        {
+            writer.WriteString(GroupId, true);
+
+            writer.WriteString(Topic, true);
+
+            writer.WriteInt32(PartitionIndex);
+
+            writer.WriteInt64(CommittedOffset);
 
             writer.WriteUnsignedVarInt(0);
 

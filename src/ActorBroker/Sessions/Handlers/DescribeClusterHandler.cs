@@ -38,6 +38,12 @@ internal sealed class DescribeClusterHandler() : RequestHandler<DescribeClusterR
             }
         }
 
+        if (body.IncludeFigures)
+        {
+            new FiguresCall(request, response).Start();
+            return;
+        }
+
         request.Reply(response);
     }
 }

@@ -21,7 +21,7 @@ internal static class RequestRules
         Free<ApiVersionsRequest>(ApiKey.ApiVersions),
         Free<SaslHandshakeRequest>(ApiKey.SaslHandshake),
         Free<SaslAuthenticateRequest>(ApiKey.SaslAuthenticate),
-        Free<DescribeClusterRequest>(ApiKey.DescribeCluster),
+        new RequestRule<DescribeClusterRequest>(ApiKey.DescribeCluster).Whole(body => body.IncludeFigures ? Need.OnCluster(Describe) : null),
 
         // Records.
         new RequestRule<ProduceRequest>(ApiKey.Produce)

@@ -1,0 +1,55 @@
+using ActorBroker.Client.Wire;
+using ActorBroker.Kafka.Messages;
+using ActorBroker.Messages;
+
+namespace ActorBroker.Client;
+
+/// <summary>What <see cref="BrokerAdmin"/> learns of a node's load.</summary>
+public static class FiguresAdmin
+{
+    /// <summary>A node's numbers of this moment, in one question that wakes no partition. Needs the right to describe the cluster, and has the topics and groups
+    /// that the client may describe.</summary>
+    /// <returns>Null: the broker does not tell them. Only brokers of ActorBroker do.</returns>
+    public static Task<NodeFigures?> DescribeFiguresAsync(this BrokerAdmin admin, NodeId node, TimeSpan? timeout = null, CancellationToken ct = default)
+    {
+        var failure = $"Node {node} does not tell its figures";
+        return admin.Brokers.TryAsync(failure, async end =>
+        {
+            await admin.Brokers.MetadataAsync([], end).ConfigureAwait(false);
+            var broker = await admin.Brokers.ToNodeAsync(node, end).ConfigureAwait(false);
+            var response = await admin.Brokers.AskAsync<DescribeClusterResponse>(broker, new DescribeClusterRequest { IncludeFigures = true }, end).ConfigureAwait(false);
+            Refusal.ThrowIf(response.ErrorCode, failure, response.ErrorMessage);
+            return response.Figures is { } figures ? FiguresOf(figures) : null;
+        }, timeout, ct);
+    }
+
+    private static NodeFigures FiguresOf(DescribeClusterResponse.FiguresData figures) => new(
+        figures.DiskBytes < 0 ? null : new DiskFigures(figures.DiskBytes, figures.DiskFreeBytes, figures.IsDiskFull),
+        figures.Connections,
+        [.. figures.Topics.Select(topic => new TopicFigures(topic.Name, topic.RecordsIn, topic.BytesIn, topic.RecordsOut, topic.BytesOut, ReplicasOf(topic)))],
+        [.. figures.Positions.Select(each => new PositionFigures(each.GroupId, new TopicPartition(each.Topic, each.PartitionIndex), each.CommittedOffset))]);
+
+    private static ReplicaFigures[] ReplicasOf(DescribeClusterResponse.TopicData topic) =>
+        [.. topic.Replicas.Select(each => new ReplicaFigures(each.PartitionIndex, each.IsLeader, each.IsFenced, each.HighWatermark, each.Bytes))];
+}
+
+/// <summary>One node in numbers.</summary>
+/// <param name="Disk">With its data folder; null: it cannot be measured.</param>
+/// <param name="Connections">Of clients and of other nodes.</param>
+/// <param name="Topics">Of which it has replicas.</param>
+/// <param name="Positions">Of the groups that it coordinates.</param>
+public sealed record NodeFigures(DiskFigures? Disk, int Connections, IReadOnlyList<TopicFigures> Topics, IReadOnlyList<PositionFigures> Positions);
+
+/// <param name="IsFull">So little is free that producers are refused.</param>
+public sealed record DiskFigures(long Bytes, long FreeBytes, bool IsFull);
+
+/// <summary>What was written to a topic at one node and read there, since the node started: rates are the differences of two answers.</summary>
+public sealed record TopicFigures(string Name, long RecordsIn, long BytesIn, long RecordsOut, long BytesOut, IReadOnlyList<ReplicaFigures> Replicas);
+
+/// <param name="IsFenced">It refuses producers, or everybody, after a storage error.</param>
+/// <param name="HighWatermark">Offset before which all can be read, as far as this replica knows; −1: unknown.</param>
+/// <param name="Bytes">Of its segments.</param>
+public readonly record struct ReplicaFigures(int Partition, bool IsLeader, bool IsFenced, long HighWatermark, long Bytes);
+
+/// <param name="Offset">Of the next record that the group reads.</param>
+public readonly record struct PositionFigures(string GroupId, TopicPartition Partition, long Offset);

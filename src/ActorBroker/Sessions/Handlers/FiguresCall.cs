@@ -1,0 +1,86 @@
+using ActorBroker.Groups;
+using ActorBroker.Kafka.Messages;
+using ActorBroker.Messages;
+using ActorBroker.Partitions;
+using static ActorBroker.Kafka.Messages.DescribeClusterResponse;
+
+namespace ActorBroker.Sessions.Handlers;
+
+/// <summary>Adds the node's own numbers to a description of the cluster, for who asks by the tagged field <c>IncludeFigures</c>: all that a console shows, in one
+/// answer. They are read from what the node publishes for itself: no partition is asked or woken. Topics that the client may not describe are left out.</summary>
+internal sealed class FiguresCall(PendingRequest request, DescribeClusterResponse response) : GatherCall(request)
+{
+    private readonly FiguresData _figures = new() { DiskBytes = -1, DiskFreeBytes = -1 };
+
+    protected override IResponse Response => response;
+
+    public void Start()
+    {
+        var node = Request.Node;
+        response.Figures = _figures;
+        (_figures.Connections, _figures.IsDiskFull) = (node.Limits.Connections, node.Storage.Space.Shortage is not null);
+        AddTopics(node);
+        AddPositions(node);
+        Ask(0, node.Host, new MeasureDisk(Request.Part(0)));
+        AnswerWhenAllReplied();
+    }
+
+    protected override void Take(int part, IReply reply)
+    {
+        if (reply is DiskMeasured { HasFailed: false } disk)
+        {
+            (_figures.DiskBytes, _figures.DiskFreeBytes) = (disk.Total, disk.Usable);
+        }
+    }
+
+    /// <summary>The disk stays unknown.</summary>
+    protected override void TimedOut(int part)
+    {
+    }
+
+    private bool MayDescribe(ResourceKind resource, string name) => Request.Login.Rights.Allows(AccessOperation.Describe, resource, name);
+
+    private void AddTopics(NodeServices node)
+    {
+        Dictionary<string, TopicData> topics = [];
+        foreach (var (name, route) in node.Partitions.Routes.Where(each => MayDescribe(ResourceKind.Topic, each.Key.Topic)))
+        {
+            if (!topics.TryGetValue(name.Topic, out var topic))
+            {
+                var traffic = node.Partitions.Traffic.Find(route.TopicId);
+                topics[name.Topic] = topic = new TopicData
+                {
+                    Name = name.Topic,
+                    RecordsIn = traffic?.RecordsIn ?? 0,
+                    BytesIn = traffic?.BytesIn ?? 0,
+                    RecordsOut = traffic?.RecordsOut ?? 0,
+                    BytesOut = traffic?.BytesOut ?? 0,
+                };
+                _figures.Topics.Add(topic);
+            }
+
+            topic.Replicas.Add(new ReplicaData
+            {
+                PartitionIndex = name.Partition,
+                IsLeader = route.Role == PartitionRole.Leader,
+                IsFenced = route.Fenced is not null,
+                HighWatermark = route.Figures?.HighWatermark ?? -1,
+                Bytes = route.Figures?.Bytes ?? 0,
+            });
+        }
+    }
+
+    private void AddPositions(NodeServices node)
+    {
+        // After a restart nobody may ask for a group whose consumers are away: it is in the next answer.
+        node.Groups.Tell(new CoordinateAll(), Akka.Actor.ActorRefs.NoSender);
+        var image = node.Metadata.Current;
+        foreach (var (group, partition, offset) in node.Positions.All)
+        {
+            if (offset.BelongsTo(image.Topic(partition.Topic)) && MayDescribe(ResourceKind.Group, group) && MayDescribe(ResourceKind.Topic, partition.Topic))
+            {
+                _figures.Positions.Add(new PositionData { GroupId = group, Topic = partition.Topic, PartitionIndex = partition.Partition, CommittedOffset = offset.Offset.Value });
+            }
+        }
+    }
+}
