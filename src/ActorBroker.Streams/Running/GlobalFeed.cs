@@ -1,18 +1,20 @@
 using ActorBroker.Client;
 using ActorBroker.Messages;
 using ActorBroker.Streams.State;
+using ActorBroker.Streams.Tasks;
 using ActorBroker.Streams.Topologies;
 
 namespace ActorBroker.Streams.Running;
 
 /// <summary>Fills a topology's global tables before anything else is read, and follows their topics.</summary>
-/// <remarks>The tables belong to the worker's loop, which applies what comes.</remarks>
-internal sealed class GlobalFeed(BrokerClient client, IReadOnlyList<StoreNode> nodes) : IAsyncDisposable
+/// <remarks>The tables belong to the worker's loop, which applies what comes. Each process reads all records, and makes a dead letter of its own of one that it cannot take.</remarks>
+internal sealed class GlobalFeed(BrokerClient client, Topology topology, TimeProvider clock) : IAsyncDisposable
 {
     private readonly Dictionary<string, (StoreNode Node, StateStore Store)> _stores =
-        nodes.ToDictionary(node => node.Topic, node => (node, new StateStore(node.Name, new MemoryTable(isOrdered: false), isOrdered: false)));
+        topology.Globals.ToDictionary(node => node.Topic, node => (node, new StateStore(node.Name, new MemoryTable(isOrdered: false), isOrdered: false)));
 
     private readonly CancellationTokenSource _end = new();
+    private Producer<byte[], byte[]>? _deadLetters;
     private Task _following = Task.CompletedTask;
 
     /// <summary>What tasks look up.</summary>
@@ -20,7 +22,7 @@ internal sealed class GlobalFeed(BrokerClient client, IReadOnlyList<StoreNode> n
 
     /// <summary>Until all is there that is in the topics now.</summary>
     /// <param name="apply">Has the worker's loop do something.</param>
-    public async Task BeginAsync(Func<Action, Task> apply, CancellationToken ct)
+    public async Task BeginAsync(Func<Func<Task>, Task> apply, CancellationToken ct)
     {
         if (_stores.Count == 0)
         {
@@ -33,7 +35,7 @@ internal sealed class GlobalFeed(BrokerClient client, IReadOnlyList<StoreNode> n
         var present = partitions.Select(partition => new TopicPartitionStart(partition, Start.Earliest) { End = ends[partition].Offset });
         await foreach (var record in PresentRecords.ReadAsync(client, present, ct).ConfigureAwait(false))
         {
-            Apply(record);
+            await ApplyAsync(record).ConfigureAwait(false);
         }
 
         _following = FollowAsync([.. partitions.Select(partition => new TopicPartitionStart(partition, Start.At(ends[partition].Offset)))], apply);
@@ -43,23 +45,47 @@ internal sealed class GlobalFeed(BrokerClient client, IReadOnlyList<StoreNode> n
     {
         await _end.CancelAsync().ConfigureAwait(false);
         await _following.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (_deadLetters is not null)
+        {
+            await _deadLetters.DisposeAsync().ConfigureAwait(false);
+        }
+
         _end.Dispose();
     }
 
-    private async Task FollowAsync(TopicPartitionStart[] from, Func<Action, Task> apply)
+    private async Task FollowAsync(TopicPartitionStart[] from, Func<Func<Task>, Task> apply)
     {
         await using var consumer = client.CreateConsumer(new ConsumerOptions<byte[], byte[]> { IsolationLevel = IsolationLevel.ReadCommitted });
         consumer.Assign(from);
         await foreach (var record in consumer.WithCancellation(_end.Token).ConfigureAwait(false))
         {
-            await apply(() => Apply(record)).WaitAsync(_end.Token).ConfigureAwait(false);
+            await apply(() => ApplyAsync(record)).WaitAsync(_end.Token).ConfigureAwait(false);
         }
     }
 
-    private void Apply(ConsumeResult<byte[], byte[]> record)
+    /// <summary>Puts a record into its table.</summary>
+    /// <returns>The dead letter that it is; null: none.</returns>
+    /// <exception cref="StreamException">It cannot be taken, and the topology has no dead letters.</exception>
+    public static Outgoing? Load(Topology topology, StoreNode node, StateStore store, in Arrived record, DateTimeOffset now)
+    {
+        if (node.Load(store, record.Key, record.Value))
+        {
+            store.Commit(null);
+            return null;
+        }
+
+        var (what, cause) = ($"global table {node.Name}", new RecordFormatException(record.Key is null ? "the record has no key, and a table needs one" : "its value is none of the table's type"));
+        return topology.DeadLetterTopic is { } topic
+            ? new Outgoing(topic, record.Key, record.Value, record.TimestampMs, DeadLetter.HeadersFor(record.Headers, $"{what}: {cause.Message}", $"{record.From}@{record.Offset}", now))
+            : throw new StreamException(what, record.From, record.Offset, cause);
+    }
+
+    private Task ApplyAsync(ConsumeResult<byte[], byte[]> record)
     {
         var (node, store) = _stores[record.Topic];
-        node.Load(store, record.Key, record.Value);
-        store.Commit(null);
+        var arrived = new Arrived(record.TopicPartition, record.Offset, record.TimestampMs, record.Key, record.Value, record.Headers);
+        return Load(topology, node, store, arrived, clock.GetUtcNow()) is { } letter
+            ? (_deadLetters ??= client.CreateProducer<byte[], byte[]>()).SendAsync(new(letter.Topic, letter.Key, letter.Value) { Headers = letter.Headers }, _end.Token)
+            : Task.CompletedTask;
     }
 }

@@ -8,17 +8,18 @@ using Akka.Event;
 namespace ActorBroker.Streams.Running;
 
 /// <summary>Finds out again and again which tasks of a topology are behind, whoever has them: time waits for those where their events go.</summary>
-/// <remarks>Behind is who has not committed what was there at the last look.</remarks>
+/// <remarks>Behind is who has not committed what was there at the last look; and who was, and may still keep back results of that time (<see cref="Lineage.HeldMs"/>).</remarks>
 internal sealed class SenderWatch(Topology topology, BrokerClient client, StreamOptions options, ILoggingAdapter log)
 {
     /// <summary>For an answer. Whose partition has no leader falls behind just then.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
 
-    /// <summary>Nobody waits longer for partitions that cannot be reached.</summary>
+    /// <summary>Nobody waits longer for partitions that cannot be reached, or for what they keep back: or a process that starts every day would never close a window.</summary>
     private static readonly TimeSpan AwayMax = TimeSpan.FromMinutes(5);
 
     /// <summary>More than from one commit to the next.</summary>
     private readonly TimeSpan _interval = options.CommitInterval + TimeSpan.FromSeconds(1);
+    private readonly Dictionary<Sender, long> _behindAt = [];
     private TopicPartition[] _read = [];
     private IReadOnlyDictionary<TopicPartition, FoundOffset>? _ends;
 
@@ -70,17 +71,29 @@ internal sealed class SenderWatch(Topology topology, BrokerClient client, Stream
         var parts = topology.Sources.Select(source => source.Part.Root).Distinct().ToArray();
         var lateParts = topology.Sources.Where(source => behind.Any(partition => partition.Topic == source.Topic)).Select(source => source.Part.Root).ToHashSet();
         var waitingParts = parts.Where(part => SendersTo(part).Any(from => lateParts.Contains(from) || _behind?.Contains(from) != false)).ToHashSet();
-        _behind = [.. lateParts, .. waitingParts];
-        return new SenderReport(
-            topology.Sources.Where(source => source.WrittenBy is not null).ToDictionary(source => source.Topic, source => SendersOf(source.WrittenBy!.Root)),
-            ends.ToDictionary(end => end.Key, end => end.Value.Offset));
+        var senders = topology.Sources.Where(source => source.WrittenBy is not null).ToDictionary(source => source.Topic, SendersOf);
+        _behind = [.. lateParts, .. waitingParts, .. topology.Sources.Where(source => source.HeldMs > 0 && senders[source.Topic].Any(each => each.IsBehind)).Select(source => source.WrittenBy!.Root)];
+        return new SenderReport(senders, ends.ToDictionary(end => end.Key, end => end.Value.Offset));
 
-        (Sender Sender, bool IsBehind)[] SendersOf(Part part)
+        (Sender Sender, bool IsBehind)[] SendersOf(SourceNode to)
         {
+            var part = to.WrittenBy!.Root;
             var topics = topology.Sources.Where(source => source.Part.Root == part).Select(source => source.Topic).ToHashSet();
             return [.. _read.Where(partition => topics.Contains(partition.Topic))
-                .GroupBy(topology.SenderOf, (sender, partitions) => (sender, waitingParts.Contains(part) || partitions.Any(behind.Contains)))];
+                .GroupBy(topology.SenderOf, (sender, partitions) => (sender, IsWaitedFor(sender, waitingParts.Contains(part) || partitions.Any(behind.Contains), to.HeldMs)))];
         }
+    }
+
+    /// <summary>Who has read to its end tells what it has kept back when its time has moved on by the clock. Others may be years further by then.</summary>
+    private bool IsWaitedFor(Sender sender, bool isBehind, long heldMs)
+    {
+        if (isBehind || !_behindAt.TryGetValue(sender, out var behindAt))
+        {
+            behindAt = _behindAt[sender] = options.Clock.GetTimestamp();
+        }
+
+        var waitMs = Math.Min(Math.Max(heldMs, topology.IdleAfterMs), AwayMax.TotalMilliseconds);
+        return isBehind || (heldMs > 0 && (options.Clock.GetElapsedTime(behindAt) - _interval).TotalMilliseconds < waitMs);
     }
 
     /// <summary>All parts whose events reach this one, but those to whom its own go, too: they would wait for each other.</summary>

@@ -1,6 +1,8 @@
 using System.Text;
 using System.Text.Json;
 using ActorBroker.Client;
+using ActorBroker.Streams.Topologies;
+using Akka.Event;
 
 namespace ActorBroker.Streams.Running;
 
@@ -11,18 +13,30 @@ internal static class StoreForms
 
     /// <param name="topics">Of stores: one that was made anew has no content of before.</param>
     /// <exception cref="InvalidOperationException">A store has another form now.</exception>
-    public static async Task CheckAsync(Topology topology, BrokerClient client, IReadOnlyDictionary<string, TopicDescription> topics, CancellationToken ct)
+    public static async Task CheckAsync(Topology topology, BrokerClient client, IReadOnlyDictionary<string, TopicDescription> topics, ILoggingAdapter log, CancellationToken ct)
     {
-        var now = topology.Stores.Where(store => !store.IsSource).ToDictionary(store => store.Name, store => new StoreForm(store.Form, topics[store.Topic].Id));
+        var now = topology.Stores.Where(store => !store.IsSource).ToDictionary(store => store.Name, store => new StoreForm(store.Form, topics[store.Topic].Id, store.Origin));
         var before = await ReadAsync(client, topology.FormsTopic, ct).ConfigureAwait(false);
-        var changed = now.Where(store => before.TryGetValue(store.Key, out var old) && old.TopicId == store.Value.TopicId && old.Form != store.Value.Form).ToArray();
-        if (changed.Length > 0)
+        List<string> refusals = [];
+        foreach (var (name, form) in now.Where(store => before.ContainsKey(store.Key)))
         {
-            throw new InvalidOperationException(string.Join(' ', changed.Select(store =>
-                $"Store '{store.Key}' of topology {topology.Name} has {before[store.Key].Form}, and would have {store.Value.Form}: give it another name, or delete its topic '{topology.Name}-{store.Key}-changelog' and have it begin anew.")));
+            var changelog = $"{topology.Name}-{name}-changelog";
+            if (before[name].TopicId != form.TopicId)
+            {
+                log.Warning("Store '{0}' of topology {1} begins empty, where its group has read to: its topic '{2}' was deleted", name, topology.Name, changelog);
+            }
+            else if (form.FindChange(before[name]) is { } change)
+            {
+                refusals.Add($"Store '{name}' of topology {topology.Name} {change}: give it another name, or delete its topic '{changelog}' and have it begin anew.");
+            }
         }
 
-        if (now.Any(store => !before.TryGetValue(store.Key, out var old) || old != store.Value))
+        if (refusals.Count > 0)
+        {
+            throw new InvalidOperationException(string.Join(' ', refusals));
+        }
+
+        if (now.Any(store => !before.TryGetValue(store.Key, out var old) || JsonSerializer.Serialize(old) != JsonSerializer.Serialize(store.Value)))
         {
             await using var producer = client.CreateProducer<string, string>();
             var all = before.Where(store => !now.ContainsKey(store.Key)).Concat(now).ToDictionary();
@@ -44,4 +58,12 @@ internal static class StoreForms
 
 /// <param name="Form">For people, who are told when it has changed.</param>
 /// <param name="TopicId">Of the topic that has the content.</param>
-internal sealed record StoreForm(string Form, Guid TopicId);
+/// <param name="Origin">Null: it is not known.</param>
+internal sealed record StoreForm(string Form, Guid TopicId, StoreOrigin? Origin = null)
+{
+    /// <returns>What differs, for people; null: nothing that matters.</returns>
+    public string? FindChange(StoreForm before) =>
+        Form != before.Form ? $"has {before.Form}, and would have {Form}"
+        : Origin is not null && before.Origin is not null && !Origin.Follows(before.Origin) ? $"has {before.Origin}, and would have {Origin}"
+        : null;
+}

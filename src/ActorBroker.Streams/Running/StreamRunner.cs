@@ -18,7 +18,7 @@ internal static class StreamRunner
             var topics = await TopicPlan.CarryOutAsync(topology, client.Admin, ct).ConfigureAwait(false);
             if (topology.Stores.Exists(store => !store.IsSource))
             {
-                await StoreForms.CheckAsync(topology, client, topics, ct).ConfigureAwait(false);
+                await StoreForms.CheckAsync(topology, client, topics, log, ct).ConfigureAwait(false);
             }
 
             await using var stores = options.Stores?.Open(topology, topics, client, options.Clock);

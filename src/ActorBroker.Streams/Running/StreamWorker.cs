@@ -77,8 +77,8 @@ internal sealed class StreamWorker : IAsyncDisposable
         (_topology, _topics, _system, _client, _options, _log, _stopping) = (topology, topics, system, client, options, log, stopping);
         var member = options.InstanceId ?? options.NewId().ToString("N");
         _folder = options.StateFolder is { } path ? StateFolder.Open(path, options.Clock, options.StateCacheBytes) : null;
-        _globals = new GlobalFeed(client, topology.Globals);
-        _tasks = new TaskTable(topology, (node, partition) => _tables.TryGetValue(new TopicPartition(node.Topic, partition), out var known) ? known.Table : OpenTable(node, partition), _globals.Store, options.Clock);
+        _globals = new GlobalFeed(client, topology, options.Clock);
+        _tasks = new TaskTable(topology, (node, partition) => _tables.TryGetValue(new TopicPartition(node.Topic, partition), out var known) ? known.Table : OpenTable(node, partition), _globals.Store, KeysOf, options.Clock);
         _standby = options.IsStandby ? new StandbyFeed(client, options.Clock, log) : null;
         _formerOwners = topology.IsExactlyOnce ? new FormerOwners(topology, client, member, options.Clock, log) : null;
         _outlet = new StreamOutlet(topology, member, client, options);
@@ -109,11 +109,7 @@ internal sealed class StreamWorker : IAsyncDisposable
     private async Task LoopAsync(CancellationToken ct)
     {
         await _outlet.BeginAsync(ct).ConfigureAwait(false);
-        await _globals.BeginAsync(apply => CallAsync(() =>
-        {
-            apply();
-            return Task.CompletedTask;
-        }), ct).ConfigureAwait(false);
+        await _globals.BeginAsync(CallAsync, ct).ConfigureAwait(false);
         _consumer.Subscribe(_topology.Sources.Select(source => source.Topic));
         _feed = new RecordFeed(_consumer);
         Follow();
@@ -189,16 +185,7 @@ internal sealed class StreamWorker : IAsyncDisposable
         {
             await new SenderWatch(_topology, _client, _options, _log).RunAsync(report => _ = CallAsync(() =>
             {
-                foreach (var run in _tasks.Runs.Where(run => run.IsReady))
-                {
-                    foreach (var (topic, senders) in run.Task.Senders)
-                    {
-                        var inbox = Array.Find(run.Inboxes, inbox => inbox.Partition.Topic == topic)!;
-                        var next = inbox.Records.TryPeek(out var waiting) ? waiting.Offset : _consumer.Position(inbox.Partition) ?? Offset.Zero;
-                        senders.Know(report.Senders[topic], report.Ends[inbox.Partition], next, run.Task.NewestMs);
-                    }
-                }
-
+                _tasks.Know(report, _consumer);
                 return Task.CompletedTask;
             }), _ended.Token).ConfigureAwait(false);
         }
@@ -512,6 +499,10 @@ internal sealed class StreamWorker : IAsyncDisposable
     private IStateTable OpenTable(StoreNode node, int partition) =>
         _folder?.Table($"{node.Name}-{partition}@{_topics[node.Topic].Id:N}") ?? new MemoryTable(node.IsOrdered || _options.Stores is not null);
 
+    /// <summary>The topic of each store has as many partitions as its part.</summary>
+    private KeyCheck KeysOf(Part part) => new(
+        _topology, part, _topology.Stores.Find(store => store.Part.Root == part) is { } store ? _topics[store.Topic].Partitions.Length : 1, problem => _log.Warning("{0}", problem));
+
     private static IEnumerable<TopicPartition> TablesOf(TaskRun run) => run.Task.Stores.Keys.Select(store => new TopicPartition(store.Topic, run.Task.Partition));
 
     /// <param name="before">Its stores may be those of a task that has just left.</param>
@@ -566,13 +557,7 @@ internal sealed class StreamWorker : IAsyncDisposable
         return answer.Task.IsCompleted ? await answer.Task.ConfigureAwait(false) : null;
     }
 
-    private (IReadOnlyDictionary<string, int[]> Stores, IReadOnlyList<PartitionReport> Partitions) Describe()
-    {
-        var ready = _tasks.Runs.Where(run => run.IsReady).ToArray();
-        return (
-            ready.SelectMany(run => run.Task.Stores.Keys, (run, store) => (store.Name, run.Task.Partition)).GroupBy(store => store.Name).ToDictionary(store => store.Key, store => store.Select(each => each.Partition).Order().ToArray()),
-            [.. ready.SelectMany(run => run.Partitions).Select(partition => new PartitionReport(partition.Topic, partition.Partition, _consumer.Position(partition)?.Value, _consumer.Lag(partition)))]);
-    }
+    private (IReadOnlyDictionary<string, int[]> Stores, IReadOnlyList<PartitionReport> Partitions) Describe() => _tasks.Describe(_consumer);
 
     /// <summary>Has the worker's loop do something.</summary>
     private Task CallAsync(Func<Task> call)

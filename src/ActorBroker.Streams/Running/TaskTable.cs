@@ -1,4 +1,7 @@
+using ActorBroker.Client;
+using ActorBroker.Log;
 using ActorBroker.Messages;
+using ActorBroker.Streams.Queries;
 using ActorBroker.Streams.State;
 using ActorBroker.Streams.Tasks;
 using ActorBroker.Streams.Topologies;
@@ -9,7 +12,8 @@ namespace ActorBroker.Streams.Running;
 /// <remarks>Owner: the <see cref="StreamWorker"/>.</remarks>
 /// <param name="tables">What is committed of a store, by partition.</param>
 /// <param name="globals">Tables that all tasks have together.</param>
-internal sealed class TaskTable(Topology topology, Func<StoreNode, int, IStateTable> tables, Func<StoreNode, StateStore> globals, TimeProvider clock)
+/// <param name="keys">Makes what looks at the keys of a task of that part.</param>
+internal sealed class TaskTable(Topology topology, Func<StoreNode, int, IStateTable> tables, Func<StoreNode, StateStore> globals, Func<Part, KeyCheck> keys, TimeProvider clock)
 {
     private readonly Dictionary<string, Part> _parts = topology.Sources.ToDictionary(source => source.Topic, source => source.Part.Root);
     private readonly bool _waitsForSenders = SenderWatch.IsNeededBy(topology);
@@ -39,7 +43,10 @@ internal sealed class TaskTable(Topology topology, Func<StoreNode, int, IStateTa
             }
 
             var number = partition.Partition;
-            var task = new StreamTask(topology, _parts[partition.Topic], number, node => tables(node, number), globals, () => clock.GetUtcNow().ToUnixTimeMilliseconds());
+            var task = new StreamTask(topology, _parts[partition.Topic], number, node => tables(node, number), globals, () => clock.GetUtcNow().ToUnixTimeMilliseconds())
+            {
+                Keys = keys(_parts[partition.Topic]),
+            };
             if (_waitsForSenders)
             {
                 task.WaitForSenders();
@@ -82,6 +89,29 @@ internal sealed class TaskTable(Topology topology, Func<StoreNode, int, IStateTa
         }
 
         return ended;
+    }
+
+    /// <summary>Tells the tasks who of their senders is behind.</summary>
+    public void Know(SenderReport report, Consumer<byte[], byte[]> consumer)
+    {
+        foreach (var run in _runs.Where(run => run.IsReady))
+        {
+            foreach (var (topic, senders) in run.Task.Senders)
+            {
+                var inbox = Array.Find(run.Inboxes, inbox => inbox.Partition.Topic == topic)!;
+                var next = inbox.Records.TryPeek(out var waiting) ? waiting.Offset : consumer.Position(inbox.Partition) ?? Offset.Zero;
+                senders.Know(report.Senders[topic], report.Ends[inbox.Partition], next, run.Task.NewestMs);
+            }
+        }
+    }
+
+    /// <summary>What the tasks that are ready have, and how far they have read.</summary>
+    public (IReadOnlyDictionary<string, int[]> Stores, IReadOnlyList<PartitionReport> Partitions) Describe(Consumer<byte[], byte[]> consumer)
+    {
+        var ready = _runs.Where(run => run.IsReady).ToArray();
+        return (
+            ready.SelectMany(run => run.Task.Stores.Keys, (run, store) => (store.Name, run.Task.Partition)).GroupBy(store => store.Name).ToDictionary(store => store.Key, store => store.Select(each => each.Partition).Order().ToArray()),
+            [.. ready.SelectMany(run => run.Partitions).Select(partition => new PartitionReport(partition.Topic, partition.Partition, consumer.Position(partition)?.Value, consumer.Lag(partition)))]);
     }
 
     public void Clear() => Remove([.. _assigned], static _ => { });

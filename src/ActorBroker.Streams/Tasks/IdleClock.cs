@@ -13,7 +13,7 @@ internal sealed class IdleClock
     /// <summary>Nothing is there for the task.</summary>
     public void Idle(StreamTask task, long nowMs)
     {
-        if (_eventMs != long.MinValue)
+        if (_eventMs != long.MinValue && nowMs - _heardMs >= task.IdleAfterMs)
         {
             task.Move(_eventMs + nowMs - _heardMs);
         }

@@ -26,11 +26,18 @@ internal sealed class StreamTask
     public StreamTask(Topology topology, Part part, int partition, Func<StoreNode, IStateTable> tables, Func<StoreNode, StateStore> globals, Func<long> wallNow)
     {
         (Partition, _wallNow, _scope) = (partition, wallNow, new TaskScope(topology, partition, tables, globals, wallNow));
+        IdleAfterMs = topology.IdleAfterMs;
         _sources = topology.Sources.Where(source => source.Part.Root == part).ToDictionary(
             source => source.Topic, source => (source.Open(_scope), topology.SenderOf(new TopicPartition(source.Topic, partition)), source.WrittenBy is not null));
     }
 
     public int Partition { get; }
+
+    /// <summary>Looks at what others have written.</summary>
+    public required KeyCheck Keys { private get; init; }
+
+    /// <inheritdoc cref="Topology.IdleAfter"/>
+    public long IdleAfterMs { get; }
 
     /// <summary>To be filled before the first record, and then <see cref="Begin"/>.</summary>
     public IReadOnlyDictionary<StoreNode, StateStore> Stores => _scope.Stores;
@@ -118,7 +125,13 @@ internal sealed class StreamTask
 
         if (_refused is var (refused, cause) && (refused.From, refused.Offset) == (record.From, record.Offset))
         {
-            _scope.Attempt(record, _ => throw cause);
+            Fail(record, cause);
+            return;
+        }
+
+        if (!source.IsOwn && Keys.FindProblem(record) is { } misplaced)
+        {
+            Fail(record, misplaced);
             return;
         }
 
@@ -162,6 +175,8 @@ internal sealed class StreamTask
         }
     }
 
+    private void Fail(in Arrived record, Exception cause) => _scope.Attempt(record, _ => throw cause);
+
     /// <summary>Looks at the clock only when there is something to find out: it costs as much as many a record.</summary>
     private bool IsAhead(long timeMs)
     {
@@ -181,15 +196,9 @@ internal sealed class StreamTask
             time = Math.Min(time, senders.LimitMs);
         }
 
-        if (time <= _scope.TimeMs)
+        if (time > _scope.TimeMs)
         {
-            return;
-        }
-
-        _scope.TimeMs = time;
-        foreach (var clock in _scope.Clocks)
-        {
-            clock();
+            _scope.MoveTo(time);
         }
     }
 

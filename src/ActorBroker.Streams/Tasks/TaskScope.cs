@@ -20,6 +20,9 @@ internal sealed class TaskScope(Topology topology, int partition, Func<StoreNode
     private (int Written, int Flowing, long TimeMs) _before;
     private int _sent;
 
+    /// <summary>While time moves: from where, and to which operators it has come, by how long their events are held.</summary>
+    private (long FromMs, long HeldMs)? _move;
+
     public List<Outgoing> Output { get; } = [];
 
     /// <summary>Events that wait for flows, in order.</summary>
@@ -27,8 +30,8 @@ internal sealed class TaskScope(Topology topology, int partition, Func<StoreNode
 
     public Dictionary<StoreNode, StateStore> Stores { get; } = [];
 
-    /// <summary>Called when time has moved.</summary>
-    public List<Action> Clocks { get; } = [];
+    /// <summary>Called when time has moved, in this order: see <see cref="OperatorClock"/>.</summary>
+    public List<(long HeldMs, Action Close)> Clocks { get; } = [];
 
     /// <summary>Called before a commit: what is only kept in memory goes into the stores.</summary>
     public List<Action> Savers { get; } = [];
@@ -53,6 +56,31 @@ internal sealed class TaskScope(Topology topology, int partition, Func<StoreNode
 
     /// <summary>Grows with each record, and each result that time brings.</summary>
     public long StepCount { get; private set; }
+
+    /// <summary>All that the task has for that time is sent.</summary>
+    public long SentUntilMs => _move?.FromMs ?? TimeMs;
+
+    /// <summary><see cref="TimeMs"/>, unless it moves just now, and has not yet come to operators whose events are held for so long.</summary>
+    public long TimeFor(long heldMs) => _move is { } move && heldMs > move.HeldMs ? move.FromMs : TimeMs;
+
+    /// <summary>Has each operator close what is over by then.</summary>
+    public void MoveTo(long timeMs)
+    {
+        var from = TimeMs;
+        TimeMs = timeMs;
+        try
+        {
+            foreach (var (heldMs, close) in Clocks)
+            {
+                _move = (from, heldMs);
+                close();
+            }
+        }
+        finally
+        {
+            _move = null;
+        }
+    }
 
     public StateStore Store(StoreNode node)
     {
@@ -84,7 +112,7 @@ internal sealed class TaskScope(Topology topology, int partition, Func<StoreNode
 
     /// <summary>To another part, by way of a topic of the topology's own.</summary>
     public void Send(string topic, byte[]? key, byte[]? value, long timestampMs, IReadOnlyList<RecordHeader> headers) =>
-        Send(new Outgoing(topic, key, value, timestampMs, headers), TimeMs);
+        Send(new Outgoing(topic, key, value, timestampMs, headers), SentUntilMs);
 
     /// <param name="timeMs">How far the task was when it had sent all before this one.</param>
     public void Send(in Outgoing record, long timeMs) => Output.Add(_sent++ % SignEvery == 0 ? record with { Headers = Self.Sign(record.Headers, timeMs) } : record);
@@ -135,7 +163,7 @@ internal sealed class TaskScope(Topology topology, int partition, Func<StoreNode
             }
 
             TakeBack(written, flowing);
-            Write(deadLetters, record.Key, record.Value, record.TimestampMs, Explained(record, cause));
+            Write(deadLetters, record.Key, record.Value, record.TimestampMs, Explained(record.Headers, cause.Message, cause));
         }
     }
 
@@ -149,10 +177,11 @@ internal sealed class TaskScope(Topology topology, int partition, Func<StoreNode
     public void AttemptResult(string store, byte[]? key, byte[]? value, long timestampMs, Action work) =>
         Attempt(new Arrived(new TopicPartition(store, partition), Offset.None, timestampMs, key, value, []), _ => work());
 
-    private IReadOnlyList<RecordHeader> Explained(in Arrived record, Exception cause) => DeadLetter.HeadersFor(
-        record.Headers,
-        $"{Operator}: {cause.Message}",
-        record.Offset == Offset.None ? $"{record.From}" : $"{record.From}@{record.Offset}",
+    /// <summary>The headers of an event that does not go on, and those that say why, and where it is from.</summary>
+    public IReadOnlyList<RecordHeader> Explained(IReadOnlyList<RecordHeader> headers, string reason, Exception? cause = null) => DeadLetter.HeadersFor(
+        headers,
+        $"{Operator}: {reason}",
+        InHand.Offset == Offset.None ? $"{InHand.Partition}" : $"{InHand.Partition}@{InHand.Offset}",
         DateTimeOffset.FromUnixTimeMilliseconds(wallNow()),
         cause);
 }

@@ -1,5 +1,6 @@
 using ActorBroker.Log;
 using ActorBroker.Messages;
+using ActorBroker.Streams.Running;
 using ActorBroker.Streams.State;
 using ActorBroker.Streams.Tasks;
 using ActorBroker.Streams.Topologies;
@@ -11,6 +12,9 @@ namespace ActorBroker.Streams;
 /// <remarks>One thread at a time. Each call has all its effects before it returns; but events wait before a <c>Via</c> until <see cref="PassFlowsAsync"/>.</remarks>
 public sealed class TopologyDriver
 {
+    /// <summary>As topics have it where nobody says otherwise.</summary>
+    private const int RecordBytesMax = ByteSizes.MiB;
+
     private readonly Topology _topology;
     private readonly int _partitions;
     private readonly Dictionary<TopicPartition, List<Arrived>> _logs = [];
@@ -41,8 +45,12 @@ public sealed class TopologyDriver
         var (keyBytes, valueBytes) = (_topology.SerdeOf<TKey>().Write(key), _topology.SerdeOf<TValue>().Write(value));
         if (_globals.TryGetValue(topic, out var global))
         {
-            global.Node.Load(global.Store, keyBytes, valueBytes);
-            global.Store.Commit(null);
+            var record = new Arrived(new TopicPartition(topic, 0), Offset.None, (timestamp ?? Now).ToUnixTimeMilliseconds(), keyBytes, valueBytes, []);
+            if (GlobalFeed.Load(_topology, global.Node, global.Store, record, Now) is { } letter)
+            {
+                Write(letter);
+            }
+
             return;
         }
 
@@ -65,14 +73,20 @@ public sealed class TopologyDriver
     public void Advance(TimeSpan by)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(by, TimeSpan.Zero);
-        Now += by;
-        foreach (var run in _runs.Values)
+
+        // Parts are in the order in which they were built: each has the results of those before it when its own time moves.
+        foreach (var part in _runs.GroupBy(run => run.Key.Part, run => run.Value))
         {
-            run.Clock.Idle(run.Task, Now.ToUnixTimeMilliseconds());
-            Commit(run.Task);
+            foreach (var run in part)
+            {
+                run.Clock.Idle(run.Task, (Now + by).ToUnixTimeMilliseconds());
+                Commit(run.Task);
+            }
+
+            Work();
         }
 
-        Work();
+        Now += by;
     }
 
     /// <summary>Passes the events that wait before each <c>Via</c> through its flow, as a commit does, and processes what comes out.</summary>
@@ -136,11 +150,14 @@ public sealed class TopologyDriver
 
     private void Start()
     {
-        foreach (var part in _topology.Sources.Select(source => source.Part.Root).Distinct())
+        foreach (var part in _topology.Sources.Select(source => source.Part.Root).Reverse().Distinct().Reverse())
         {
             for (var partition = 0; partition < _partitions; partition++)
             {
-                var run = new Run(new StreamTask(_topology, part, partition, node => new MemoryTable(node.IsOrdered), node => _globals[node.Topic].Store, () => Now.ToUnixTimeMilliseconds()));
+                var run = new Run(new StreamTask(_topology, part, partition, node => new MemoryTable(node.IsOrdered), node => _globals[node.Topic].Store, () => Now.ToUnixTimeMilliseconds())
+                {
+                    Keys = new KeyCheck(_topology, part, _partitions, warn: _ => { }),
+                });
                 _runs.Add((part, partition), run);
                 run.Begin(Now);
             }
@@ -155,6 +172,12 @@ public sealed class TopologyDriver
             try
             {
                 run.Task.Process(record);
+                if (Written(run.Task).Select(SizeOf).DefaultIfEmpty().Max() is > RecordBytesMax and var bytes)
+                {
+                    run.Task.Rollback();
+                    run.Task.Refuse(record, new InvalidOperationException($"a result or a state has {bytes} bytes, and a record can have {RecordBytesMax} (max.message.bytes)"));
+                    run.Task.Process(record);
+                }
             }
             catch (StreamException)
             {
@@ -169,7 +192,7 @@ public sealed class TopologyDriver
 
     private void Commit(StreamTask task)
     {
-        foreach (var record in task.Output.Concat(task.TakeChanges().Select(change => change.Change)).ToArray())
+        foreach (var record in Written(task).ToArray())
         {
             Write(record);
         }
@@ -177,6 +200,10 @@ public sealed class TopologyDriver
         task.Output.Clear();
         task.Commit(_ => null);
     }
+
+    private static IEnumerable<Outgoing> Written(StreamTask task) => task.Output.Concat(task.TakeChanges().Select(change => change.Change));
+
+    private static int SizeOf(Outgoing record) => (record.Key?.Length ?? 0) + (record.Value?.Length ?? 0);
 
     private void Write(in Outgoing record)
     {

@@ -12,13 +12,15 @@ public sealed class EventStream<TKey, TValue>
 {
     private readonly List<Func<TaskScope, Step<TKey, TValue>>> _next = [];
 
-    internal EventStream(Topology topology, Part part, Serde<TKey> key) => (Topology, Part, Key) = (topology, part, key);
+    internal EventStream(Topology topology, Part part, Serde<TKey> key, Lineage lineage) => (Topology, Part, Key, Lineage) = (topology, part, key, lineage);
 
     internal Topology Topology { get; }
 
     internal Part Part { get; }
 
     internal Serde<TKey> Key { get; }
+
+    internal Lineage Lineage { get; }
 
     /// <summary>Leaves out the others.</summary>
     public EventStream<TKey, TValue> Where(Func<Event<TKey, TValue>, bool> predicate) => Then<TValue>("where", (next, e) =>
@@ -57,7 +59,7 @@ public sealed class EventStream<TKey, TValue>
         ArgumentNullException.ThrowIfNull(other);
         RequireSame(other.Topology);
         Part.Unite(other.Part);
-        var merged = new EventStream<TKey, TValue>(Topology, Part, Key);
+        var merged = new EventStream<TKey, TValue>(Topology, Part, Key, Lineage.With(other.Lineage));
         Topology.Tell("merge");
         _next.Add(merged.Open);
         other._next.Add(merged.Open);
@@ -101,7 +103,7 @@ public sealed class EventStream<TKey, TValue>
         _next.Add(scope => (in Event<TKey, TValue> e) =>
         {
             scope.Operator = what;
-            scope.Flowing.Add(new FlowEvent(passage, new Arrived(scope.InHand.Partition, scope.InHand.Offset, e.TimestampMs, Key.Write(e.Key), value.Write(e.Value), e.Headers), scope.TimeMs));
+            scope.Flowing.Add(new FlowEvent(passage, new Arrived(scope.InHand.Partition, scope.InHand.Offset, e.TimestampMs, Key.Write(e.Key), value.Write(e.Value), e.Headers), scope.SentUntilMs));
         });
         return Behind<TOutKey, TOut>(topic, outKey);
     }
@@ -140,7 +142,7 @@ public sealed class EventStream<TKey, TValue>
 
     /// <summary>How many events each key has had.</summary>
     /// <inheritdoc cref="Aggregate{TState}(string, TState, Func{TState, TValue, TState})"/>
-    public EventTable<TKey, long> Count(string name) => Aggregate(name, 0L, static (count, _) => count + 1);
+    public EventTable<TKey, long> Count(string name) => Aggregate(name, static (count, _) => count + 1, static _ => 1L, isCount: true);
 
     /// <summary>Brings all values of a key together in one.</summary>
     /// <inheritdoc cref="Aggregate{TState}(string, TState, Func{TState, TValue, TState})"/>
@@ -207,7 +209,7 @@ public sealed class EventStream<TKey, TValue>
                 var key = KeyOf(e);
                 if (!take(key, e))
                 {
-                    scope.Write(late, key, value.Write(e.Value), e.TimestampMs, e.Headers);
+                    scope.Write(late, key, value.Write(e.Value), e.TimestampMs, scope.Explained(e.Headers, "it has come after its window and grace period"));
                 }
             };
         });
@@ -216,7 +218,7 @@ public sealed class EventStream<TKey, TValue>
     /// <summary>Makes another value of each event, with a store and the bytes of its key.</summary>
     internal EventStream<TKey, T> Remembering<T>(string name, string form, Func<StateStore, byte[], TValue, T> select)
     {
-        var (store, made) = (Topology.AddStore(name, Part, "remember", form), new EventStream<TKey, T>(Topology, Part, Key));
+        var (store, made) = (Topology.AddStore(name, Part, "remember", form), new EventStream<TKey, T>(Topology, Part, Key, Lineage));
         _next.Add(scope =>
         {
             var (state, next) = (scope.Store(store), made.Open(scope));
@@ -228,8 +230,7 @@ public sealed class EventStream<TKey, TValue>
     /// <summary>The events that this part sends to a topic of the topology's own.</summary>
     private EventStream<TOutKey, TOut> Behind<TOutKey, TOut>(string topic, Serde<TOutKey> key)
     {
-        var keyed = new EventStream<TOutKey, TOut>(Topology, new Part(), key);
-        Topology.Partitioner.Note(topic, key.SuffixBytes);
+        var keyed = new EventStream<TOutKey, TOut>(Topology, new Part(), key, Lineage.Of(topic, Lineage.HeldMs));
         Topology.AddSource(keyed, topic, Part);
         return keyed;
     }
@@ -253,7 +254,8 @@ public sealed class EventStream<TKey, TValue>
         Part.Unite(other.Part);
         var (left, right) = (Topology.AddStore($"{name}-left", Part, "join", $"events as {Topology.SerdeOf<TValue>().Form}, by {Key.Form}", isOrdered: true),
             Topology.AddStore($"{name}-right", Part, "join", $"events as {Topology.SerdeOf<TOther>().Form}, by {Key.Form}", isOrdered: true));
-        var joined = new EventStream<TKey, TOut>(Topology, Part, Key);
+        var both = Lineage.With(other.Lineage);
+        var joined = new EventStream<TKey, TOut>(Topology, Part, Key, tellsUnmatched ? both.Held(window.WithinMs + window.GraceMs) : both);
         AddWithLate(name, scope =>
         {
             var (one, another) = Machines(scope);
@@ -267,15 +269,15 @@ public sealed class EventStream<TKey, TValue>
         return joined;
 
         Tuple<JoinMachine<TKey, TValue, TOther, TOut>, JoinMachine<TKey, TOther, TValue, TOut>> Machines(TaskScope scope) => scope.Once(left, () => Tuple.Create(
-            new JoinMachine<TKey, TValue, TOther, TOut>(scope, scope.Store(left), window, Key, Topology.SerdeOf<TValue>(), join, tellsUnmatched, joined.Open(scope)),
+            new JoinMachine<TKey, TValue, TOther, TOut>(new(scope, both.HeldMs), scope.Store(left), window, Key, Topology.SerdeOf<TValue>(), join, tellsUnmatched, joined.Open(scope)),
             new JoinMachine<TKey, TOther, TValue, TOut>(
-                scope, scope.Store(right), window, Key, Topology.SerdeOf<TOther>(), (another, one) => join(one, another), tellsOthersUnmatched, joined.Open(scope))));
+                new(scope, both.HeldMs), scope.Store(right), window, Key, Topology.SerdeOf<TOther>(), (another, one) => join(one, another), tellsOthersUnmatched, joined.Open(scope))));
     }
 
-    private EventTable<TKey, TState> Aggregate<TState>(string name, Func<TState, TValue, TState> add, Func<TValue, TState> first)
+    private EventTable<TKey, TState> Aggregate<TState>(string name, Func<TState, TValue, TState> add, Func<TValue, TState> first, bool isCount = false)
     {
-        var store = Topology.AddStore(name, Part, "collect", $"one {Topology.SerdeOf<TState>().Form} for each {Key.Form}");
-        var table = new EventTable<TKey, TState>(new EventStream<TKey, TState>(Topology, Part, Key), store);
+        var store = Topology.AddStore(name, Part, "collect", $"one {Topology.SerdeOf<TState>().Form} for each {Key.Form}", origin: new(isCount, Lineage.Topics));
+        var table = new EventTable<TKey, TState>(new EventStream<TKey, TState>(Topology, Part, Key, Lineage), store);
         _next.Add(scope =>
         {
             var (state, keep) = (scope.Store(store), table.Open(scope));
@@ -296,7 +298,7 @@ public sealed class EventStream<TKey, TValue>
         ArgumentNullException.ThrowIfNull(table);
         RequireSame(table.Topology);
         var name = Topology.Tell($"look up {table.Store.Name}");
-        var joined = new EventStream<TKey, TOut>(Topology, Part, Key);
+        var joined = new EventStream<TKey, TOut>(Topology, Part, Key, Lineage);
         _next.Add(scope =>
         {
             var (all, next) = (scope.Global(table.Store), joined.Open(scope));
@@ -316,7 +318,7 @@ public sealed class EventStream<TKey, TValue>
         Part.Unite(table.Changes.Part);
         var name = Topology.Tell($"{what} {table.Store.Name}");
         Part.NeedKeysTogether(name);
-        var joined = new EventStream<TKey, TOut>(Topology, Part, Key);
+        var joined = new EventStream<TKey, TOut>(Topology, Part, Key, Lineage);
         _next.Add(scope =>
         {
             var (state, next) = (scope.Store(table.Store), joined.Open(scope));
@@ -332,7 +334,7 @@ public sealed class EventStream<TKey, TValue>
     private EventStream<TKey, TOut> Then<TOut>(string what, Action<Step<TKey, TOut>, Event<TKey, TValue>> take)
     {
         var name = Topology.Tell(what);
-        var made = new EventStream<TKey, TOut>(Topology, Part, Key);
+        var made = new EventStream<TKey, TOut>(Topology, Part, Key, Lineage);
         _next.Add(scope =>
         {
             var next = made.Open(scope);

@@ -93,7 +93,7 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
     {
         var topology = Changes.Topology;
         var what = topology.Tell($"group {Store.Name}");
-        var moves = new EventStream<TGroup, GroupChange>(topology, Changes.Part, topology.SerdeOf<TGroup>());
+        var moves = new EventStream<TGroup, GroupChange>(topology, Changes.Part, topology.SerdeOf<TGroup>(), Changes.Lineage);
         _followers.Add(scope =>
         {
             var next = moves.Open(scope);
@@ -138,7 +138,7 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
         _followers.Add(scope =>
         {
             var machine = new ExpiryMachine(
-                scope, scope.Store(store), after, (key, timeMs) => Open(scope)(key, null, new Event<TKey, TValue>(Changes.Key.Read(key), default!, timeMs)));
+                new(scope, Changes.Lineage.HeldMs), scope.Store(store), after, (key, timeMs) => Open(scope)(key, null, new Event<TKey, TValue>(Changes.Key.Read(key), default!, timeMs)));
             return (byte[] key, byte[]? _, byte[]? value, in Event<TKey, TValue> _) => machine.Changed(key, value is not null);
         });
         return this;
@@ -225,7 +225,8 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
         var (topology, part, otherPart) = (Changes.Topology, Changes.Part, other.Changes.Part);
         Changes.RequireSame(other.Changes.Topology);
         var joined = new EventTable<TKey, TOut>(
-            new EventStream<TKey, TOut>(topology, part, Changes.Key), topology.AddStore(name, part, "join tables", $"one {topology.SerdeOf<TOut>().Form} for each {Changes.Key.Form}"));
+            new EventStream<TKey, TOut>(topology, part, Changes.Key, Changes.Lineage.With(other.Changes.Lineage)),
+            topology.AddStore(name, part, "join tables", $"one {topology.SerdeOf<TOut>().Form} for each {Changes.Key.Form}"));
         var asking = topology.AddStore($"{name}-asking", otherPart, "by", $"keys as {Changes.Key.Form}, by {other.Changes.Key.Form}", isOrdered: true);
         var (asks, answers) = ($"{topology.Name}-{name}-asks", $"{topology.Name}-{name}-answers");
         topology.Partitioner.Note(asks, other.Changes.Key.SuffixBytes);
@@ -264,7 +265,9 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
         var topology = Changes.Topology;
         Changes.RequireSame(other.Changes.Topology);
         Changes.Part.Unite(other.Changes.Part);
-        var joined = new EventTable<TKey, TOut>(new EventStream<TKey, TOut>(topology, Changes.Part, Changes.Key), topology.AddStore(name, Changes.Part, "join tables", $"one {topology.SerdeOf<TOut>().Form} for each {Changes.Key.Form}"));
+        var joined = new EventTable<TKey, TOut>(
+            new EventStream<TKey, TOut>(topology, Changes.Part, Changes.Key, Changes.Lineage.With(other.Changes.Lineage)),
+            topology.AddStore(name, Changes.Part, "join tables", $"one {topology.SerdeOf<TOut>().Form} for each {Changes.Key.Form}"));
         _followers.Add(scope =>
         {
             var renew = Renewing(scope);

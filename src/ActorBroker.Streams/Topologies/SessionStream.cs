@@ -18,7 +18,8 @@ public sealed class SessionStream<TKey, TValue>
 
     /// <summary>How many events each session has.</summary>
     /// <inheritdoc cref="Aggregate{TState}(string, TState, Func{TState, TValue, TState}, Func{TState, TState, TState}, Emit)"/>
-    public EventStream<Windowed<TKey>, long> Count(string name, Emit emit = Emit.OnClose) => Aggregate(name, 0L, static (count, _) => count + 1, static (one, other) => one + other, emit);
+    public EventStream<Windowed<TKey>, long> Count(string name, Emit emit = Emit.OnClose) =>
+        Aggregate(name, static (count, _) => count + 1, static (one, other) => one + other, static _ => 1L, emit, isCount: true);
 
     /// <summary>Brings all values of a session together in one.</summary>
     /// <inheritdoc cref="Aggregate{TState}(string, TState, Func{TState, TValue, TState}, Func{TState, TState, TState}, Emit)"/>
@@ -31,15 +32,17 @@ public sealed class SessionStream<TKey, TValue>
     public EventStream<Windowed<TKey>, TState> Aggregate<TState>(string name, TState seed, Func<TState, TValue, TState> add, Func<TState, TState, TState> merge, Emit emit = Emit.OnClose) =>
         Aggregate(name, add, merge, _events.Topology.SerdeOf<TState>().First(seed, add), emit);
 
-    private EventStream<Windowed<TKey>, TState> Aggregate<TState>(string name, Func<TState, TValue, TState> add, Func<TState, TState, TState> merge, Func<TValue, TState> first, Emit emit)
+    private EventStream<Windowed<TKey>, TState> Aggregate<TState>(string name, Func<TState, TValue, TState> add, Func<TState, TState, TState> merge, Func<TValue, TState> first, Emit emit, bool isCount = false)
     {
         var topology = _events.Topology;
-        var store = topology.AddStore(name, _events.Part, "session", $"sessions, with one {topology.SerdeOf<TState>().Form} for each {_events.Key.Form}", isOrdered: true);
+        var store = topology.AddStore(
+            name, _events.Part, "session", $"sessions, with one {topology.SerdeOf<TState>().Form} for each {_events.Key.Form}", isOrdered: true, new(isCount, _events.Lineage.Topics));
         var collecting = new Collecting<TValue, TState>(first, add, topology.SerdeOf<TState>());
-        var results = new EventStream<Windowed<TKey>, TState>(topology, _events.Part, topology.SerdeOf<Windowed<TKey>>());
+        var lineage = emit == Emit.OnClose ? _events.Lineage.Held(_window.GapMs + _window.GraceMs) : _events.Lineage;
+        var results = new EventStream<Windowed<TKey>, TState>(topology, _events.Part, topology.SerdeOf<Windowed<TKey>>(), lineage);
         _events.AddWithLate(name, scope =>
         {
-            var sessions = new SessionMachine<TKey, TValue, TState>(scope, scope.Store(store), _window, _events.Key, collecting, merge, results.Open(scope)) { Emit = emit };
+            var sessions = new SessionMachine<TKey, TValue, TState>(new(scope, _events.Lineage.HeldMs), scope.Store(store), _window, _events.Key, collecting, merge, results.Open(scope)) { Emit = emit };
             return sessions.Take;
         });
         return results;

@@ -61,6 +61,9 @@ public sealed partial class Topology
 
     internal string? DeadLetterTopic { get; private set; }
 
+    /// <inheritdoc cref="IdleAfter"/>
+    internal long IdleAfterMs { get; private set; }
+
     /// <summary>Says how a type is written and read, for all that is built from now on. Without, it is as the client library does, or JSON.</summary>
     public Topology Use<T>(Serde<T> serde)
     {
@@ -86,10 +89,19 @@ public sealed partial class Topology
         return this;
     }
 
+    /// <summary>Time moves on by the clock only in partitions that have had no event for so long; without this, at once. For old events that are loaded with pauses.</summary>
+    /// <param name="quiet">0 or more. <see cref="Timeout.InfiniteTimeSpan"/>: never; the last windows stay open then.</param>
+    public Topology IdleAfter(TimeSpan quiet)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(quiet, Timeout.InfiniteTimeSpan);
+        IdleAfterMs = quiet == Timeout.InfiniteTimeSpan ? long.MaxValue : (long)quiet.TotalMilliseconds;
+        return this;
+    }
+
     /// <summary>The events of a topic. Their producers have chosen the partition by the key, as all do where nobody says otherwise.</summary>
     public EventStream<TKey, TValue> Stream<TKey, TValue>(string topic)
     {
-        var stream = new EventStream<TKey, TValue>(this, new Part(), SerdeOf<TKey>());
+        var stream = new EventStream<TKey, TValue>(this, new Part(), SerdeOf<TKey>(), Lineage.Of(topic));
         AddSource(stream, topic, null);
         return stream;
     }
@@ -101,7 +113,7 @@ public sealed partial class Topology
         var part = new Part();
         var store = new StoreNode(topic, part, topic, IsSource: true, Accepts: SerdeOf<TValue>().IsReadable);
         Stores.Add(store);
-        var changes = new EventStream<TKey, TValue>(this, part, SerdeOf<TKey>());
+        var changes = new EventStream<TKey, TValue>(this, part, SerdeOf<TKey>(), Lineage.Of(topic));
         var table = new EventTable<TKey, TValue>(changes, store);
         Sources.Add(new SourceNode(topic, part, table.OpenSource));
         Tell($"table {topic} ({Words<TKey, TValue>()})");
@@ -143,11 +155,12 @@ public sealed partial class Topology
     {
         Take(topic, "a topic is read once: keep its stream or table in a variable");
         var (key, value) = (stream.Key, SerdeOf<TValue>());
+        Partitioner.Note(topic, key.SuffixBytes);
         Sources.Add(new SourceNode(topic, stream.Part, scope =>
         {
             var next = stream.Open(scope);
             return record => next(new Event<TKey, TValue>(key.Read(record.Key), value.Read(record.Value), record.TimestampMs) { Headers = record.Headers });
-        }, writtenBy));
+        }, writtenBy, stream.Lineage.HeldMs));
         Tell($"stream {topic} ({Words<TKey, TValue>()})");
     }
 
@@ -177,7 +190,7 @@ public sealed partial class Topology
     }
 
     /// <param name="form">See <see cref="StoreNode"/>.</param>
-    internal StoreNode AddStore(string name, Part part, string what, string form, bool isOrdered = false)
+    internal StoreNode AddStore(string name, Part part, string what, string form, bool isOrdered = false, StoreOrigin? origin = null)
     {
         if (!NameForm().IsMatch(name))
         {
@@ -185,7 +198,7 @@ public sealed partial class Topology
         }
 
         Take(name, "each store has a name of its own");
-        var store = new StoreNode(name, part, $"{Name}-{name}-changelog", IsSource: false, form, IsOrdered: isOrdered);
+        var store = new StoreNode(name, part, $"{Name}-{name}-changelog", IsSource: false, form, IsOrdered: isOrdered) { Origin = origin };
         Stores.Add(store);
         part.NeedKeysTogether(name);
         Tell($"{what} {name}");

@@ -1,3 +1,4 @@
+using ActorBroker.Streams.Tasks;
 using ActorBroker.Streams.Windows;
 
 namespace ActorBroker.Streams;
@@ -18,7 +19,7 @@ public sealed class WindowedStream<TKey, TValue>
 
     /// <summary>How many events each key has in each window.</summary>
     /// <inheritdoc cref="Aggregate{TState}(string, TState, Func{TState, TValue, TState}, Emit)"/>
-    public EventStream<Windowed<TKey>, long> Count(string name, Emit emit = Emit.OnUpdate) => Aggregate(name, 0L, static (count, _) => count + 1, emit);
+    public EventStream<Windowed<TKey>, long> Count(string name, Emit emit = Emit.OnUpdate) => Aggregate(name, static (count, _) => count + 1, static _ => 1L, emit, isCount: true);
 
     /// <summary>Brings all values of a key and window together in one.</summary>
     /// <inheritdoc cref="Aggregate{TState}(string, TState, Func{TState, TValue, TState}, Emit)"/>
@@ -31,23 +32,25 @@ public sealed class WindowedStream<TKey, TValue>
     public EventStream<Windowed<TKey>, TState> Aggregate<TState>(string name, TState seed, Func<TState, TValue, TState> add, Emit emit = Emit.OnUpdate) =>
         Aggregate(name, add, _events.Topology.SerdeOf<TState>().First(seed, add), emit);
 
-    private EventStream<Windowed<TKey>, TState> Aggregate<TState>(string name, Func<TState, TValue, TState> add, Func<TValue, TState> first, Emit emit)
+    private EventStream<Windowed<TKey>, TState> Aggregate<TState>(string name, Func<TState, TValue, TState> add, Func<TValue, TState> first, Emit emit, bool isCount = false)
     {
         var topology = _events.Topology;
         var what = _window.IsSliding ? $"events of the last {_window.Size} as {topology.SerdeOf<TValue>().Form}, by {_events.Key.Form}"
             : $"windows of {_window.Size} every {_window.Every}, with one {topology.SerdeOf<TState>().Form} for each {_events.Key.Form}";
-        var store = topology.AddStore(name, _events.Part, "window", what, isOrdered: true);
+        var store = topology.AddStore(name, _events.Part, "window", what, isOrdered: true, new(isCount, _events.Lineage.Topics));
         var collecting = new Collecting<TValue, TState>(first, add, topology.SerdeOf<TState>());
-        var results = new EventStream<Windowed<TKey>, TState>(topology, _events.Part, topology.SerdeOf<Windowed<TKey>>());
+        var lineage = emit == Emit.OnClose ? _events.Lineage.Held((_window.IsSliding ? 0 : _window.SizeMs) + _window.GraceMs) : _events.Lineage;
+        var results = new EventStream<Windowed<TKey>, TState>(topology, _events.Part, topology.SerdeOf<Windowed<TKey>>(), lineage);
         _events.AddWithLate(name, scope =>
         {
+            var clock = new OperatorClock(scope, _events.Lineage.HeldMs);
             if (_window.IsSliding)
             {
                 return new SlidingMachine<TKey, TValue, TState>(
-                    scope, scope.Store(store), _window, emit, _events.Key, topology.SerdeOf<TValue>(), collecting, results.Open(scope)).Take;
+                    clock, scope.Store(store), _window, emit, _events.Key, topology.SerdeOf<TValue>(), collecting, results.Open(scope)).Take;
             }
 
-            return new WindowMachine<TKey, TValue, TState>(scope, scope.Store(store), _window, emit, _events.Key, collecting, results.Open(scope)).Take;
+            return new WindowMachine<TKey, TValue, TState>(clock, scope.Store(store), _window, emit, _events.Key, collecting, results.Open(scope)).Take;
         });
         return results;
     }

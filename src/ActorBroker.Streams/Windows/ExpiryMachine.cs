@@ -14,6 +14,7 @@ internal sealed class ExpiryMachine
     private const byte ByTime = 0;
     private const byte ByKey = 1;
     private readonly TaskScope _scope;
+    private readonly OperatorClock _clock;
     private readonly StateStore _store;
     private readonly Action<byte[], long> _expire;
     private readonly long _stepMs;
@@ -23,12 +24,13 @@ internal sealed class ExpiryMachine
     private long _oldestMs = long.MaxValue;
 
     /// <param name="expire">Deletes a key; with the time of that.</param>
-    public ExpiryMachine(TaskScope scope, StateStore store, TimeSpan after, Action<byte[], long> expire)
+    public ExpiryMachine(OperatorClock clock, StateStore store, TimeSpan after, Action<byte[], long> expire)
     {
-        (_scope, _store, _expire, _afterMs) = (scope, store, expire, (long)after.TotalMilliseconds);
+        (_clock, _scope) = (clock, clock.Scope);
+        (_store, _expire, _afterMs) = (store, expire, (long)after.TotalMilliseconds);
         _stepMs = Math.Max(1, _afterMs / StepsEach);
-        scope.Clocks.Add(Close);
-        StoredTime.Keep(scope, store, FindOldest);
+        clock.OnMoved(Close);
+        StoredTime.Keep(_scope, store, FindOldest);
     }
 
     /// <param name="isThere">False: it was deleted.</param>
@@ -62,20 +64,20 @@ internal sealed class ExpiryMachine
 
     private void Close()
     {
-        if (_oldestMs == long.MaxValue || _oldestMs + _stepMs + _afterMs > _scope.TimeMs)
+        if (_oldestMs == long.MaxValue || _oldestMs + _stepMs + _afterMs > _clock.TimeMs)
         {
             return;
         }
 
         var end = new byte[1 + sizeof(long)];
-        BinaryPrimitives.WriteInt64BigEndian(end.AsSpan(1), _scope.TimeMs - _afterMs - _stepMs + 1);
+        BinaryPrimitives.WriteInt64BigEndian(end.AsSpan(1), _clock.TimeMs - _afterMs - _stepMs + 1);
         foreach (var (at, _) in _store.Scan([ByTime], end))
         {
             var key = at[(1 + sizeof(long))..];
             _store.Put(at, null);
             _store.Put([ByKey, .. key], null);
             _scope.Operator = _store.Name;
-            _scope.AttemptResult(_store.Name, key, null, _scope.TimeMs, () => _expire(key, _scope.TimeMs));
+            _scope.AttemptResult(_store.Name, key, null, _clock.TimeMs, () => _expire(key, _clock.TimeMs));
         }
 
         FindOldest();

@@ -9,6 +9,7 @@ namespace ActorBroker.Streams.Windows;
 internal sealed class JoinMachine<TKey, TValue, TOther, TOut>
 {
     private readonly TaskScope _scope;
+    private readonly OperatorClock _clock;
     private readonly StateStore _store;
     private readonly JoinWindow _window;
     private readonly Serde<TKey> _key;
@@ -20,11 +21,12 @@ internal sealed class JoinMachine<TKey, TValue, TOther, TOut>
 
     /// <param name="tellsUnmatched">An event that has found none goes on alone, when its time is over.</param>
     public JoinMachine(
-        TaskScope scope, StateStore store, JoinWindow window, Serde<TKey> key, Serde<TValue> value, Func<TValue, TOther?, TOut> join, bool tellsUnmatched, Step<TKey, TOut> next)
+        OperatorClock clock, StateStore store, JoinWindow window, Serde<TKey> key, Serde<TValue> value, Func<TValue, TOther?, TOut> join, bool tellsUnmatched, Step<TKey, TOut> next)
     {
-        (_scope, _store, _window, _key, _events, _join, _tellsUnmatched, _next) = (scope, store, window, key, new KeptEvents<TValue>(store, value, hasMark: 1), join, tellsUnmatched, next);
-        scope.Clocks.Add(Close);
-        StoredTime.Keep(scope, store, Load);
+        (_clock, _scope) = (clock, clock.Scope);
+        (_store, _window, _key, _events, _join, _tellsUnmatched, _next) = (store, window, key, new KeptEvents<TValue>(store, value, hasMark: 1), join, tellsUnmatched, next);
+        clock.OnMoved(Close);
+        StoredTime.Keep(_scope, store, Load);
     }
 
     /// <returns>False: it is too late.</returns>
@@ -82,7 +84,7 @@ internal sealed class JoinMachine<TKey, TValue, TOther, TOut>
         }
     }
 
-    private bool IsOver(long timeMs) => timeMs + _window.WithinMs + _window.GraceMs < _scope.TimeMs;
+    private bool IsOver(long timeMs) => timeMs + _window.WithinMs + _window.GraceMs < _clock.TimeMs;
 
     private void Load()
     {

@@ -10,6 +10,7 @@ namespace ActorBroker.Streams.Windows;
 internal sealed class SessionMachine<TKey, TValue, TState>
 {
     private readonly TaskScope _scope;
+    private readonly OperatorClock _clock;
     private readonly StateStore _store;
     private readonly SessionWindow _window;
     private readonly Serde<TKey> _key;
@@ -21,7 +22,7 @@ internal sealed class SessionMachine<TKey, TValue, TState>
     private readonly PriorityQueue<byte[], long> _ends = new();
 
     public SessionMachine(
-        TaskScope scope,
+        OperatorClock clock,
         StateStore store,
         SessionWindow window,
         Serde<TKey> key,
@@ -29,9 +30,10 @@ internal sealed class SessionMachine<TKey, TValue, TState>
         Func<TState, TState, TState> merge,
         Step<Windowed<TKey>, TState> next)
     {
-        (_scope, _store, _window, _key, _collecting, _merge, _next) = (scope, store, window, key, collecting, merge, next);
-        scope.Clocks.Add(Close);
-        StoredTime.Keep(scope, store, Load);
+        (_clock, _scope) = (clock, clock.Scope);
+        (_store, _window, _key, _collecting, _merge, _next) = (store, window, key, collecting, merge, next);
+        clock.OnMoved(Close);
+        StoredTime.Keep(_scope, store, Load);
     }
 
     public required Emit Emit { get; init; }
@@ -92,7 +94,7 @@ internal sealed class SessionMachine<TKey, TValue, TState>
         }
     }
 
-    private bool IsClosed(long endMs) => endMs + _window.GapMs + _window.GraceMs < _scope.TimeMs;
+    private bool IsClosed(long endMs) => endMs + _window.GapMs + _window.GraceMs < _clock.TimeMs;
 
     private void Load()
     {

@@ -10,6 +10,7 @@ namespace ActorBroker.Streams.Windows;
 internal sealed class SlidingMachine<TKey, TValue, TState>
 {
     private readonly TaskScope _scope;
+    private readonly OperatorClock _clock;
     private readonly StateStore _store;
     private readonly TimeWindow _window;
     private readonly Emit _emit;
@@ -25,7 +26,7 @@ internal sealed class SlidingMachine<TKey, TValue, TState>
     private readonly PriorityQueue<byte[], long> _open = new();
 
     public SlidingMachine(
-        TaskScope scope,
+        OperatorClock clock,
         StateStore store,
         TimeWindow window,
         Emit emit,
@@ -34,9 +35,10 @@ internal sealed class SlidingMachine<TKey, TValue, TState>
         Collecting<TValue, TState> collecting,
         Step<Windowed<TKey>, TState> next)
     {
-        (_scope, _store, _window, _emit, _key, _events, _collecting, _next) = (scope, store, window, emit, key, new KeptEvents<TValue>(store, value, hasMark: 2), collecting, next);
-        scope.Clocks.Add(Close);
-        StoredTime.Keep(scope, store, Load);
+        (_clock, _scope) = (clock, clock.Scope);
+        (_store, _window, _emit, _key, _events, _collecting, _next) = (store, window, emit, key, new KeptEvents<TValue>(store, value, hasMark: 2), collecting, next);
+        clock.OnMoved(Close);
+        StoredTime.Keep(_scope, store, Load);
     }
 
     /// <returns>False: its own window is closed, and no open one has it.</returns>
@@ -104,7 +106,7 @@ internal sealed class SlidingMachine<TKey, TValue, TState>
     }
 
     /// <summary>The window that ends at that time takes no more.</summary>
-    private bool IsClosed(long endMs) => endMs + _window.GraceMs < _scope.TimeMs;
+    private bool IsClosed(long endMs) => endMs + _window.GraceMs < _clock.TimeMs;
 
     /// <summary>No window that is open, or will be, has an event of that time.</summary>
     private bool IsOver(long timeMs) => IsClosed(timeMs + _window.SizeMs);

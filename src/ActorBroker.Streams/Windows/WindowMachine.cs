@@ -10,6 +10,7 @@ namespace ActorBroker.Streams.Windows;
 internal sealed class WindowMachine<TKey, TValue, TState>
 {
     private readonly TaskScope _scope;
+    private readonly OperatorClock _clock;
     private readonly StateStore _store;
     private readonly TimeWindow _window;
     private readonly Emit _emit;
@@ -20,11 +21,12 @@ internal sealed class WindowMachine<TKey, TValue, TState>
     /// <summary>No window that is open began before.</summary>
     private long _oldestMs = long.MaxValue;
 
-    public WindowMachine(TaskScope scope, StateStore store, TimeWindow window, Emit emit, Serde<TKey> key, Collecting<TValue, TState> collecting, Step<Windowed<TKey>, TState> next)
+    public WindowMachine(OperatorClock clock, StateStore store, TimeWindow window, Emit emit, Serde<TKey> key, Collecting<TValue, TState> collecting, Step<Windowed<TKey>, TState> next)
     {
-        (_scope, _store, _window, _emit, _key, _collecting, _next) = (scope, store, window, emit, key, collecting, next);
-        scope.Clocks.Add(Close);
-        StoredTime.Keep(scope, store, FindOldest);
+        (_clock, _scope) = (clock, clock.Scope);
+        (_store, _window, _emit, _key, _collecting, _next) = (store, window, emit, key, collecting, next);
+        clock.OnMoved(Close);
+        StoredTime.Keep(_scope, store, FindOldest);
     }
 
     /// <returns>False: all windows that it would be in are closed.</returns>
@@ -57,7 +59,7 @@ internal sealed class WindowMachine<TKey, TValue, TState>
             return;
         }
 
-        var open = _scope.TimeMs - _window.SizeMs - _window.GraceMs + 1;    // the first start that is not closed
+        var open = _clock.TimeMs - _window.SizeMs - _window.GraceMs + 1;    // the first start that is not closed
         foreach (var (at, value) in _store.Scan(TimeThenKey(long.MinValue, []), TimeThenKey(open, [])))
         {
             _store.Put(at, null);
@@ -76,7 +78,7 @@ internal sealed class WindowMachine<TKey, TValue, TState>
         FindOldest();
     }
 
-    private bool IsClosed(long startMs) => startMs != long.MaxValue && startMs + _window.SizeMs + _window.GraceMs <= _scope.TimeMs;
+    private bool IsClosed(long startMs) => startMs != long.MaxValue && startMs + _window.SizeMs + _window.GraceMs <= _clock.TimeMs;
 
     private void FindOldest() => _oldestMs = _store.All.FirstOrDefault() is { Key: { } first } ? ReadTime(first) : long.MaxValue;
 

@@ -76,6 +76,45 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
         Assert.All(await node.ReadAsync<Windowed<string>, long>(to, topology), window => Assert.Equal(10 * Partitions, window.Value));
     }
 
+    /// <summary>The first partition ends an hour before the others, and tells its last result when they are long through.</summary>
+    [Fact]
+    public async Task No_result_of_a_backlog_is_late_for_the_next_window()
+    {
+        int[] seconds = [1, 3600, 3000];
+        var (from, to) = (await node.NewTopicAsync(seconds.Length), await node.NewTopicAsync());
+        var topology = new Topology($"chain-{from}");
+        topology.Stream<string, string>(from).Window(Sessions.Of(TimeSpan.FromSeconds(4))).Count("first")
+            .KeyBy(_ => "all").Window(Tumbling.Of(TimeSpan.FromSeconds(1))).Count("second", Emit.OnClose).To(to);
+        await using (var producer = node.Client.CreateProducer<string, string>())
+        {
+            await Outcome(Task.WhenAll(seconds.SelectMany((count, partition) => Enumerable.Range(0, count).Select(second =>
+                producer.SendAsync(new(from, $"{second}", "") { Partition = partition, Timestamp = DateTimeOffset.UnixEpoch.AddDays(1).AddSeconds(second) })))));
+        }
+
+        using var stop = new CancellationTokenSource();
+        var running = topology.RunAsync(node.System, ct: stop.Token);
+        await Eventually.GetAsync(async () => (await node.ReadAsync<byte[], long>(to)).Sum(window => window.Value), count => count == seconds.Sum(), TimeSpan.FromMinutes(2));
+        await stop.CancelAsync();
+        await Outcome(running);
+    }
+
+    [Fact]
+    public async Task What_a_global_table_cannot_read_ends_the_topology_or_is_a_dead_letter()
+    {
+        var (from, rates, to) = (await node.NewTopicAsync(), await node.NewTopicAsync(), await node.NewTopicAsync());
+        await node.FillAsync(rates, 1);
+        var topology = new Topology($"global-{from}");
+        topology.Stream<string, string>(from).Join(topology.GlobalTable<string, int[]>(rates), e => e.Key, (value, _) => value).To(to);
+
+        Assert.Equal(rates, (await Assert.ThrowsAsync<StreamException>(() => Outcome(topology.RunAsync(node.System)))).Partition.Topic);
+
+        using var stop = new CancellationTokenSource();
+        var running = topology.WithDeadLetters(to).RunAsync(node.System, ct: stop.Token);
+        await Eventually.GetAsync(() => node.ReadAsync(to), letters => letters is ["0"]);
+        await stop.CancelAsync();
+        await Outcome(running);
+    }
+
     /// <summary>And reads only what has changed since.</summary>
     [Fact]
     public async Task State_on_disk_is_gone_on_with()
@@ -245,6 +284,10 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
         await RunAsync(topology => topology.Stream<string, string>(from).Window(Tumbling.Of(TimeSpan.FromMinutes(2))).Count("other-store"));
         await Outcome(node.Client.Admin.DeleteTopicAsync($"forms-{from}-store-changelog"));
         await RunAsync(topology => topology.Stream<string, string>(from).Count("store"));
+        var sum = await Assert.ThrowsAsync<InvalidOperationException>(() => RunAsync(topology => topology.Stream<string, long>(from).Reduce("store", (one, other) => one + other)));
+        var keyed = await Assert.ThrowsAsync<InvalidOperationException>(() => RunAsync(topology => topology.Stream<string, string>(from).KeyBy(e => e.Value, "other").Count("store")));
+        Assert.Contains($"has counts by the keys of {from}, and would have results", sum.Message, StringComparison.Ordinal);
+        Assert.Contains("would have counts by the keys of forms-", keyed.Message, StringComparison.Ordinal);
 
         async Task RunAsync(Action<Topology> build)
         {
