@@ -51,7 +51,7 @@ public sealed record TopicSetting(
         "delete.retention.ms" or "min.compaction.lag.ms" or "max.compaction.lag.ms" => $"log.cleaner.{Name}",
         "min.cleanable.dirty.ratio" => "log.cleaner.min.cleanable.ratio",
         "min.insync.replicas" or "unclean.leader.election.enable" => Name,
-        _ when DeliverySettingNames.MakesWait(Name) => null,
+        _ when DeliverySettingNames.MakesWait(Name) || Name == DeliverySettingNames.DelayMax => null,
         _ when Name.StartsWith("compression.", StringComparison.Ordinal) => Name,
         _ when Name.StartsWith("remote.", StringComparison.Ordinal) || Name.EndsWith(".throttled.replicas", StringComparison.Ordinal) => null,
         _ => $"log.{Name}",
