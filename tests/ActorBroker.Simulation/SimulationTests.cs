@@ -32,6 +32,7 @@ public sealed class SimulationTests
     [InlineData(nameof(Lie.UnstableEnds), 3, 1)]
     [InlineData(nameof(Lie.EarlyRevocations), 3, 1)]
     [InlineData(nameof(Lie.ForgottenPositions), 3, 1)]
+    [InlineData(nameof(Lie.ForgottenDelays), 1, 1)]
     public async Task A_broken_promise_is_found(string lie, int nodes, int firstSeed)
     {
         var (exitCode, output) = await RunAsync("--lie", lie, "--nodes", $"{nodes}", "--seed", $"{firstSeed}", "--minutes", "0.5", "--lives", "100");

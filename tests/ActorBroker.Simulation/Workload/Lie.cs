@@ -40,4 +40,7 @@ internal enum Lie
 
     /// <summary>The coordinator of a group hears that members begin anew, whatever they commit.</summary>
     ForgottenPositions,
+
+    /// <summary>Leaders acknowledge batches without the records in them that are to wait.</summary>
+    ForgottenDelays,
 }

@@ -37,6 +37,7 @@ internal sealed class Life(int seed, int nodeCount, TimeSpan length, Lie lie, Tr
     private Accounts _accounts = null!;
     private Ledger _ledger = null!;
     private Tally? _tally;
+    private Reminders? _reminders;
     private Workers _workers = null!;
     private BrokerClient _client = null!;
     private int _ids;
@@ -57,7 +58,7 @@ internal sealed class Life(int seed, int nodeCount, TimeSpan length, Lie lie, Tr
 
     public override string ToString() =>
         $"seed {seed} hash {trace.Hash()}: {_faults?.Count ?? 0} faults, {_history.Acknowledged} records acknowledged, {_history.Failed} not, {_history.Read} read, {_near?.ReadFromFollowers ?? 0} of them from followers, {_accounts?.Committed ?? 0} transfers, {_tally?.Counted ?? 0} counted, "
-        + $"{_world.Steps} steps, {_world.Now.TotalSeconds:0} s, "
+        + $"{_reminders?.Seen ?? 0} reminders, {_world.Steps} steps, {_world.Now.TotalSeconds:0} s, "
         + $"all written again {(_wasWritten is { } written ? $"after {(written - _wasMended).TotalSeconds:0.0} s" : "never")}, {_problems.Count} problems";
 
     private async Task LiveAsync()
@@ -108,6 +109,8 @@ internal sealed class Life(int seed, int nodeCount, TimeSpan length, Lie lie, Tr
         _ledger = new Ledger(_world, _client);
         await _ledger.CreateAsync(replicas);
         _tally = _world.Random.Next(TallyOneIn) == 0 ? await Tally.StartAsync(_world, _client, clients.Machine!.System, replicas) : null;
+        _reminders = lie is Lie.None or Lie.ForgottenDelays ? new Reminders(_world, _client, nodes) : null;    // other lies are found without them
+        await (_reminders?.StartAsync(replicas, patience) ?? Task.CompletedTask);
 
         for (var reader = 0; reader < Readers; reader++)
         {
@@ -125,7 +128,8 @@ internal sealed class Life(int seed, int nodeCount, TimeSpan length, Lie lie, Tr
         var isChanged = nodeCount > 1 && _world.Random.Next(2) == 0;
         _faults = new Faults(_world, network, nodes, isFlushed, mayLoseFolder: !isChanged, CountVotesAsync, RemoveAsync);
         var writing = Enumerable.Range(0, Writers).Select(writer => WriteAsync(writer, patience))
-            .Append(_state.WriteAsync(() => _isEnding, patience)).Append(_accounts.MoveAsync(() => _isEnding, patience)).ToArray();
+            .Append(_state.WriteAsync(() => _isEnding, patience)).Append(_accounts.MoveAsync(() => _isEnding, patience))
+            .Append(_reminders?.WriteAsync(() => _isEnding, mayMove: isChanged) ?? Task.CompletedTask).ToArray();
         var changing = isChanged ? new Changes(_world, _client, (await _client.Admin.DescribeTopicsAsync([Topic]))[0], nodeCount, _history).HappenAsync(length) : Task.CompletedTask;
         await _faults.HappenAsync(length);
         (_isEnding, _wasMended) = (true, _world.Now);
@@ -275,7 +279,7 @@ internal sealed class Life(int seed, int nodeCount, TimeSpan length, Lie lie, Tr
         var stored = ends.Select(_ => new SortedList<long, Item>()).ToArray();
         await using var reader = _client.CreateConsumer<string, string>();
         await ReadAsync(reader, ends, (partition, offset, item) => stored[partition].Add(offset, item));
-        await Soon("consumers are behind", CatchUpAsync(stored));
+        await Soon("consumers are behind", UntilAsync(() => _history.HaveAllRead(stored)));
         _problems.AddRange(_history.Problems(stored));
         if (_near!.Problem is { } problem)
         {
@@ -290,6 +294,12 @@ internal sealed class Life(int seed, int nodeCount, TimeSpan length, Lie lie, Tr
             _problems.AddRange(await Soon("the tally is not complete", _tally.ProblemsAsync()) ?? []);
         }
 
+        if (_reminders is not null)
+        {
+            await Soon("records still wait", UntilAsync(() => _reminders.IsDone));
+            _problems.AddRange(_reminders.Problems);
+        }
+
         _problems.AddRange(await Soon("a partition has no owner", _workers.ProblemsAsync()) ?? []);
     }
 
@@ -301,7 +311,7 @@ internal sealed class Life(int seed, int nodeCount, TimeSpan length, Lie lie, Tr
             var topics = await _client.Admin.ListTopicsAsync(withInternal: true);
             var held = topics.SelectMany(topic => topic.Partitions, (topic, partition) => (Name: new TopicPartition(topic.Name, partition.Number), partition.Replicas)).ToArray();
             var different = held.Select(each => (each.Name, Logs: each.Replicas.Select(node => nodes[node.Value - 1].LogOf(each.Name)).ToArray()))
-                .Where(each => !(each.Name.Topic is KeyedState.Topic or TopicNames.ConsumerOffsets or TopicNames.TransactionState || Tally.IsCompacted(each.Name.Topic) ? LogBytes.HaveSameState(each.Logs) : LogBytes.AreSame(each.Logs)))
+                .Where(each => !(IsCompacted(each.Name.Topic) ? LogBytes.HaveSameState(each.Logs) : LogBytes.AreSame(each.Logs)))
                 .Select(each => $"replicas of {each.Name} differ: they have {string.Join(", ", each.Logs.Select(log => log.Length))} bytes");
             var left = nodes.Select(node => (node.Id, Folders: node.Folders.Except(held.Where(each => each.Replicas.Contains(node.Id)).Select(each => PartitionFolder.NameOf(each.Name))).ToArray()))
                 .Where(each => each.Folders.Length > 0)
@@ -315,9 +325,12 @@ internal sealed class Life(int seed, int nodeCount, TimeSpan length, Lie lie, Tr
         }
     }
 
-    private async Task CatchUpAsync(SortedList<long, Item>[] stored)
+    private bool IsCompacted(string topic) => topic is KeyedState.Topic or TopicNames.ConsumerOffsets or TopicNames.TransactionState || Tally.IsCompacted(topic)
+        || (topic == Reminders.Topic && _reminders!.IsCompacted);
+
+    private async Task UntilAsync(Func<bool> isDone)
     {
-        while (!_history.HaveAllRead(stored))
+        while (!isDone())
         {
             await _world.Pause(SendPauseMax);
         }

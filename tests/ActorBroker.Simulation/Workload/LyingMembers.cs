@@ -23,6 +23,8 @@ internal sealed class LyingMembers(Lie lie)
             case (Lie.ForgottenCommits, TellPartitions { IsCommitted: true, Partitions: [{ Topic: Accounts.Topic }] } tell):
                 BatchView.Read(tell.Marker, int.MaxValue, out var marker);
                 return tell with { IsCommitted = false, Marker = ControlRecord.EndMarker(ControlType.Abort, marker.ProducerId, marker.ProducerEpoch, 0, marker.MaxTimestamp, tell.Number) };
+            case (Lie.ForgottenDelays, Append append):
+                return append with { Held = null };
             case (Lie.DirtyReads, Fetch fetch):
                 return fetch with { IsCommittedOnly = false };
             case (Lie.UnstableEnds, FindOffset find):

@@ -26,6 +26,9 @@ internal sealed class Machine : Setup
 
     public TimeProvider Clock { get; }
 
+    /// <summary>By so much its time of day is ahead of the world's.</summary>
+    public TimeSpan ClockStep { get; set; }
+
     public bool IsUp { get; private set; } = true;
 
     /// <summary>Done when it is not up any more.</summary>

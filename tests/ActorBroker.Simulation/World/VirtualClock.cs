@@ -7,7 +7,7 @@ internal sealed class VirtualClock(Machine machine) : TimeProvider
 
     public override TimeZoneInfo LocalTimeZone => TimeZoneInfo.Utc;
 
-    public override DateTimeOffset GetUtcNow() => VirtualWorld.Epoch + machine.World.Now;
+    public override DateTimeOffset GetUtcNow() => VirtualWorld.Epoch + machine.World.Now + machine.ClockStep;
 
     public override long GetTimestamp() => machine.World.Now.Ticks;
 
