@@ -1,5 +1,6 @@
 using ActorBroker.Benchmarks.Abuse;
 using ActorBroker.Benchmarks.Cluster;
+using ActorBroker.Benchmarks.Delays;
 using ActorBroker.Benchmarks.Fleet;
 using ActorBroker.Benchmarks.Kill;
 using ActorBroker.Benchmarks.Links;
@@ -10,7 +11,7 @@ using ActorBroker.Benchmarks.Segments;
 using ActorBroker.Benchmarks.Sleep;
 using ActorBroker.Benchmarks.Streams;
 
-// usage: dotnet run -c Release --project tests/ActorBroker.Benchmarks -- native | librdkafka [--nodes 1|3] [--runs N] | transactions | streams [--only copy|count|count-once|count-disk|streamiz] | standby [--gigabytes N] | idle | parts [--filter GLOB] | links | segments [--segments N] | metadata | cluster [--partitions N] [--logs DIR] [--set path=value]
+// usage: dotnet run -c Release --project tests/ActorBroker.Benchmarks -- native | librdkafka [--nodes 1|3] [--runs N] | transactions | delays [--waiting N] [--rate N] | streams [--only copy|count|count-once|count-disk|streamiz] | standby [--gigabytes N] | idle | parts [--filter GLOB] | links | segments [--segments N] | metadata | cluster [--partitions N] [--logs DIR] [--set path=value]
 //        | fleet [--nodes N] [--partitions N] [--megabytes N] [--seconds N] [--logs DIR] [--set path=value] | partitions [--partitions N] [--set path=value] | kill [--times N] [--seed N] | abuse [--seconds-factor F] [--only KIND]
 return args switch
 {
@@ -19,6 +20,7 @@ return args switch
     ["streams-member"] => await StandbyBenchmark.RunMemberAsync(),
     ["standby", .. var rest] => await StandbyBenchmark.RunAsync(rest),
     ["streams", .. var rest] => await StreamsBenchmark.RunAsync(rest),
+    ["delays", .. var rest] => await DelayBenchmark.RunAsync(rest),
     ["idle"] => await IdleBenchmark.RunAsync(),
     ["librdkafka", .. var rest] => await RdkafkaBenchmark.RunAsync(rest),
     ["parts", .. var rest] => PartsBenchmark.Run(rest),
@@ -37,6 +39,6 @@ return args switch
 static int Usage()
 {
     Console.Error.WriteLine(
-        "usage: ActorBroker.Benchmarks native | librdkafka [--nodes 1|3] [--runs N] | transactions | streams [--only copy|count|count-once|streamiz] | standby [--gigabytes N] | idle | parts [--filter GLOB] | links | segments [--segments N] | metadata | cluster [--partitions N] [--logs DIR] [--set path=value] | fleet [--nodes N] [--partitions N] [--megabytes N] [--seconds N] [--logs DIR] [--set path=value] | partitions [--partitions N] [--set path=value] | kill [--times N] [--seed N] | abuse [--seconds-factor F] [--only KIND]");
+        "usage: ActorBroker.Benchmarks native | librdkafka [--nodes 1|3] [--runs N] | transactions | delays [--waiting N] [--rate N] | streams [--only copy|count|count-once|streamiz] | standby [--gigabytes N] | idle | parts [--filter GLOB] | links | segments [--segments N] | metadata | cluster [--partitions N] [--logs DIR] [--set path=value] | fleet [--nodes N] [--partitions N] [--megabytes N] [--seconds N] [--logs DIR] [--set path=value] | partitions [--partitions N] [--set path=value] | kill [--times N] [--seed N] | abuse [--seconds-factor F] [--only KIND]");
     return 2;
 }
