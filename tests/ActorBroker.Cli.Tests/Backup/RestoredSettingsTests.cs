@@ -15,6 +15,8 @@ public sealed class RestoredSettingsTests
             ["retention.ms"] = "5000",
             ["segment.ms"] = "77",
             ["min.insync.replicas"] = "2",
+            ["delivery.delay.ms"] = "30s",
+            ["retry.delays"] = "1s",
             ["leader.replication.throttled.replicas"] = "0:1",
         },
         Partitions = { new BackedUpPartition { Files = { new BackedUpFile { From = 0, LargestBatch = 5_000_000 } } } },

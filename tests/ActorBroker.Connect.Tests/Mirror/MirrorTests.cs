@@ -55,8 +55,9 @@ public sealed class MirrorTests(TwoClusters clusters) : IClassFixture<TwoCluster
         await MirrorAsync("set");
         Assert.Equal((await _there.ReadAsync("set", 1))[0].TimestampMs, (await _here.ReadAsync("set", 1))[0].TimestampMs);
         Assert.Equal(("compact", "777777"), (await SettingAsync("set", "cleanup.policy"), await SettingAsync("set", "segment.ms")));
-        await _there.Client.Admin.AlterConfigsAsync("set", ConnectBed.Settings("retention.ms=-1"), ["segment.ms"]);
+        await _there.Client.Admin.AlterConfigsAsync("set", ConnectBed.Settings("retention.ms=-1", "delivery.delay.ms=1000"), ["segment.ms"]);
         await Eventually.TrueAsync(async () => await SettingAsync("set", "retention.ms") == "-1" && await SettingAsync("set", "segment.ms") != "777777", ConnectBed.Patience);
+        Assert.Equal("0", await SettingAsync("set", "delivery.delay.ms"));    // what is copied has waited
     }
 
     [Fact]

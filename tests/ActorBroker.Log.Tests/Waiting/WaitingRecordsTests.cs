@@ -1,0 +1,229 @@
+using System.Text;
+using ActorBroker.Testing;
+
+namespace ActorBroker.Log.Tests.Waiting;
+
+/// <summary>A log whose only replica holds records back and releases them.</summary>
+public sealed class WaitingRecordsTests : IDisposable
+{
+    private readonly LogFixture _fixture = new() { Settings = LogFixture.Small with { SegmentBytes = 256 * 1024 } };
+    private PartitionLog _log;
+    private LeaderEpoch _epoch = new(1);
+
+    public WaitingRecordsTests() => _log = _fixture.Open();
+
+    public void Dispose() => _log.Dispose();
+
+    [Theory]
+    [InlineData(CrashKind.LoseNothing)]
+    [InlineData(CrashKind.LoseSectors)]
+    public void Many_more_than_memory_holds_come_once_and_in_order_whenever_the_node_dies(CrashKind kind)
+    {
+        var random = new Random(1);
+        var expected = new SortedDictionary<(long DueMs, int Number), string>();
+        var keys = new Dictionary<string, (long, int)>();
+        for (var number = 0; number < 75_000;)
+        {
+            var entries = new List<(string, Hold)>();
+            for (var end = number + random.Next(1, 150); number < end; number++)
+            {
+                var isCancelling = random.Next(10) == 0;
+                var (key, afterMs) = ($"k{(isCancelling ? random.Next(number + 1) : number)}", random.Next(1, 60_000));
+                entries.Add((key, new Hold(isCancelling ? Destination.Nowhere : Destination.Partition, 0, afterMs, isCancelling)));
+                if (!isCancelling) expected.Add(keys[key] = (_fixture.Clock.NowMs + afterMs, number), key);
+                else if (keys.TryGetValue(key, out var cancelled)) expected.Remove(cancelled);
+            }
+
+            Write(Held(isFollowed: false, [.. entries]));
+            if (random.Next(500) == 0) Crash(kind);
+        }
+
+        var released = new List<string>();
+        for (var second = 0; second < 60; second++)
+        {
+            _fixture.Clock.Advance(TimeSpan.FromSeconds(1));
+            released.AddRange(ReleaseDue());
+            Assert.Equal(expected.Keys.TakeWhile(each => each.DueMs <= _fixture.Clock.NowMs).Count(), released.Count);
+            if (second % 7 == 0) DeleteWhatMayGo();
+            if (second % 20 == 10) Crash(kind);
+        }
+
+        Assert.Equal(expected.Values, released);
+        DeleteWhatMayGo();
+        Assert.Null(_log.Waiting);
+        Assert.DoesNotContain(_fixture.Disk.Contents().Keys, path => path.Contains("waiting", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_note_without_the_records_behind_it_releases_nothing()
+    {
+        Write(Held(isFollowed: false, Due("a")));
+        Write(_log.Waiting!.Take(Destination.Partition, _fixture.Clock.NowMs, 1000, null, isStamped: false).Note);
+        Crash(CrashKind.LoseNothing);
+
+        Assert.False(_log.Waiting.IsReadyIn(_epoch, out var closing));
+        Write(closing!);
+        Assert.Equal(["a"], ReleaseDue());
+        Assert.Equal(0, _log.Waiting.Count);
+    }
+
+    [Fact]
+    public void Held_records_without_the_rest_of_their_batch_do_not_wait_since_their_producer_sends_them_again()
+    {
+        Write(Held(isFollowed: true, Due("a")));
+        Crash(CrashKind.LoseNothing);
+        Write(LogFixture.Produced(7, 0, 0), before: Held(isFollowed: true, Due("a")));
+
+        Assert.Equal(["a"], ReleaseDue());
+    }
+
+    [Fact]
+    public void A_note_does_not_mean_what_began_to_wait_while_it_was_on_its_way()
+    {
+        Write(Held(isFollowed: false, Due("a")));
+        var release = _log.Waiting!.Take(Destination.Partition, _fixture.Clock.NowMs, 1000, null, isStamped: false);
+        _fixture.Clock.Advance(TimeSpan.FromSeconds(-10));
+        Write(Held(isFollowed: false, Due("earlier")));
+        Write(release.Records!, release.Note);
+
+        Assert.Equal(["earlier"], ReleaseDue());
+    }
+
+    [Fact]
+    public void What_held_a_record_is_kept_until_its_release_is_on_the_disk()
+    {
+        Write(Held(isFollowed: false, Due("a")));
+        _log.Flush();
+        ReleaseDue();
+        _log.Waiting!.BeginLetGo();
+        Assert.False(_log.Waiting.TryLetGo());
+
+        _fixture.Crash(CrashKind.LoseUnflushed);
+        Reopen();
+        Assert.Equal(["a"], ReleaseDue());
+    }
+
+    [Fact]
+    public void Compaction_moves_what_waits_and_takes_it_away_only_when_it_is_released()
+    {
+        _log.Settings = _fixture.Settings = LogFixture.Small;
+        Supersede();
+        Write(Held(isFollowed: false, ("waits", new Hold(Destination.Partition, 0, 3_600_000, Cancels: false))));
+        Compact();
+        Assert.Contains("waits", Bytes(), StringComparison.Ordinal);
+
+        _fixture.Clock.Advance(TimeSpan.FromHours(1));
+        Assert.Equal(["waits"], ReleaseDue());
+        LetGo();
+        Compact();
+        Assert.Equal(1, Bytes().AsSpan().Count("waits\nwaits"));    // key, length, value
+
+        string Bytes() => string.Concat(_fixture.Disk.Contents().Where(file => file.Key.EndsWith(".log", StringComparison.Ordinal)).Select(file => Encoding.Latin1.GetString(file.Value)));
+    }
+
+    [Fact]
+    public void A_record_that_was_damaged_while_it_waited_is_not_shown()
+    {
+        Write(Held(isFollowed: false, Due("precious")));
+        _fixture.Damage(LogFixture.LogPath(0), _log.SizeInBytes - 4);
+
+        Assert.Throws<LogCorruptException>(ReleaseDue);
+    }
+
+    private static (string, Hold) Due(string key) => (key, new Hold(Destination.Partition, 0, 0, Cancels: false));
+
+    /// <param name="entries">Each has its key as its value.</param>
+    private byte[] Held(bool isFollowed, params (string Key, Hold Hold)[] entries)
+    {
+        var sent = new BatchWriter();
+        foreach (var (key, _) in entries) sent.Add(1, Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(key));
+        BatchView.Read(sent.ToArray(), int.MaxValue, out var batch);
+        var (held, headers) = (new HeldBatchWriter(batch), new HeaderChange(_ => false));
+        using var records = new RecordReader(batch);
+        foreach (var record in records) held.Add(entries[record.OffsetDelta].Hold, record, headers);
+        return held.ToArray(isFollowed, _fixture.Clock.NowMs);
+    }
+
+    private void Write(byte[] batch, byte[]? before = null)
+    {
+        Assert.Equal(AppendVerdict.Appended, _log.Stage(batch, _epoch, before: before).Verdict);
+        _log.WriteStaged();
+        Commit();
+    }
+
+    private void Commit()
+    {
+        _log.Offsets.Committed(_log.Offsets.End);
+        for (var steps = 0; _log.Waiting?.CatchUp() == false; steps++) Assert.InRange(steps, 0, 100);
+    }
+
+    private List<string> ReleaseDue()
+    {
+        var values = new List<string>();
+        while (_log.Waiting?.NextDueMs(Destination.Partition) <= _fixture.Clock.NowMs)
+        {
+            Assert.True(_log.Waiting.IsReadyIn(_epoch, out _));
+            var release = _log.Waiting.Take(Destination.Partition, _fixture.Clock.NowMs, 4000, null, isStamped: false);
+            Write(release.Records ?? release.Note, release.Records is null ? null : release.Note);
+            values.AddRange(LogFixture.Records(release.Records).Select(record => record.Value));
+        }
+
+        return values;
+    }
+
+    private void LetGo()
+    {
+        _log.Waiting!.BeginLetGo();
+        _log.Flush();
+        Assert.True(_log.Waiting.TryLetGo());
+    }
+
+    private void DeleteWhatMayGo()
+    {
+        LetGo();
+        _log.ApplyRetention(null, 0, _log.Offsets.HighWatermark);
+    }
+
+    private void Supersede()
+    {
+        for (var i = 0; i < 50; i++)
+        {
+            var batch = new BatchWriter();
+            batch.Add(1, "same"u8, new byte[50]);
+            Write(batch.ToArray());
+        }
+    }
+
+    /// <summary>Twice, since what is like a tombstone goes the second time.</summary>
+    private void Compact()
+    {
+        for (var round = 0; round < 2; round++)
+        {
+            Supersede();
+            _log.Flush();
+            _fixture.Clock.Advance(TimeSpan.FromSeconds(1));
+            var cleaning = _log.BeginCleaning(new CleaningRules(0, TimeSpan.Zero, null, TimeSpan.Zero, new Offset(long.MaxValue)), 100)!;
+            while (cleaning.Next() is { } step)
+            {
+                for (var parts = 0; step.Advance(4096); parts++) Assert.InRange(parts, 0, 100);
+                _log.CompleteStep(cleaning, step);
+            }
+
+            _log.CompleteCleaning(cleaning);
+        }
+    }
+
+    /// <summary>The log is on the disk, and its index is not.</summary>
+    private void Crash(CrashKind kind)
+    {
+        _log.Flush();
+        _fixture.Crash(kind);
+        Reopen();
+    }
+
+    private void Reopen()
+    {
+        (_log, _epoch) = (_fixture.Open(), new LeaderEpoch(_epoch.Value + 1));
+        Commit();
+    }
+}

@@ -1,0 +1,43 @@
+using System.Text;
+using ActorBroker.Clients.Acceptance.Drivers;
+using ActorBroker.Clients.Acceptance.Programs;
+using ActorBroker.Clients.Acceptance.Records;
+
+namespace ActorBroker.Clients.Acceptance;
+
+/// <summary>Records that wait: what each client tells its application of offset −1, and that it reads on over what holds them.</summary>
+public sealed class DelayTests(NodeFixture fixture) : IClassFixture<NodeFixture>
+{
+    private const int Count = 12;
+
+    /// <param name="countsOn">librdkafka adds a record's place in its batch to −1, so that all but the first seem to have an offset. kafkajs tells that of the
+    /// batch alone, and its script does the same.</param>
+    [SkippableTheory]
+    [InlineData("kcat", true, false)]
+    [InlineData("kafka-python", false, false)]
+    [InlineData("kafkajs", false, true)]
+    [InlineData("confluent-kafka", true, true)]
+    [InlineData("kafka-java", true, false)]
+    [InlineData("confluent-net", true, true)]
+    [InlineData("native", true, false)]
+    public async Task A_client_is_told_no_offset_and_reads_each_record_once_without_its_delay(string name, bool isIdempotent, bool countsOn)
+    {
+        var client = await ClientDrivers.RequireAsync(name);
+        var node = await fixture.NodeAsync();
+        var topic = $"delay-{name}";
+        await node.CreateTopicAsync(topic, 2);
+
+        // In partition 0 all wait, in the other one the second half.
+        KafkaRecord[] sent = [.. Enumerable.Range(0, 2 * Count).Select(i => KafkaRecord.ToSend(topic, i / Count, null, Encoding.UTF8.GetBytes($"{i:00}"), -1,
+            i is >= Count and < Count * 3 / 2 ? [] : [new("deliver-after", "50ms"u8.ToArray())]))];
+        var told = new AckLog();
+        await client.ProduceAsync(node.Broker, sent, new ProduceOptions(Codec: "gzip", IsIdempotent: isIdempotent), told);
+        var received = await client.ConsumeAsync(node.Broker, [topic], sent.Length);
+
+        Assert.Equal(sent.Select(record => record.Value), received.OrderBy(record => record.Partition).Select(record => record.Value));
+        Assert.All(received, record => Assert.Empty(record.Headers));
+        var offsets = told.Places.Where(place => place.Key < Count).OrderBy(place => place.Key).Select(place => place.Value.Offset).ToArray();
+        Assert.Equal(client.ReportsPlaces ? Count : 0, offsets.Length);
+        Assert.All(offsets, (offset, i) => Assert.True(offset == -1 || (countsOn && i > 0 && offset == offsets[i - 1] + 1), string.Join(' ', offsets)));
+    }
+}
