@@ -88,3 +88,18 @@ groups:
         annotations:
           summary: "Group {{ $labels.group }} does not go on in {{ $labels.topic }}: {{ $value }} records wait"
           description: "Its consumers are away, or do not commit."
+
+      - alert: ConnectorStuck
+        expr: actorbroker_connector_stuck > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Connector {{ $labels.connector }} fails, or does not go on"
+          description: "actorbroker connect status says why."
+
+      - alert: ConnectorAlarm
+        expr: actorbroker_connector_alarm > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "The source of connector {{ $labels.connector }} needs somebody"
+          description: "actorbroker connect status says what. A replication slot that holds back too much is dropped at its limit."

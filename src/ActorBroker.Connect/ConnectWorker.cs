@@ -8,17 +8,21 @@ namespace ActorBroker.Connect;
 /// <summary>Runs its share of a group's connectors, for the cluster of an actor system's <see cref="BrokerClient"/>. A cluster that is away is waited for.</summary>
 public sealed class ConnectWorker : IAsyncDisposable
 {
+    /// <summary>Of the meter that has lag and health of a worker's connectors.</summary>
+    public const string MeterName = "ActorBroker.Connect";
+
     private readonly IActorRef _actor;
     private readonly Task _ended;
+    private readonly ConnectorMeter _meter;
 
-    private ConnectWorker(IActorRef actor) => (_actor, _ended) = (actor, actor.WatchAsync());
+    private ConnectWorker(IActorRef actor, ConnectorMeter meter) => (_actor, _ended, _meter) = (actor, actor.WatchAsync(), meter);
 
     /// <exception cref="ArgumentException">The group's name is none.</exception>
     public static ConnectWorker Start(ActorSystem system, ConnectOptions options)
     {
         var client = BrokerClient.Get(system);
-        var site = new WorkerSite(client, new ConnectorCatalog(client, options.Group), options);
-        return new ConnectWorker(system.ActorOf(Props.Create(() => new WorkerActor(site))));
+        var site = new WorkerSite(client, new ConnectorCatalog(client, options.Group), options, new ConnectorMeter());
+        return new ConnectWorker(system.ActorOf(Props.Create(() => new WorkerActor(site))), site.Meter);
     }
 
     /// <summary>Stops its connectors, and leaves them to the other workers. Takes a few seconds at most.</summary>
@@ -26,5 +30,6 @@ public sealed class ConnectWorker : IAsyncDisposable
     {
         _actor.Tell(new Stop());
         await _ended.WaitAsync(3 * Stop.Patience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _meter.Dispose();
     }
 }

@@ -30,7 +30,7 @@ internal sealed class HealthEndpoint : IAsyncDisposable
     private readonly WebApplication _web;
     private readonly bool _isLocal;
     private readonly bool _keepsRights;
-    private readonly MetricsPage _metrics = new(BrokerNode.MeterName, "System.Runtime");
+    private readonly MetricsPage _metrics = new(BrokerNode.MeterName, Connect.ConnectWorker.MeterName, "System.Runtime");
     private BrokerNode? _node;
     private DataRoutes? _data;
 

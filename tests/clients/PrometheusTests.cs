@@ -43,7 +43,8 @@ public sealed class PrometheusTests
         using var http = new HttpClient();
 
         var conditions = (await File.ReadAllLinesAsync(Path.Combine(Rules, "alerts.yml"))).Where(line => !line.Contains("description:", StringComparison.Ordinal));
-        var wanted = conditions.SelectMany(line => Regex.Matches(line, @"\bactorbroker_\w+")).Select(name => name.Value).Distinct().ToArray();
+        var wanted = conditions.SelectMany(line => Regex.Matches(line, @"\bactorbroker_\w+")).Select(name => name.Value).Distinct()
+            .Where(name => !name.StartsWith("actorbroker_connector_", StringComparison.Ordinal)).ToArray();    // HostedWorkerTests has a connector
         Assert.NotEmpty(wanted);
         await Eventually.GetAsync(async () => wanted.Except(await KnownAsync(http, port)).ToArray(), missing => missing.Length == 0, Patience);
     }

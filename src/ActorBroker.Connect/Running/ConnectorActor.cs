@@ -21,6 +21,7 @@ internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
     private ImmutableDictionary<string, string>? _positions;
     private ConnectorStatus _status;
     private ConnectorStatus? _told;
+    private ConnectorStatus? _shown;
     private Task _run = Task.CompletedTask;
     private long _toldAt;
     private long _keptUpAt;
@@ -60,6 +61,7 @@ internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
     protected override void PostStop()
     {
         _end.Cancel();
+        _site.Meter.Forget(_description.Name, _shown ?? _status);
         _producer.DisposeAsync().AsTask().PipeTo(ActorRefs.Nobody);
     }
 
@@ -116,6 +118,7 @@ internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
     {
         if (_status == _told && Clock.GetElapsedTime(_toldAt) < SilenceMax) return;
         (_told, _toldAt) = (_status, Clock.GetTimestamp());
+        _site.Meter.Show(_description.Name, _shown = _status);
         ((Task)_producer.SendAsync(_site.Catalog.RecordOf(_description.Name, _status with { Time = Clock.GetUtcNow() }))).PipeTo(Self);
     }
 

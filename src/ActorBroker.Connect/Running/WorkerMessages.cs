@@ -5,7 +5,7 @@ using ActorBroker.Client.Connectors;
 namespace ActorBroker.Connect.Running;
 
 /// <summary>What all connectors of a worker have in common.</summary>
-internal sealed record WorkerSite(BrokerClient Client, ConnectorCatalog Catalog, ConnectOptions Options);
+internal sealed record WorkerSite(BrokerClient Client, ConnectorCatalog Catalog, ConnectOptions Options, ConnectorMeter Meter);
 
 /// <summary>Command: end the work, then stop.</summary>
 internal sealed record Stop

@@ -13,6 +13,9 @@ public sealed class HostedWorkerTests(ClosedNode node)
         var catalog = new ConnectorCatalog(node.Administrator);
         Assert.Null(await node.Administrator.Admin.FindTopicAsync(catalog.Descriptions.Name));
         Assert.Equal("node 1", await WorkerOfNewConnectorAsync(catalog));
+        var metrics = (await node.AskAsync("admin", "GET /metrics")).Body;
+        Assert.Contains("actorbroker_connector_stuck{connector=", metrics, StringComparison.Ordinal);
+        Assert.Contains("actorbroker_connector_alarm{connector=", metrics, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -47,6 +47,7 @@ public sealed class WorkerTests
     [Fact]
     public async Task A_run_that_was_replaced_can_store_nothing()
     {
+        using var meter = new ConnectorMeter();
         await using var bed = await StartAsync();
         await using var old = Log();
         await using var successor = Log();
@@ -58,7 +59,7 @@ public sealed class WorkerTests
         await Assert.ThrowsAnyAsync<BrokerException>(() => old.CommitAsync([], [], new Dictionary<string, string?> { ["at"] = "2" }, 0, default));
         Assert.Equal("1", successor.Positions["at"]);
 
-        ConnectorLog Log() => new(new(bed.Client, bed.Catalog, bed.Options), new("one", "numbers", ConnectBed.Settings()), new(bed.Context("one").Settings, "one", isSink: false), _ => { });
+        ConnectorLog Log() => new(new(bed.Client, bed.Catalog, bed.Options, meter), new("one", "numbers", ConnectBed.Settings()), new(bed.Context("one").Settings, "one", isSink: false), _ => { });
     }
 
     [Fact]
