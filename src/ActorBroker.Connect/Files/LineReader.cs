@@ -108,6 +108,11 @@ internal sealed class LineReader(ConnectorSettings settings)
         if (format == "lines") return _topic.Add(batch, text ?? line, null);
         if (text is null) return "it is not in UTF-8: see the setting encoding";
         var row = table is null ? JsonText.ObjectOf(text, out var problem) : table.RowOf(Encoding.UTF8.GetString(text), out problem);
+        if (row is null && table is null && text.AsSpan().Trim(" \t\r"u8) is [(byte)'[', ..] or [(byte)']'] or [.., (byte)','])
+        {
+            return "it is of a JSON array, and each line has to be an object: `jq -c '.[]'` makes such lines of the file";
+        }
+
         return row is null ? problem : _topic.Add(batch, table is null ? text : JsonText.BytesOf(row), row);
     }
 
