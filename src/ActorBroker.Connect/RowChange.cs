@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using System.Text.Unicode;
 using ActorBroker.Client;
+using ActorBroker.Log;
 
 namespace ActorBroker.Connect;
 
@@ -23,7 +24,10 @@ public sealed record RowChange(ConsumeResult<byte[], byte[]> Record, RowAction A
     /// <summary>The field of a row that lists <see cref="Unchanged"/>.</summary>
     internal const string UnchangedField = "_unchanged";
 
-    /// <summary>The record is a change in Debezium's form.</summary>
+    /// <summary>Headers that say: the value is a whole row of a database, whatever its fields are called.</summary>
+    internal static readonly IReadOnlyList<RecordHeader> PlainRow = [new("actorbroker.row", [])];
+
+    /// <summary>The record is a change in Debezium's form, or a <see cref="PlainRow"/>.</summary>
     internal bool IsOfDatabase { get; private init; }
 
     /// <summary>Fields with names that a sink needs for itself get underscores behind them.</summary>
@@ -42,7 +46,9 @@ public sealed record RowChange(ConsumeResult<byte[], byte[]> Record, RowAction A
         return this;
     }
 
-    internal static bool IsEnvelope(JsonObject value) => value["op"] is JsonValue && value["source"] is JsonObject && value.ContainsKey("after");
+    internal static bool IsPlainRow(IReadOnlyList<RecordHeader>? headers) => headers?.Any(header => header.Key == PlainRow[0].Key) == true;
+
+    internal static bool IsEnvelope(JsonObject value, IReadOnlyList<RecordHeader>? headers) => !IsPlainRow(headers) && value["op"] is JsonValue && value["source"] is JsonObject && value.ContainsKey("after");
 
     internal static RowChange? Read(ConsumeResult<byte[], byte[]> record, out string problem)
     {
@@ -50,7 +56,7 @@ public sealed record RowChange(ConsumeResult<byte[], byte[]> Record, RowAction A
         var key = KeyOf(record);
         if (record.Value is null) return new(record, RowAction.Delete, key, [], []);
         if (JsonText.ObjectOf(record.Value, out problem) is not { } row) return null;
-        var isChange = IsEnvelope(row);
+        var isChange = IsEnvelope(row, record.Headers);
         if (isChange)
         {
             switch (row["op"]!.ToString())
@@ -66,9 +72,15 @@ public sealed record RowChange(ConsumeResult<byte[], byte[]> Record, RowAction A
             }
         }
 
-        string[] unchanged = row[UnchangedField] is JsonArray names ? [.. names.Select(name => $"{name}")] : [];
+        return new(record, RowAction.Upsert, key, row, TakeUnchanged(row)) { IsOfDatabase = isChange || IsPlainRow(record.Headers) };
+    }
+
+    /// <summary>Takes their list out of a row.</summary>
+    internal static string[] TakeUnchanged(JsonObject row)
+    {
+        if (row[UnchangedField] is not JsonArray names) return [];
         row.Remove(UnchangedField);
-        return new(record, RowAction.Upsert, key, row, unchanged) { IsOfDatabase = isChange };
+        return [.. names.Select(name => $"{name}")];
     }
 
     private static JsonObject KeyOf(ConsumeResult<byte[], byte[]> record) =>

@@ -38,7 +38,7 @@ internal sealed class LakeSink : SinkConnector
 
     public override async Task WriteAsync(SinkBatch batch, CancellationToken ct)
     {
-        var files = batch.Rows().Select(row => row.Sparing("_op", "_partition", "_offset", "_timestamp")).GroupBy(row => (row.Record.TopicPartition, Period: (row.Record.Timestamp ?? DateTimeOffset.UnixEpoch).ToString(_period, CultureInfo.InvariantCulture)));
+        var files = batch.Rows().Select(row => row.Sparing("_op", "_partition", "_offset", "_timestamp", RowChange.UnchangedField)).GroupBy(row => (row.Record.TopicPartition, Period: (row.Record.Timestamp ?? DateTimeOffset.UnixEpoch).ToString(_period, CultureInfo.InvariantCulture)));
         foreach (var changes in files)
         {
             var (partition, period) = changes.Key;

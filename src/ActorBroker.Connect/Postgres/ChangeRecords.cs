@@ -37,6 +37,24 @@ internal sealed class ChangeRecords : IDisposable
     public string TopicOf(SourceTable table) => _topics.GetValueOrDefault(table.Id)
         ?? (_topics[table.Id] = string.Concat($"{_context.Name}.{table}".Select(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '-' or '_' ? $"{letter}" : $"_{(int)letter:x}")));
 
+    /// <exception cref="ConnectorException">The records of these tables could never be written.</exception>
+    public void Require(SourceTable[] tables)
+    {
+        // Brokers take two names that differ only in points and underscores for the same.
+        if (tables.GroupBy(table => TopicOf(table).Replace('.', '_')).FirstOrDefault(same => same.Count() > 1) is { } clash)
+        {
+            throw new ConnectorException($"{string.Join(" and ", clash)} would share the topic {TopicOf(clash.First())}: give each a connector");
+        }
+
+        foreach (var table in tables)
+        {
+            if (table.Key.Select(part => part.Name).FirstOrDefault(_masked.Contains) is { } name)
+            {
+                throw _context.Settings.Wrong("mask", $"names {name}, which is in the primary key of {table}: masked, all keys would be the same");
+            }
+        }
+    }
+
     /// <summary>A masked column that is renamed must not come out as it is.</summary>
     /// <param name="shape">That the table had before.</param>
     public void KeepMasks(SourceTable table, string shape)
@@ -61,7 +79,7 @@ internal sealed class ChangeRecords : IDisposable
         if (_isPlain && after is not null)
         {
             WriteRow(table, after, isKeyOnly: false);
-            batch.Add(record with { Value = Take() });
+            batch.Add(record with { Value = Take(), Headers = RowChange.PlainRow });
         }
         else if (!_isPlain || operation == "t")
         {
@@ -90,6 +108,9 @@ internal sealed class ChangeRecords : IDisposable
     }
 
     public void Dispose() => _json.Dispose();
+
+    /// <summary>No column takes the name of the list of those that are unchanged.</summary>
+    private static string FieldOf(SourceColumn column) => column.Name.AsSpan().TrimEnd('_') is RowChange.UnchangedField ? $"{column.Name}_" : column.Name;
 
     private void WriteSource(SourceTable table, in ChangeOrigin origin)
     {
@@ -123,7 +144,7 @@ internal sealed class ChangeRecords : IDisposable
         {
             var column = table.Columns[i];
             if (isKeyOnly && !column.IsKey) continue;
-            if (row[i] == Unchanged) (unchanged ??= []).Add(column.Name);
+            if (row[i] == Unchanged) (unchanged ??= []).Add(FieldOf(column));
             else WriteValue(column, row[i]);
         }
 
@@ -139,7 +160,7 @@ internal sealed class ChangeRecords : IDisposable
 
     private void WriteValue(SourceColumn column, string? text)
     {
-        _json.WritePropertyName(column.Name);
+        _json.WritePropertyName(FieldOf(column));
         switch (column.Type)
         {
             case Bool when text is not null:

@@ -22,10 +22,10 @@ internal readonly record struct ChangePosition(ulong Commit, long Index)
 }
 
 /// <summary>How far the snapshot of a table is.</summary>
-/// <param name="Id">With <paramref name="Shape"/>: of the table when its rows were read.</param>
+/// <param name="Id">With <paramref name="Shape"/> and <paramref name="Layout"/>: of the table when its rows were read.</param>
 /// <param name="After">The last key that is in the topic; null: none, or all.</param>
 /// <param name="IsRepeated">The topic has had all rows before.</param>
-internal sealed record SnapshotPosition(bool IsDone = false, string[]? After = null, bool IsRepeated = false, uint Id = 0, string Shape = "")
+internal sealed record SnapshotPosition(bool IsDone = false, string[]? After = null, bool IsRepeated = false, uint Id = 0, string Shape = "", TableLayout? Layout = null)
 {
     public const string Prefix = "snapshot ";
 

@@ -94,11 +94,7 @@ internal sealed class PostgresSource : SourceConnector
     /// <summary>Says which tables need a snapshot: those of which changes may have gone by unseen.</summary>
     private async Task PlanAsync(SourceTable[] tables, IReadOnlyDictionary<string, string> positions, SourceProgress progress, CancellationToken ct)
     {
-        if (tables.GroupBy(_records.TopicOf).FirstOrDefault(same => same.Count() > 1) is { } clash)
-        {
-            throw new ConnectorException($"{string.Join(" and ", clash)} would share the topic {clash.Key}: give each a connector");
-        }
-
+        _records.Require(tables);
         _records.DatabaseName = (await _database.QueryAsync("SELECT current_database()", ct))[0][0]!;
         foreach (var left in positions.Keys.Where(name => name.StartsWith(SnapshotPosition.Prefix, StringComparison.Ordinal)).Except(tables.Select(table => SnapshotPosition.Prefix + table)))
         {
@@ -168,7 +164,20 @@ internal sealed class PostgresSource : SourceConnector
                 beatAt = clock.GetTimestamp();
                 await _slot.BeatAsync(ct);
                 if (await _slot.UnpublishedAsync(tables, ct) is [var gone, ..]) throw new ConnectorException($"{gone} was dropped, renamed, or taken out of the publication {_slot.Name}");
+                isOver |= until is null && _repeatsSnapshots && await FindAlteredAsync(tables, progress, ct);
             }
         }
+    }
+
+    /// <summary>Has tables read again whose rows are others by now: the server tells of new columns only with the next change, and of some alterations never.</summary>
+    private async Task<bool> FindAlteredAsync(SourceTable[] tables, SourceProgress progress, CancellationToken ct)
+    {
+        foreach (var table in tables.Where(table => progress[table].IsDone))
+        {
+            var (at, now) = (progress[table], await TableLayout.ReadAsync(_database, table.Id, ct));
+            progress[table] = at.Layout is null || now.Keeps(at.Layout) ? at with { Layout = now } : at with { IsDone = false, IsRepeated = true };
+        }
+
+        return tables.Any(table => !progress[table].IsDone);
     }
 }

@@ -30,7 +30,16 @@ internal sealed class Snapshot(string address, ChangeRecords records, SourceProg
         table = await SourceTable.ReadAsync(_database, table.Id, table.Schema, table.Name, ct);
         var at = progress[table];
         records.KeepMasks(table, at.Shape);
-        if (at.Shape != table.Shape) at = at with { Shape = table.Shape, After = null };
+        var layout = await TableLayout.ReadAsync(_database, table.Id, ct);
+        if (at.Layout is { } before && before.Key != layout.Key)
+        {
+            // Nobody could tell which of the old keys are gone.
+            records.Add(progress.Batch, table, _origin, "t");
+            at = at with { IsRepeated = false };
+        }
+
+        var goesOn = at.Shape == table.Shape && (at.Layout is null || layout.Keeps(at.Layout));
+        at = at with { Shape = table.Shape, Layout = layout, After = goesOn ? at.After : null };
         for (var count = chunkRows; count == chunkRows;)
         {
             var where = at.After is null ? "" : $"WHERE ({table.KeySql}) > {table.KeyLiteral(at.After)}";

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Npgsql;
 
 namespace ActorBroker.Connect.Postgres;
 
@@ -27,9 +28,9 @@ internal static class SourceCheck
         List<SourceTable> tables = [];
         foreach (var name in names)
         {
-            if (await CheckTableAsync(database, name, slot, ct) is not [var row])
+            if (await FindAsync(database, name, slot, ct) is not [var row])
             {
-                missing.Add($"there is no table {name} (a name with capitals needs double quotes)");
+                missing.Add($"there is no table {name} (a name with capitals or blanks needs double quotes)");
                 continue;
             }
 
@@ -38,6 +39,18 @@ internal static class SourceCheck
         }
 
         return missing.OfType<string>().ToArray() is [_, ..] all ? throw new ConnectorException(string.Join("; ", all)) : [.. tables.DistinctBy(table => table.Id)];
+    }
+
+    private static async Task<List<string?[]>> FindAsync(Database database, string name, string slot, CancellationToken ct)
+    {
+        try
+        {
+            return await CheckTableAsync(database, name, slot, ct);
+        }
+        catch (PostgresException wrong) when (wrong.SqlState is PostgresErrorCodes.InvalidName or PostgresErrorCodes.SyntaxError or PostgresErrorCodes.FeatureNotSupported)
+        {
+            return [];
+        }
     }
 
     /// <summary>Published without a usable key, a table would refuse its own application's updates.</summary>

@@ -149,7 +149,7 @@ internal sealed class SinkRun(WorkerSite site, SinkConnector sink, CommonSetting
         foreach (var record in records)
         {
             byte[]? key = record.Key, value = record.Value;
-            if (common.Transforms.Apply(ref key, ref value) is { } problem) batch.Reject(record, problem);
+            if (common.Transforms.Apply(ref key, ref value, record.Headers) is { } problem) batch.Reject(record, problem);
             else changed.Add(record with { Key = key!, Value = value! });
         }
 

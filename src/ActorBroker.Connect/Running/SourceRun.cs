@@ -14,7 +14,7 @@ internal static class SourceRun
             {
                 var (topic, key, value) = (transforms.Route(record.Topic), record.Key, record.Value);
                 var isForAll = record.Partition == SourceBatch.AllPartitions;
-                var problem = transforms.Apply(ref key, ref value);
+                var problem = transforms.Apply(ref key, ref value, record.Headers);
                 var bytes = SourceBatch.BytesOf(key, value, record.Headers);
                 var (partitions, bytesMax) = await log.TopicAsync(topic, isFresh: isForAll, ct);
                 if (bytes > bytesMax) bytesMax = (await log.TopicAsync(topic, isFresh: true, ct)).BytesMax;

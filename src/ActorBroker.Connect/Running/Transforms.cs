@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using ActorBroker.Log;
 
 namespace ActorBroker.Connect.Running;
 
@@ -17,7 +18,7 @@ internal sealed class Transforms(ConnectorSettings settings)
 
     /// <returns>Why it cannot be done; null: it is.</returns>
     /// <exception cref="ConnectorException">A field of the key is to be masked.</exception>
-    public string? Apply(ref byte[]? key, ref byte[]? value)
+    public string? Apply(ref byte[]? key, ref byte[]? value, IReadOnlyList<RecordHeader>? headers = null)
     {
         if (!_flattens && _picked.Count + _masked.Count + _renamed.Count == 0) return null;
         if (key is [(byte)'{', ..] && JsonText.ObjectOf(key, out _) is { } fields)
@@ -32,7 +33,7 @@ internal sealed class Transforms(ConnectorSettings settings)
 
         if (value is null) return null;
         if (JsonText.ObjectOf(value, out var problem) is not { } whole) return problem;
-        var trouble = RowChange.IsEnvelope(whole) ? Apply(whole["before"]) ?? Apply(whole["after"]) : Apply(whole);
+        var trouble = RowChange.IsEnvelope(whole, headers) ? Apply(whole["before"]) ?? Apply(whole["after"]) : Apply(whole);
         value = JsonText.BytesOf(whole);
         return trouble;
     }
@@ -43,8 +44,7 @@ internal sealed class Transforms(ConnectorSettings settings)
     private string? Apply(JsonNode? node)
     {
         if (node is not JsonObject row) return null;
-        var unchanged = (row[RowChange.UnchangedField] as JsonArray ?? []).Select(name => $"{name}").Where(IsPicked).Select(name => (JsonNode)Renamed(name)).ToArray();
-        row.Remove(RowChange.UnchangedField);
+        var unchanged = RowChange.TakeUnchanged(row).Where(IsPicked).Select(name => (JsonNode)Renamed(name)).ToArray();
         Mask(row);    // also before: what lies in a masked object must not come out flat
         var clash = Refill(row, [.. (_flattens ? Mask(Flat(row, "")) : row).Where(field => IsPicked(field.Key))]);
         if (unchanged.Length > 0) row[RowChange.UnchangedField] = new JsonArray(unchanged);

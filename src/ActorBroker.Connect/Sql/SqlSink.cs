@@ -41,6 +41,21 @@ internal sealed class SqlSink(ConnectorContext context) : SinkConnector
 
     private static bool IsName(string name) => name.Length > 0 && Encoding.UTF8.GetByteCount(name) <= NameBytesMax && !name.Contains('\0', StringComparison.Ordinal);
 
+    /// <summary>A database's change has the whole row: a field that earlier ones had, and this one neither has nor calls unchanged, has no value any more.</summary>
+    /// <param name="known">Fields so far.</param>
+    private static void EmptyWhatIsGone(RowChange[] rows, HashSet<string> known)
+    {
+        foreach (var row in rows.Where(row => row is { IsOfDatabase: true, Action: RowAction.Upsert }))
+        {
+            foreach (var name in known.Where(name => !row.Fields.ContainsKey(name) && !row.Unchanged.Any(kept => $"{name}_".StartsWith($"{kept}_", StringComparison.Ordinal))))
+            {
+                row.Fields[name] = null;
+            }
+
+            known.UnionWith(row.Fields.Select(field => field.Key).Where(name => !known.Contains(name) && IsName(name)));
+        }
+    }
+
     private async Task WriteAsync(SinkBatch batch, TopicPartition partition, RowChange[] rows, CancellationToken ct)
     {
         var table = batch.TargetOf(rows[0].Record).Replace('.', '_').Replace('-', '_');
@@ -55,7 +70,15 @@ internal sealed class SqlSink(ConnectorContext context) : SinkConnector
 
         // What was rejected is remembered until it is a dead letter for certain.
         var rejected = known is [[_, { } json]] ? JsonSerializer.Deserialize<Dictionary<long, string>>(json)! : [];
+        var fieldsNote = $"fields of {note}";
+        var fields = batch.Notes.TryGetValue(fieldsNote, out var noted) ? JsonSerializer.Deserialize<HashSet<string>>(noted)! : [];
+        EmptyWhatIsGone(rows, [.. fields]);
         await ApplyOrRejectAsync(table, [.. rows.Where(row => row.Record.Offset.Value >= next)], rejected, ct);
+        if (rows.LastOrDefault(row => row is { IsOfDatabase: true, Action: RowAction.Upsert } && !rejected.ContainsKey(row.Record.Offset.Value)) is { } last)
+        {
+            batch.Notes[fieldsNote] = JsonSerializer.Serialize(fields.Union(last.Fields.Select(field => field.Key)));
+        }
+
         foreach (var row in rows)
         {
             if (rejected.TryGetValue(row.Record.Offset.Value, out var reason)) batch.Reject(row.Record, reason);
@@ -133,7 +156,7 @@ internal sealed class SqlSink(ConnectorContext context) : SinkConnector
             {
                 // A database's changes have no stray keys: all that follow would be dead letters, too.
                 var keys = $"the key of {row.Record.TopicPartition}@{row.Record.Offset} has values for ({string.Join(", ", row.Key.Where(field => field.Value is not null).Select(field => field.Key))}), and that of the table is ({string.Join(", ", key)})";
-                throw row.IsOfDatabase ? new ConnectorException($"{keys}: if a column was renamed, set rename.NEW=OLD") : new DataException(keys);
+                throw row.IsOfDatabase ? new ConnectorException($"{keys}: if a column was renamed, set rename.NEW=OLD; if the key is another one now, drop the table and reset the positions of source and sink, with a new topic") : new DataException(keys);
             }
 
             var id = string.Join('\0', key.Select(name => JsonText.TextOf(row.Key[name])));

@@ -175,6 +175,50 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
         Assert.Equal([" t   ", " r   {id:5,n:null,body:null}"], (await ReadAsync(database, positions, 2, "tables=items")).Select(value => Short("", value)));
     }
 
+    [SkippableTheory]
+    [InlineData("ALTER TABLE items DROP note; ALTER TABLE items ADD note text", " r   {id:1,mood:sad,note:null}")]
+    [InlineData("ALTER TYPE mood ADD VALUE 'glad'; ALTER TYPE mood RENAME VALUE 'sad' TO 'blue'", " r   {id:1,mood:blue,note:old}")]
+    [InlineData("ALTER TABLE items ALTER id TYPE bigint", " r   {id:1,mood:sad,note:old}")]
+    [InlineData("ALTER TABLE items ALTER id TYPE text USING 'k' || id", " t   ", " r   {id:k1,mood:sad,note:old}")]
+    public async Task Rows_that_an_alteration_has_changed_are_read_again_without_any_change_of_theirs(string alteration, params string[] expected)
+    {
+        var database = await server.CreateAsync("CREATE TYPE mood AS ENUM ('sad'); CREATE TABLE items (id int PRIMARY KEY, mood mood, note text); INSERT INTO items VALUES (1, 'sad', 'old')");
+        Dictionary<string, string> positions = [];
+        await ReadAsync(database, positions, 1, "tables=items");
+        await database.RunAsync("UPDATE items SET note = note");
+        await ReadAsync(database, positions, 1, "tables=items");    // the snapshot is done by now
+
+        await database.RunAsync(alteration);
+
+        Assert.Equal(expected, (await ReadAsync(database, positions, expected.Length, "tables=items", "heartbeat=100ms")).Select(value => Short("", value)));
+    }
+
+    [SkippableTheory]
+    [InlineData("in the primary key", "tables=s.a_b", "mask=id")]
+    [InlineData("would share the topic", "tables=s.a_b,s_a.b")]
+    [InlineData("no table s.A b", "tables=s.A b")]
+    public async Task What_could_never_be_written_is_refused_before_anything_is_set_up(string expected, params string[] settings)
+    {
+        var database = await server.CreateAsync("CREATE SCHEMA s; CREATE SCHEMA s_a; CREATE TABLE s.a_b (id int PRIMARY KEY); CREATE TABLE s_a.b (id int PRIMARY KEY)");
+
+        Assert.Contains(expected, (await Assert.ThrowsAsync<ConnectorException>(() => ReadAsync(database, [], 0, settings))).Message, StringComparison.Ordinal);
+    }
+
+    [SkippableFact]
+    public async Task A_table_is_copied_as_it_is_whatever_its_columns_are_called()
+    {
+        var database = await server.CreateAsync("""
+            CREATE TABLE log (id int PRIMARY KEY, op text, after jsonb, source jsonb, _unchanged text);
+            INSERT INTO log VALUES (1, 'c', '{"p":1}', '{}', 'x'), (2, 't', '{"p":2}', '{}', 'y')
+            """);
+        await using var bed = await ConnectBed.StartAsync();
+        await bed.CreateAsync("plain", "postgres", $"from={database.Address}", "tables=log", "format=after");
+        await bed.CreateAsync("copy", "sql", "topics=plain.*", $"to={database.Address}", "route=copy");
+
+        await database.BecomesAsync("copy", "SELECT to_regclass('copy')");
+        await database.BecomesAsync("1|c|x\n2|t|y", "SELECT id, op, _unchanged_ FROM copy ORDER BY id");
+    }
+
     private static string Short(string key, string? value) =>
         (JsonNode.Parse(value ?? "null") is { } change ? $"{key} {change["op"]} {change["before_has"]} {change["before"]?.ToJsonString()} {change["after"]?.ToJsonString()}" : $"{key} tombstone")
         .Replace("\"", "", StringComparison.Ordinal).Replace(Large, "LARGE", StringComparison.Ordinal);

@@ -79,6 +79,17 @@ public sealed class SqlSinkTests(PostgresServer server) : IClassFixture<Postgres
         await Assert.ThrowsAsync<ConnectorException>(() => WriteAsync(1, ("""{"ident":1}""", """{"op":"u","after":{},"source":{}}""")));
     }
 
+    [Fact]
+    public async Task What_a_row_of_a_database_has_no_more_is_emptied()
+    {
+        await WriteAsync(0, (One, Change("""{"doc_a":1,"doc_b":2,"big_a":3}""")));
+        await WriteAsync(1, (One, Change("""{"doc_a":6,"_unchanged":["big"]}""")));
+
+        Assert.Equal("6||3", await RunAsync("SELECT doc_a, doc_b, big_a FROM items"));
+
+        static string Change(string row) => $$"""{"op":"u","source":{},"after":{{row}}}""";
+    }
+
     private SqlSink Sink(params string[] settings) => new(Batches.Context(_folder.Path, [$"to={_database?.Address ?? "sqlite:test.db"}", .. settings]));
 
     private async Task<List<long>> WriteAsync(long start, params (string?, string?)[] records)
