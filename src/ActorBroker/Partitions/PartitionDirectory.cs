@@ -46,7 +46,7 @@ internal class PartitionDirectory
     private long _elections;
 
     /// <summary>Of all topics that this node has had partitions of.</summary>
-    public TrafficBook Traffic { get; } = new();
+    public virtual TrafficBook Traffic { get; } = new();
 
     /// <summary>Won by this node since it started.</summary>
     public long Elections => Interlocked.Read(ref _elections);

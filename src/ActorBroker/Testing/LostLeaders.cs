@@ -50,6 +50,8 @@ internal sealed class LostLeaders
 
     private sealed class SeenDirectory(PartitionDirectory directory, LostLeaders lost) : PartitionDirectory
     {
+        public override Observability.TrafficBook Traffic => directory.Traffic;
+
         public override ImmutableDictionary<TopicPartition, PartitionRoute> Routes => directory.Routes;
 
         public override PartitionRoute? FindLeader(TopicPartition partition) =>
