@@ -88,6 +88,7 @@ internal static class CommandLine
                 TransactionsAbortCommand.Create(io),
                 TransactionsHangingCommand.Create(io),
             },
+            WhyCommand.Create(io),
             new Command("quotas", "Limit what clients may do.") { QuotasListCommand.Create(io), QuotasSetCommand.Create(io), QuotasRemoveCommand.Create(io) },
             new Command("users", "Say who can log in with a password.") { UsersListCommand.Create(io), UsersSetCommand.Create(io), UsersRemoveCommand.Create(io), UsersHashCommand.Create(io) },
             new Command("access", "Say who may do what.") { AccessListCommand.Create(io), AccessChangeCommand.Allow(io), AccessChangeCommand.Deny(io), AccessChangeCommand.Remove(io) },

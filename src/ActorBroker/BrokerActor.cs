@@ -2,6 +2,7 @@ using ActorBroker.Cluster;
 using ActorBroker.Controller;
 using ActorBroker.Delays;
 using ActorBroker.Groups;
+using ActorBroker.History;
 using ActorBroker.Log;
 using ActorBroker.Membership;
 using ActorBroker.Messages;
@@ -74,7 +75,9 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
     private readonly LostLeaderships _leaderships;
     private readonly IActorRef? _audit;
     private readonly ClientSecurity _security;
+    private readonly EventTrail? _events;
     private IActorRef? _ownDoor;
+    private IActorRef? _eventWriter;
     private IActorRef? _stopClient;
     private bool _hasLeft;
     private string? _failure;
@@ -87,6 +90,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         _settings = settings;
         var (image, directory, faults, meter) = views;
         (_image, _faults, _views) = (image, faults, views);
+        var events = _events = settings.KeepsEvents ? new EventTrail(Self, settings.NodeId, storage.Clock) : null;
 
         // Here and below: Akka reads locals of one block out of an expression, and compiles whatever else is in it, which takes longer than all the rest.
         var (self, identity, disk, clock, interval) = (settings.NodeId, world.Identity, storage, storage.Clock, settings.RetentionCheckInterval);
@@ -99,16 +103,16 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         _partitions = partitions;
         var controllerSettings = new ControllerSettings(
             node, settings.TopicDefaults, settings.DefaultPartitions, settings.DefaultReplicas, settings.PartitionsMax, settings.PartitionsTotalMax, settings.Cluster,
-            world.NewId, world.Random, world.Members);
+            world.NewId, world.Random, world.Members, events);
         _controller = Context.ActorOf(Props.Create(() => new ControllerActor(controllerSettings, image, partitions, disk, identity, peers)).WithDispatcher("broker.control-dispatcher"), "controller");
-        var (groups, metadata, served) = (settings.Groups with { NewId = world.NewId }, SeenByClients(), faults?.Partitions ?? directory);
+        var (groups, metadata, served) = (settings.Groups with { NewId = world.NewId, Events = events }, SeenByClients(), faults?.Partitions ?? directory);
         _groups = Context.ActorOf(Props.Create(() => new GroupsActor(self, groups, metadata, served, clock)), "groups");
-        var (positions, transactions) = (_groups, settings.Transactions);
+        var (positions, transactions) = (_groups, settings.Transactions with { Events = events });
         _transactions = Context.ActorOf(Props.Create(() => new TransactionsActor(self, transactions, metadata, served, clock, positions)), "transactions");
         var deadLetters = Context.ActorOf(Props.Create(() => new DeadLettersActor(self, defaults, metadata, served, world.NewId)), "dead-letters");
         Context.ActorOf(Props.Create(() => new JanitorActor(partitions, interval)), "janitor");
         var space = settings.Space;
-        Context.ActorOf(Props.Create(() => new DiskWatchActor(disk, space)).WithDispatcher("broker.io-dispatcher"), "disk-watch");
+        Context.ActorOf(Props.Create(() => new DiskWatchActor(disk, space, events)).WithDispatcher("broker.io-dispatcher"), "disk-watch");
         _audit = settings.Security.IsAudited ? StartAudit(storage, settings.Security.AuditTopic) : null;
         _security = _audit is null ? world.Security : world.Security with { Audit = new AuditTrail(_audit, settings.NodeId.Value, storage.Clock) };
         var services = new NodeServices(
@@ -123,13 +127,18 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
             FetchSessions = new FetchSessions(settings.Kafka.FetchSessionsMax, world.NewId),
             Times = meter?.Requests,
             Positions = settings.Groups.Positions,
+            Events = events,
         };
         var (doors, table) = (listeners, faults?.Table ?? RequestTable.Default());
         _leaderships = new LostLeaderships(settings.NodeId, directory);
         _kafka = Context.ActorOf(Props.Create(() => new KafkaListenerActor(doors, services, table)), "kafka");
         _services = services;
         Context.Watch(_controller);
+        Serve(deadLetters);
+    }
 
+    private void Serve(IActorRef deadLetters)
+    {
         Receive<ControllerStarted>(OnControllerStarted);
         Receive<ImagePublished>(published => OnImage(published.Image));
         Receive<NodeRejected>(OnRejected);
@@ -145,7 +154,9 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         Receive<ClockMoved>(_ => OnClockMoved());
         Receive<GroupChanged>(changed => _controller.Forward(changed));
         Receive<CheckTransaction>(_transactions.Forward);
-        Receive<WriteForNode>(letter => _ownDoor?.Tell(new OwnProduce(new Produce(letter.Topic, null, letter.Value) { Partition = letter.Partition }, IsPassedOn: true), _audit));
+        Receive<WriteForNode>(letter => OwnDoor().Tell(letter, letter.Correlation == 0 && _audit is not null ? _audit : ActorRefs.Nobody));
+        Receive<WrittenForNode>(written => _eventWriter?.Tell(new Produced(written.Topic, written.Partition, written.Offset, written.Correlation)));
+        Receive<WriteEvent>(command => EventWriter().Tell(command));
         Receive<IDeadLetterMessage>(deadLetters.Forward);
         Receive<INodeLetter>(_transactions.Forward);
         Receive<ClusterLeft>(_ => OnLeft());
@@ -199,15 +210,33 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
 
         if (_audit is not null)
         {
-            var (services, door) = (_services, _settings.Door);
-            var own = Context.ActorOf(Props.Create(() => new DoorActor(services, door, true)), "own-door");
+            var own = OwnDoor();
             _audit.Tell(new AuditDoor(record => own.Tell(new OwnProduce(record), _audit)));
-            _ownDoor = own;
         }
 
         _views.Meter?.Show(new NodeReadings(_services, _views.Image, _views.Directory, _settings.Groups.Positions, remote));
 
         AnswerIfReady();
+    }
+
+    /// <summary>Through which the audit log and the events get to their topics. Made when it is needed.</summary>
+    private IActorRef OwnDoor()
+    {
+        var (services, door) = (_services, _settings.Door);
+        return _ownDoor ??= Context.ActorOf(Props.Create(() => new DoorActor(services, door, true)), "own-door");
+    }
+
+    /// <summary>Made with the first event: it costs a start nothing.</summary>
+    private IActorRef EventWriter()
+    {
+        if (_eventWriter is null)
+        {
+            var (trail, door) = (_events!, OwnDoor());
+            Action<Produce, IActorRef> write = (record, writer) => door.Tell(new OwnProduce(record), writer);
+            _eventWriter = Context.ActorOf(Props.Create(() => new EventWriterActor(trail, write)), "events");
+        }
+
+        return _eventWriter;
     }
 
     private static IActorRef StartAudit(NodeStorage storage, string? topic)
@@ -230,6 +259,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
 
     private void OnLeaderElected(LeaderElected elected)
     {
+        _events?.AddElection(elected, _image.Current);
         _controller.Tell(elected, Sender);
         if (elected.Partition.Topic == TopicNames.TransactionState)
         {
@@ -255,6 +285,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
     /// <summary>Nobody waits for a partition whose disk has failed.</summary>
     private void OnFenced(PartitionFenced fenced)
     {
+        _events?.AddFence(fenced);
         _missingLeaders.Remove(fenced.Partition);
         AnswerIfReady();
     }

@@ -48,6 +48,9 @@ public sealed record BrokerSettings(
     /// <summary>What <see cref="TopicDefaults"/> are where nobody has set anything.</summary>
     public TopicSettings BuiltInTopicDefaults { get; } = TopicSettings.ReadDefaults(new SettingsReader(NodeConfig.Defaults, "broker.log"));
 
+    /// <summary>Whether the node takes down what happens, and why.</summary>
+    public bool KeepsEvents { get; init; }
+
     /// <exception cref="SettingsException">A setting cannot be used.</exception>
     public static BrokerSettings Read(Config config)
     {
@@ -79,7 +82,10 @@ public sealed record BrokerSettings(
             Cleaning: CleanerSettings.Read(at.At("storage")),
             OpenFilesMax: ReadOpenFilesMax(at.At("storage")),
             Space: DiskSpaceSettings.Read(at.At("storage")),
-            Cluster: ClusterLimits.Read(at.At("cluster")));
+            Cluster: ClusterLimits.Read(at.At("cluster")))
+        {
+            KeepsEvents = at.At("events").Flag("enabled"),
+        };
         RequireSeeds(config);
         RequireWholeSecurity(settings.Kafka.Listeners, settings.HttpUsesTls, settings.Security);
         if (settings.Security.Tls is { Authorities: null } && config.GetBoolean("akka.remote.dot-netty.tcp.enable-ssl", false))

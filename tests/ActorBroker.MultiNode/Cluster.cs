@@ -38,6 +38,9 @@ internal sealed class Cluster : IAsyncDisposable
     /// <summary>HOCON of all nodes.</summary>
     public string Config { get; }
 
+    /// <summary>Nodes keep the history of events, as a node program does. Otherwise the cluster has only the partitions that a spec makes, and counts.</summary>
+    public bool KeepsEvents { get; set; }
+
     /// <summary>The time of day of each node can be set.</summary>
     public bool HasSteppedClocks { get; }
 

@@ -47,6 +47,7 @@ public sealed class ControllerSerializer(ExtendedActorSystem system) : Serialize
         ["write"] = typeof(WriteForNode),
         ["dead-letters"] = typeof(PassDeadLetters),
         ["dead-letters-passed"] = typeof(DeadLettersPassed),
+        ["written"] = typeof(WrittenForNode),
     };
 
     /// <summary>What travels by Akka.Remote, too: how nodes find each other. Whoever reaches a node's Akka port could send it; so

@@ -1,4 +1,5 @@
 using ActorBroker.Cluster;
+using ActorBroker.History;
 using ActorBroker.Membership;
 using ActorBroker.Raft;
 using ActorBroker.Topics;
@@ -14,6 +15,7 @@ namespace ActorBroker.Controller;
 /// <param name="PartitionsTotalMax">Of all topics.</param>
 /// <param name="Random">Used by the controller alone.</param>
 /// <param name="Members">Of the actor that tells the controller, its parent, <see cref="MembersSeen"/>.</param>
+/// <param name="Events">Null: no history is kept.</param>
 internal sealed record ControllerSettings(
     NodeImage Node,
     TopicSettings Defaults,
@@ -24,7 +26,8 @@ internal sealed record ControllerSettings(
     ClusterLimits Cluster,
     Func<Guid> NewId,
     Random Random,
-    Props Members)
+    Props Members,
+    EventTrail? Events = null)
 {
     /// <summary>Time between two ticks of the controller and of its Raft core.</summary>
     public static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);

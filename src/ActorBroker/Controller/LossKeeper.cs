@@ -1,5 +1,6 @@
 using ActorBroker.Cluster;
 using ActorBroker.Messages;
+using ActorBroker.Topics;
 using Akka.Event;
 
 namespace ActorBroker.Controller;
@@ -55,7 +56,7 @@ internal sealed class LossKeeper(IMetadataLeader leadership)
         }
 
         var losses = LossPlan.Of(image, other => other == node.Id || image.Nodes.GetValueOrDefault(other) is null or { IsGivenUp: true });
-        if (losses.Count > 0 && !command.MayLoseData)
+        if (losses.Any(loss => loss.Partition.Topic != TopicNames.ClusterEvents) && !command.MayLoseData)    // nobody is asked for the sake of the history alone
         {
             Refuse(ControllerError.DataWouldBeLost, $"Without node {node.Id}, {LossPlan.TextOf(losses)}. Start it again, or accept that (--accept-loss).");
             return;

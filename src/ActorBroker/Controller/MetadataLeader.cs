@@ -83,7 +83,8 @@ internal sealed class MetadataLeader : IMetadataLeader
         }
     }
 
-    public void Propose(IReadOnlyList<IMetadataEvent> events, Action<bool>? done = null) => _metadata.Propose(events, done);
+    public void Propose(IReadOnlyList<IMetadataEvent> events, Action<bool>? done = null) =>
+        _metadata.Propose(events, Settings.Events is { } trail ? new MetadataHistory(Tip.Image, Settings.Node.Id).WhenCommitted(events, trail, done) : done);
 
     public void Reply(in CommandSender sender, IReply reply)
     {

@@ -319,6 +319,7 @@ internal sealed class MoveKeeper(IMetadataLeader leadership)
         var topic = leadership.Tip.Image.Topic(topicId)!;
         var name = new TopicPartition(topic.Name, partition);
         leadership.Log.Warning("{0} stays where it is: its move ({1}) ends, {2}", name, Text(move.From, move.To), reason);
+        leadership.Settings.Events?.Add(MetadataHistory.Cancelled(name, topic.Partitions[partition], move, reason));
         _failedUntil[name] = leadership.Now + leadership.Settings.Cluster.MoveRetryDelay;
         leadership.Propose([new MoveCancelled(topicId, partition, move.Number, MustWithdraw: true)], _ => _ending.Remove(move.Number));
     }

@@ -148,9 +148,9 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
         var defaults = isForAll ? Settings.Defaults : Settings.Defaults.With(Tip.TopicDefaults);
         var wrong = SettingChange.Apply(command.IsWhole ? topic.Configs.Clear() : topic.Configs, command.Changes, defaults, out var configs)
             ?? defaults.Validate(configs) ?? WrongDelivery(topic.Name, topic.Configs, configs);
-        if (topic.IsInternal && configs.GetValueOrDefault("cleanup.policy", "compact") != "compact")
+        if (topic.IsInternal && TopicNames.CleanupPolicyOf(topic.Name) is var policy && configs.GetValueOrDefault("cleanup.policy", policy) != policy)
         {
-            wrong = "the broker needs the last record of each key in it: cleanup.policy stays compact.";
+            wrong = $"{(topic.Name == TopicNames.ClusterEvents ? "its records have no keys" : "the broker needs the last record of each key in it")}: cleanup.policy stays {policy}.";
         }
 
         if (wrong is not null)

@@ -1,5 +1,7 @@
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Kafka.Wire;
+using ActorBroker.Messages;
+using ActorBroker.Topics;
 
 namespace ActorBroker.Groups;
 
@@ -19,6 +21,19 @@ internal static class ConsumerSubscription
         reader.ReadInt16();
         var subscription = ConsumerProtocolSubscription.Read(ref reader, CommonVersion);
         return protocolType == ProtocolType && reader.Error == WireError.None ? [.. subscription.Topics] : null;
+    }
+
+    /// <returns>None when the group is none of consumers, or the bytes are no assignment.</returns>
+    public static TopicPartition[] PartitionsOf(string protocolType, byte[] assignment)
+    {
+        var reader = new WireReader(assignment);
+        reader.ReadInt16();
+        var read = ConsumerProtocolAssignment.Read(ref reader, CommonVersion);
+        return protocolType != ProtocolType || reader.Error != WireError.None ? [] :
+        [
+            .. read.AssignedPartitions.Where(topic => TopicNames.Validate(topic.Topic) is null)
+                .SelectMany(topic => topic.Partitions, (topic, number) => new TopicPartition(topic.Topic, number)),
+        ];
     }
 
     /// <summary>Whether a member asks for the same as another did. Which partitions it had, and in which generation, is new after each start

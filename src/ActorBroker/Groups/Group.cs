@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.History;
 using ActorBroker.Messages;
 using Akka.Actor;
 
@@ -62,9 +63,12 @@ internal sealed class Group(string id, GroupSettings settings)
     /// <summary>True while time matters to the group.</summary>
     public bool NeedsTicks => _members.Count > 0 || _pendingMembers.Count > 0;
 
+    /// <summary>Null: none is kept.</summary>
+    public GroupHistory? History => field ??= settings.Events is { } trail ? new GroupHistory(Id, trail, () => Generation) : null;
+
     public void Join(JoinGroup join, IActorRef client, long now)
     {
-        if (Refusal(join) is { } error)
+        if (JoinRules.Refusal(join, _members, _pendingMembers.Keys, ProtocolType, settings) is { } error)
         {
             Outbox.Add((client, JoinedGroup.Refused(join.Id, error, join.MemberId)));
         }
@@ -115,9 +119,12 @@ internal sealed class Group(string id, GroupSettings settings)
         {
             foreach (var other in _members)
             {
-                other.Assignment = sync.Assignments.GetValueOrDefault(other.Id) ?? [];
+                var assignment = sync.Assignments.GetValueOrDefault(other.Id) ?? [];
+                History?.Reassigned(other.Name, PartitionsOf(other), ConsumerSubscription.PartitionsOf(ProtocolType, assignment), History.Cause);
+                other.Assignment = assignment;
             }
 
+            History?.Settled();
             MustStore = true;
         }
     }
@@ -145,6 +152,7 @@ internal sealed class Group(string id, GroupSettings settings)
         if (!isStored)
         {
             AnswerSyncs(GroupError.CoordinatorNotAvailable, now);
+            History?.Because("its assignment could not be stored");
             PrepareRebalance(now);
             return;
         }
@@ -167,7 +175,9 @@ internal sealed class Group(string id, GroupSettings settings)
             return error;
         }
 
-        KeepAlive(_members.Find(heartbeat.MemberId)!, now);
+        var member = _members.Find(heartbeat.MemberId)!;
+        member.HeardFrom = heartbeat.ClientHost ?? member.HeardFrom;
+        KeepAlive(member, now);
         return State == GroupState.PreparingRebalance ? GroupError.RebalanceInProgress : GroupError.None;
     }
 
@@ -199,6 +209,7 @@ internal sealed class Group(string id, GroupSettings settings)
             return GroupError.UnknownMember;
         }
 
+        History?.Left(member.Name, $"left{GroupHistory.Saying(leaving.Reason)}", PartitionsOf(member));
         Remove(member);
         AfterRemoval(now);
         return GroupError.None;
@@ -234,6 +245,7 @@ internal sealed class Group(string id, GroupSettings settings)
         var dead = _members.Where(member => member.ExpiresAt <= now && member.WaitingJoin is null && member.WaitingSync is null).ToArray();
         foreach (var member in dead)
         {
+            History?.FellSilent(member.Name, member.SessionTimeout + TimeSpan.FromMilliseconds(now - member.ExpiresAt), PartitionsOf(member));
             Remove(member);
         }
 
@@ -249,12 +261,12 @@ internal sealed class Group(string id, GroupSettings settings)
 
         if (State == GroupState.PreparingRebalance)
         {
-            RemoveAll(member => member.WaitingJoin is null && member.InstanceId is null);
+            RemoveLate(member => member.WaitingJoin is null && member.InstanceId is null, "join again");
             CompleteJoin(now);
         }
         else if (State == GroupState.CompletingRebalance)
         {
-            RemoveAll(member => member.WaitingSync is null && (member.InstanceId is null || member.Id == LeaderId));
+            RemoveLate(member => member.WaitingSync is null && (member.InstanceId is null || member.Id == LeaderId), "ask for its partitions");
             AfterRemoval(now);
         }
     }
@@ -298,37 +310,6 @@ internal sealed class Group(string id, GroupSettings settings)
         }
     }
 
-    private GroupError? Refusal(JoinGroup join)
-    {
-        if (join.SessionTimeout < settings.SessionTimeoutMin || join.SessionTimeout > settings.SessionTimeoutMax)
-        {
-            return GroupError.InvalidSessionTimeout;
-        }
-
-        if (join.MemberId.Length > 0 && _members.InstanceError(join.MemberId, join.InstanceId) is not GroupError.None and var error)
-        {
-            return error;
-        }
-
-        if (join.MemberId.Length > 0 && _members.Find(join.MemberId) is null && !_pendingMembers.ContainsKey(join.MemberId))
-        {
-            return GroupError.UnknownMember;
-        }
-
-        if (join.Protocols.Length == 0 || join.ProtocolType.Length == 0)
-        {
-            return GroupError.InconsistentProtocol;
-        }
-
-        var others = _members.Where(member => member.Id != join.MemberId && (join.InstanceId is null || member.InstanceId != join.InstanceId)).ToArray();
-        if (others.Length > 0 && (join.ProtocolType != ProtocolType || !join.Protocols.Any(protocol => others.All(member => member.Knows(protocol.Name)))))
-        {
-            return GroupError.InconsistentProtocol;
-        }
-
-        return join.MemberId.Length == 0 && others.Length + _pendingMembers.Count >= settings.MembersMax ? GroupError.GroupFull : null;
-    }
-
     private void JoinNew(JoinGroup join, IActorRef client, long now)
     {
         var memberId = $"{(join.InstanceId ?? join.ClientId)}-{settings.NewId()}";
@@ -354,6 +335,7 @@ internal sealed class Group(string id, GroupSettings settings)
         _members.Remove(old);
         var member = new GroupMember(memberId, join) { Assignment = old.Assignment, FormerId = old.Id, WaitingJoin = (client, join.Id) };
         _members.Add(member);
+        History?.Replaced(old.Name, member.Name, PartitionsOf(old));
         KeepAlive(member, now);
         if (LeaderId == old.Id)
         {
@@ -369,6 +351,7 @@ internal sealed class Group(string id, GroupSettings settings)
         }
         else
         {
+            History?.Because($"{member.Name} came back");
             PrepareRebalance(now);
         }
     }
@@ -408,6 +391,7 @@ internal sealed class Group(string id, GroupSettings settings)
 
         KeepAlive(member, now);
         _members.Add(member);
+        History?.Joined(member.Name);
         PrepareRebalance(now);
     }
 
@@ -421,6 +405,11 @@ internal sealed class Group(string id, GroupSettings settings)
             GroupState.CompletingRebalance => isUnchanged,
             _ => false,
         };
+        if (!mayKeep && State != GroupState.PreparingRebalance)
+        {
+            History?.Because($"{member.Name} {(member.ReadsTheSame(join) ? "asked for a rebalance" : "changed its subscription")}{GroupHistory.Saying(join.Reason)}");
+        }
+
         member.Update(join);
         if (mayKeep)
         {
@@ -442,6 +431,7 @@ internal sealed class Group(string id, GroupSettings settings)
         if (State != GroupState.PreparingRebalance)
         {
             AnswerSyncs(GroupError.RebalanceInProgress, now);
+            History?.Rebalancing();
             var isFirst = State == GroupState.Empty;
             State = GroupState.PreparingRebalance;
             MustStore = false;
@@ -519,10 +509,14 @@ internal sealed class Group(string id, GroupSettings settings)
         return generation == Generation ? GroupError.None : GroupError.IllegalGeneration;
     }
 
-    private void RemoveAll(Func<GroupMember, bool> isGone)
+    private TopicPartition[] PartitionsOf(GroupMember member) => ConsumerSubscription.PartitionsOf(ProtocolType, member.Assignment);
+
+    /// <param name="duty">What they have not done.</param>
+    private void RemoveLate(Func<GroupMember, bool> isLate, string duty)
     {
-        foreach (var member in _members.Where(isGone).ToArray())
+        foreach (var member in _members.Where(isLate).ToArray())
         {
+            History?.Left(member.Name, $"did not {duty} within {EventTrail.Seconds(_members.RebalanceTimeout)} of a rebalance (max.poll.interval.ms)", PartitionsOf(member));
             Remove(member);
         }
     }
@@ -551,6 +545,7 @@ internal sealed class Group(string id, GroupSettings settings)
 
     private void BecomeEmpty()
     {
+        History?.Settled();
         Generation++;
         State = GroupState.Empty;
         EmptySince = null;

@@ -113,6 +113,13 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
         }
 
         _consumers.Resume();
+        var inUse = _store.Groups.Where(group => group.Members.Count > 0).Select(group => group.History)
+            .Concat(_store.Consumers.Groups.Where(group => group.Members.Count > 0).Select(group => group.History));
+        foreach (var history in inUse)
+        {
+            history?.TakenOver(Partition);
+        }
+
         if (_store.Adopt(_metadata.Current))
         {
             WriteAgain();

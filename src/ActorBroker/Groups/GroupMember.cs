@@ -15,6 +15,11 @@ internal sealed class GroupMember(string id, JoinGroup join)
 
     public string ClientHost { get; } = join.ClientHost;
 
+    /// <summary>Address and port of its last heartbeat.</summary>
+    public string HeardFrom { get; set; } = join.ClientHost;
+
+    public MemberName Name => new(Id, InstanceId, ClientId, HeardFrom);
+
     public TimeSpan SessionTimeout { get; private set; } = join.SessionTimeout;
 
     public TimeSpan RebalanceTimeout { get; private set; } = join.RebalanceTimeout;
@@ -56,6 +61,10 @@ internal sealed class GroupMember(string id, JoinGroup join)
     public bool HasSameProtocols(ImmutableArray<GroupProtocol> other) =>
         Protocols.Length == other.Length
         && Protocols.Zip(other).All(pair => pair.First.Name == pair.Second.Name && pair.First.Metadata.AsSpan().SequenceEqual(pair.Second.Metadata));
+
+    /// <summary>Whether it joins again for the topics that it has read so far.</summary>
+    public bool ReadsTheSame(JoinGroup again) =>
+        Protocols.IsEmpty || ConsumerSubscription.IsSame(again.ProtocolType, Protocols[0].Metadata, again.Protocols[0].Metadata);
 
     public void Update(JoinGroup join)
     {

@@ -84,7 +84,11 @@ public sealed record JoinGroup(
     TimeSpan SessionTimeout,
     TimeSpan RebalanceTimeout,
     bool MustKnowMemberId,
-    bool CanSkipAssignment = false) : IGroupCommand;
+    bool CanSkipAssignment = false) : IGroupCommand
+{
+    /// <summary>Why, in the client's words (KIP-800); null: it does not say.</summary>
+    public string? Reason { get; init; }
+}
 
 /// <summary>A member as the leader of its group sees it.</summary>
 public sealed record JoinedMember(string MemberId, string? InstanceId, byte[] Metadata);
@@ -124,13 +128,18 @@ public sealed record SyncedGroup(RequestId Id, GroupError Error, string? Protoco
 }
 
 /// <summary>Command: I am alive. Answered by <see cref="GroupAnswered"/>.</summary>
-public sealed record GroupHeartbeat(RequestId Id, string GroupId, int Generation, string MemberId, string? InstanceId) : IGroupCommand;
+public sealed record GroupHeartbeat(RequestId Id, string GroupId, int Generation, string MemberId, string? InstanceId) : IGroupCommand
+{
+    /// <summary>Address and port that it comes from; null: not known.</summary>
+    public string? ClientHost { get; init; }
+}
 
 /// <summary>Reply where there is nothing to tell but success or not.</summary>
 public sealed record GroupAnswered(RequestId Id, GroupError Error) : IReply;
 
 /// <summary>A member that leaves; a static one may be named by its instance id alone.</summary>
-public sealed record LeavingMember(string MemberId, string? InstanceId);
+/// <param name="Reason">Why, in the client's words (KIP-800); null: it does not say.</param>
+public sealed record LeavingMember(string MemberId, string? InstanceId, string? Reason = null);
 
 /// <summary>Command: these members leave. Answered by <see cref="LeftGroup"/>.</summary>
 public sealed record LeaveGroup(RequestId Id, string GroupId, ImmutableArray<LeavingMember> Members) : IGroupCommand;

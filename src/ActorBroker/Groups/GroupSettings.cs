@@ -1,5 +1,6 @@
 using ActorBroker.Configuration;
 using ActorBroker.Groups.Consumers;
+using ActorBroker.History;
 
 namespace ActorBroker.Groups;
 
@@ -20,6 +21,9 @@ public sealed record GroupSettings(
 
     /// <summary>Where coordinators show what they know.</summary>
     internal CommittedPositions Positions { get; init; } = new();
+
+    /// <summary>Null: no history is kept.</summary>
+    internal EventTrail? Events { get; init; }
 
     public static GroupSettings Read(SettingsReader at)
     {

@@ -9,14 +9,14 @@ internal static class Assignments
 {
     private const int OwnSegmentBytesMax = 16 * ByteSizes.MiB;
 
-    /// <summary>The broker's own topics keep the last record of each key, whatever the node's defaults are and whatever a client has set. Whoever coordinates by them
+    /// <summary>But for its events, the broker's own topics keep the last record of each key, whatever the node's defaults are and whatever a client has set. Whoever coordinates by them
     /// reads all there is before it begins: so little of it waits to be compacted.</summary>
     public static TopicSettings SettingsOf(TopicImage topic, TopicSettings defaults)
     {
         var settings = defaults.With(topic.Configs);
         return !topic.IsInternal ? settings : settings with
         {
-            CleanupPolicy = CleanupPolicy.Compact,
+            CleanupPolicy = topic.Name == TopicNames.ClusterEvents ? CleanupPolicy.Delete : CleanupPolicy.Compact,
             SegmentBytes = Math.Min(settings.SegmentBytes, OwnSegmentBytesMax),
         };
     }

@@ -44,7 +44,11 @@ public sealed record DiskMeasured(RequestId Id, long Total, long Usable, bool Ha
 public sealed record PartitionFenced(TopicPartition Partition, string Reason, bool IsReadable);
 
 /// <summary>Event: this node leads the partition in this epoch.</summary>
-public sealed record LeaderElected(TopicPartition Partition, Guid TopicId, NodeId Leader, LeaderEpoch Epoch);
+public sealed record LeaderElected(TopicPartition Partition, Guid TopicId, NodeId Leader, LeaderEpoch Epoch)
+{
+    /// <summary>Null: there is no other replica.</summary>
+    internal Succession? Succession { get; init; }
+}
 
 /// <summary>Event: the data of a deleted topic is gone from this node.</summary>
 public sealed record TopicDropped(Guid TopicId);

@@ -35,6 +35,8 @@ internal sealed class ReplicaActor(PartitionIdentity identity) : LogOwnerActor(i
     private long _electedEnd;
     private LeaderEpoch? _told;
     private ReplicaId? _toldLeader;
+    private NodeId _lastLeader = NodeId.None;
+    private int _handedEpoch = -1;
     private string? _violation;
     private long _lastTick;
     private int _ticks;
@@ -355,6 +357,7 @@ internal sealed class ReplicaActor(PartitionIdentity identity) : LogOwnerActor(i
         }
 
         _received = mail.Records;
+        _handedEpoch = mail.Message is TimeoutNow ? mail.Message.Epoch + 1 : _handedEpoch;
         _replica.Step(mail.Message, mail.Records?.Bytes ?? default);
         if (mail.CleanedTo > 0)
         {
@@ -484,6 +487,7 @@ internal sealed class ReplicaActor(PartitionIdentity identity) : LogOwnerActor(i
         else if (Leader is null && (_told?.Value != _replica.Epoch || _toldLeader != _replica.Leader))
         {
             (_told, _toldLeader) = (new LeaderEpoch(_replica.Epoch), _replica.Leader);
+            _lastLeader = _toldLeader is { } known && known != Id ? new NodeId(known.Node) : _lastLeader;
             Follow();
             EndFollowing();
             _follower = _toldLeader is null ? null : new FollowerRole(Store!, _told.Value, Identity, Self);
@@ -515,7 +519,9 @@ internal sealed class ReplicaActor(PartitionIdentity identity) : LogOwnerActor(i
         _isFollowing = false;
         Take(Leading);
         Log.Debug("{0}: leader of epoch {1}, log {2}..{3}", Identity.Name, Leader.Epoch, Store!.Offsets.Start, Store.Offsets.End);
-        Context.Parent.Tell(new LeaderElected(Identity.Name, Identity.TopicId, Identity.Node, Leader.Epoch));
+        var succession = new Succession(_lastLeader, _handedEpoch == _replica.Epoch, _peers);
+        Context.Parent.Tell(new LeaderElected(Identity.Name, Identity.TopicId, Identity.Node, Leader.Epoch) { Succession = succession });
+        _lastLeader = Identity.Node;
     }
 
     private void EndFollowing(FetchError error = FetchError.NotLeader)

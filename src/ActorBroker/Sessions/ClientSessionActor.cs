@@ -49,12 +49,12 @@ internal sealed class ClientSessionActor : ReceiveActor, IWithTimers
         Replies = new LimitShare(node.Limits.Replies);
         Standing = new StandingFetches(Self, node.Limits.StandingFetches);
         _clock = clock;
-        _log = new ClientLog(Context.GetLogger(), connection, node.Limits);
-        Quotas = new SessionQuotas(node, connection.Address, pause => Timers.StartSingleTimer(nameof(PauseOver), new PauseOver(), pause));
+        Login = new SessionLogin(node, connection);
+        _log = new ClientLog(Context.GetLogger(), connection, node, Login);
+        Quotas = new SessionQuotas(node, connection.Address, pause => Timers.StartSingleTimer(nameof(PauseOver), new PauseOver(), pause), _log);
         _isStarting = node.IsStarting;
         _memory = node.Limits.Requests;
         _turn = new LimitTurn(_memory, Self);
-        Login = new SessionLogin(node, connection);
         _received = new ReceiveBuffer(RequestBytesMax, _memory, _turn);
         var self = Self;
         _onReadable = () => self.Tell(Readable.Instance, self);
@@ -496,7 +496,7 @@ internal sealed class ClientSessionActor : ReceiveActor, IWithTimers
         switch (verdict)
         {
             case SessionVerdict.Idle:
-                _log.TellEnded("closed: idle");
+                _log.TellIdle();
                 Stop();
                 break;
             case SessionVerdict.Unread:

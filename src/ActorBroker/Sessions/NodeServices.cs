@@ -1,4 +1,5 @@
 using ActorBroker.Cluster;
+using ActorBroker.History;
 using ActorBroker.Messages;
 using ActorBroker.Observability;
 using ActorBroker.Partitions;
@@ -56,6 +57,9 @@ internal sealed record NodeServices(
 
     /// <summary>Null: nobody wants to know them.</summary>
     public RequestTimes? Times { get; init; }
+
+    /// <summary>Null: no history is kept.</summary>
+    public EventTrail? Events { get; init; }
 
     public NodeLimits Limits { get; } = new(Settings, Storage.Clock);
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Globalization;
 using ActorBroker.Cluster;
 using ActorBroker.Kafka;
 using ActorBroker.Limits;
@@ -11,7 +12,8 @@ namespace ActorBroker.Sessions;
 /// <remarks>Owner: the session's actor. What is spent is shared with the client's other connections to this node (<see cref="NodeLimits.Budgets"/>).
 /// While the cluster has no quotas, all this is a comparison a request.</remarks>
 /// <param name="wake">Tells the session <see cref="PauseOver"/> after so long, and not what it was told to tell before.</param>
-internal sealed class SessionQuotas(NodeServices node, string address, Action<TimeSpan> wake)
+/// <param name="log">Is told why the client waits.</param>
+internal sealed class SessionQuotas(NodeServices node, string address, Action<TimeSpan> wake, ClientLog? log = null)
 {
     /// <summary>A connection waits no longer for its place among those of its address: clients wait 5 s and more for the first answer. So nobody is locked out, also
     /// not who wants to change the quota.</summary>
@@ -28,6 +30,7 @@ internal sealed class SessionQuotas(NodeServices node, string address, Action<Ti
     private bool _hasProduced;
     private bool _limitsTime;
     private TimeSpan _pausedUntil;
+    private TimeSpan _toldUntil;
 
     /// <summary>The session takes no further request. One that has begun to come is let in, so that it fills no memory meanwhile.</summary>
     public bool IsPaused { get; private set; }
@@ -40,7 +43,7 @@ internal sealed class SessionQuotas(NodeServices node, string address, Action<Ti
     /// <returns>Whether it must wait.</returns>
     public bool HoldBack(ApiKey request)
     {
-        var wait = TimeSpan.Zero;
+        var (wait, limit) = (TimeSpan.Zero, QuotaKey.ConnectionCreationRate);
         if (!_hasCome)
         {
             _hasCome = true;
@@ -52,10 +55,10 @@ internal sealed class SessionQuotas(NodeServices node, string address, Action<Ti
         else if (request == ApiKey.Produce && !_hasProduced)
         {
             _hasProduced = true;
-            wait = DebtOf(QuotaKey.ProducerByteRate);
+            (wait, limit) = (DebtOf(QuotaKey.ProducerByteRate), QuotaKey.ProducerByteRate);
         }
 
-        IsHeldBack |= Pause(wait) > 0;
+        IsHeldBack |= Pause(wait, limit) > 0;
         return IsHeldBack;
     }
 
@@ -135,14 +138,10 @@ internal sealed class SessionQuotas(NodeServices node, string address, Action<Ti
             return 0;
         }
 
-        var bytes = request switch
-        {
-            ApiKey.Produce => DebtOf(QuotaKey.ProducerByteRate),
-            ApiKey.Fetch => DebtOf(QuotaKey.ConsumerByteRate),
-            _ => TimeSpan.Zero,
-        };
+        var rate = request == ApiKey.Produce ? QuotaKey.ProducerByteRate : QuotaKey.ConsumerByteRate;
+        var bytes = request is ApiKey.Produce or ApiKey.Fetch ? DebtOf(rate) : TimeSpan.Zero;
         var time = DebtOf(QuotaKey.RequestPercentage);
-        return Pause(time > bytes ? time : bytes);
+        return time > bytes ? Pause(time, QuotaKey.RequestPercentage) : Pause(bytes, rate);
     }
 
     /// <summary>The time that was given to <c>wake</c> is over.</summary>
@@ -161,7 +160,8 @@ internal sealed class SessionQuotas(NodeServices node, string address, Action<Ti
         return true;
     }
 
-    private int Pause(TimeSpan debt)
+    /// <param name="limit">That the debt is of.</param>
+    private int Pause(TimeSpan debt, string limit)
     {
         var pause = TimeSpan.FromMilliseconds(Math.Ceiling(debt.TotalMilliseconds));
         var now = node.Now();
@@ -170,9 +170,26 @@ internal sealed class SessionQuotas(NodeServices node, string address, Action<Ti
             node.Limits.CountPause(now + pause - (IsPaused ? _pausedUntil : now));
             (IsPaused, _pausedUntil) = (true, now + pause);
             WakeAfter(pause);
+            Tell(pause, limit, now);
         }
 
         return (int)pause.TotalMilliseconds;
+    }
+
+    /// <summary>Once a minute: a client that is throttled pauses after each request.</summary>
+    private void Tell(TimeSpan pause, string limit, TimeSpan now)
+    {
+        if (now >= _toldUntil && node.Events is not null)
+        {
+            _toldUntil = now + TimeSpan.FromMinutes(1);
+            log?.TellThrottled(pause, Exceeded(limit, now));
+        }
+    }
+
+    private string Exceeded(string limit, TimeSpan now)
+    {
+        var (client, limits) = _own.Where(quota => quota.Limits.ContainsKey(limit)).MaxBy(quota => BudgetOf(quota.Client, limit, quota.Limits[limit], now).DebtAt(now));
+        return string.Create(CultureInfo.InvariantCulture, $"{limit} = {limits[limit]} of {client}");
     }
 
     private void WakeAfter(TimeSpan pause) => wake(pause < LookPause ? pause : LookPause);

@@ -1,5 +1,7 @@
 using System.Globalization;
+using ActorBroker.History;
 using ActorBroker.Log;
+using ActorBroker.Messages;
 using Akka.Actor;
 using Akka.Event;
 
@@ -11,10 +13,11 @@ internal sealed class DiskWatchActor : ReceiveActor, IWithTimers
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly NodeStorage _storage;
     private readonly DiskSpaceSettings _settings;
+    private readonly EventTrail? _events;
 
-    public DiskWatchActor(NodeStorage storage, DiskSpaceSettings settings)
+    public DiskWatchActor(NodeStorage storage, DiskSpaceSettings settings, EventTrail? events)
     {
-        (_storage, _settings) = (storage, settings);
+        (_storage, _settings, _events) = (storage, settings, events);
         Receive<CheckTick>(_ => Check());
     }
 
@@ -51,13 +54,18 @@ internal sealed class DiskWatchActor : ReceiveActor, IWithTimers
                 "The disk with {0} has {1} left of {2}, and {3} is the least (broker.storage.free-bytes-min, free-percent-min): producers are refused until {4} are free. "
                     + "Consumers read on. Make room, or keep less: retention.ms and retention.bytes can be changed now",
                 _storage.DataFolder, Size(free), Size(total), Size(mark), Size(enough));
+            Tell("refuses producers", $"its disk has {Size(free)} left, and {Size(mark)} is the least");
         }
         else if (isShort && free >= enough)
         {
             _storage.Space.Shortage = null;
             _log.Info("The disk with {0} has {1} left: producers are served again", _storage.DataFolder, Size(free));
+            Tell("serves producers again", $"its disk has {Size(free)} left");
         }
     }
+
+    private void Tell(string what, string cause) =>
+        _events?.Add(new CausalEvent(EventKinds.Node, $"node {_events.Node} {what}", cause) { Nodes = [_events.Node.Value] });
 
     private static string Size(long bytes) => bytes >= ByteSizes.GiB
         ? string.Create(CultureInfo.InvariantCulture, $"{(double)bytes / ByteSizes.GiB:0.#} GB")

@@ -14,6 +14,9 @@ public static class TopicNames
     /// <summary>The metadata log, as Kafka's clients know it: no topic.</summary>
     public const string ClusterMetadata = "__cluster_metadata";
 
+    /// <summary>What has happened in the cluster, and why. Unlike the broker's other topics it is not compacted: its oldest records go.</summary>
+    public const string ClusterEvents = Messages.CausalEvent.Topic;
+
     /// <summary>What is wrong with the name; null when nothing is.</summary>
     public static string? Validate(string? name)
     {
@@ -60,5 +63,8 @@ public static class TopicNames
     }
 
     /// <summary>True for what the broker keeps for itself: clients may not make such a topic, nor write to it.</summary>
-    public static bool IsInternal(string name) => name is ConsumerOffsets or ClusterMetadata or TransactionState;
+    public static bool IsInternal(string name) => name is ConsumerOffsets or ClusterMetadata or TransactionState or ClusterEvents;
+
+    /// <summary>The <c>cleanup.policy</c> of one of the broker's own topics, whatever anybody has set.</summary>
+    internal static string CleanupPolicyOf(string ownTopic) => ownTopic == ClusterEvents ? "delete" : "compact";
 }

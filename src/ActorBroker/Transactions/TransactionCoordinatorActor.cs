@@ -149,9 +149,15 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
         var step = entry.IsStoring
             ? TransactionError.ConcurrentTransactions
             : entry.State.Begin(command.Timeout, command.ProducerId, command.ProducerEpoch, command.FreshProducerId, WallNow);
-        Carry(entry, step, error => client.Tell(error == TransactionError.None
-            ? new ProducerBegun(command.Id, error, entry.State.ProducerId, entry.State.Epoch)
-            : new ProducerBegun(command.Id, error)));
+        var before = entry.State;
+        Carry(entry, step, error =>
+        {
+            client.Tell(error == TransactionError.None ? new ProducerBegun(command.Id, error, entry.State.ProducerId, entry.State.Epoch) : new ProducerBegun(command.Id, error));
+            if (step.Next is not null && error == step.Error)
+            {
+                _settings.Events?.AddBegun(command, before);
+            }
+        });
     }
 
     private void OnAdd(ITransactionCommand command, long producerId, short epoch, IEnumerable<TopicPartition> partitions)
@@ -351,7 +357,7 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
             else if (entry is { IsStoring: false, State.Status: TransactionStatus.Ongoing } && wallNow - entry.State.StartedAt > entry.State.Timeout.TotalMilliseconds)
             {
                 Log.Info("Transaction of {0} takes longer than its {1}: it is aborted", entry.Id, entry.State.Timeout);
-                Carry(entry, new TransactionStep(TransactionError.None, entry.State.Abort(wallNow)), _ => { });
+                AbortLate(entry, wallNow);
             }
         }
 
@@ -360,6 +366,18 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
             _ticks = false;
             Timers.Cancel(nameof(TransactionTick));
         }
+    }
+
+    private void AbortLate(TransactionEntry entry, long wallNow)
+    {
+        var open = entry.State;
+        Carry(entry, new TransactionStep(TransactionError.None, open.Abort(wallNow)), error =>
+        {
+            if (error == TransactionError.None)
+            {
+                _settings.Events?.AddTimeout(entry.Id, open);
+            }
+        });
     }
 
     /// <summary>Forgets ids that nobody has used for long.</summary>

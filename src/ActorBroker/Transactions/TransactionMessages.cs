@@ -14,7 +14,14 @@ public interface ITransactionCommand
 /// <summary>Command: a producer begins, or begins anew. Answered by <see cref="ProducerBegun"/>.</summary>
 /// <param name="ProducerId">That it has; −1: none.</param>
 /// <param name="FreshProducerId">That nobody has; −1: none is at hand.</param>
-public sealed record BeginProducer(RequestId Id, string TransactionalId, TimeSpan Timeout, long ProducerId, short ProducerEpoch, long FreshProducerId = -1) : ITransactionCommand;
+public sealed record BeginProducer(RequestId Id, string TransactionalId, TimeSpan Timeout, long ProducerId, short ProducerEpoch, long FreshProducerId = -1) : ITransactionCommand
+{
+    /// <summary>Who asks, for the history.</summary>
+    public string ClientId { get; init; } = "";
+
+    /// <summary>Its address and port.</summary>
+    public string ClientHost { get; init; } = "";
+}
 
 /// <summary>Reply to <see cref="BeginProducer"/> and <see cref="FinishTransaction"/>: what the producer writes with from now on.</summary>
 public sealed record ProducerBegun(RequestId Id, TransactionError Error, long ProducerId = -1, short ProducerEpoch = -1) : IReply;

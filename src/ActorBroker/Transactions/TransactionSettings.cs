@@ -1,4 +1,5 @@
 using ActorBroker.Configuration;
+using ActorBroker.History;
 
 namespace ActorBroker.Transactions;
 
@@ -6,6 +7,9 @@ namespace ActorBroker.Transactions;
 /// <param name="IdExpiry">Longer than anybody's pause: who comes back later is not shut out by a new instance.</param>
 public sealed record TransactionSettings(int StatePartitions, TimeSpan TimeoutMax, TimeSpan IdExpiry)
 {
+    /// <summary>Null: no history is kept.</summary>
+    internal EventTrail? Events { get; init; }
+
     public static TransactionSettings Read(SettingsReader at)
     {
         ArgumentNullException.ThrowIfNull(at);

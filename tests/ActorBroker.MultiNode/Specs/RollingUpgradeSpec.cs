@@ -22,6 +22,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output)
         Skip.If(earlier is null, $"there is no node of an earlier version: run .ci/upgrade, which builds one and names it in {EarlierNode}");
         await Cluster.RunAsync(3, output, async cluster =>
         {
+            cluster.KeepsEvents = true;
             foreach (var node in cluster.Nodes)
             {
                 node.OtherVersion = earlier;

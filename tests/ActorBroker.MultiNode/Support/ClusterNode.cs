@@ -83,6 +83,7 @@ internal sealed class ClusterNode
                 listeners.peers { host = "127.0.0.1", port = {{_peersPort}}, advertised-host = "127.0.0.1", advertised-port = {{_shownPeersPort}} }
               }
               http.port = -1
+              {{(_cluster.KeepsEvents ? "" : "events.enabled = off")}}
             }
             akka {
               loglevel = INFO

@@ -45,6 +45,7 @@ public static class BannedCalls
             new Allowance(Broker + "Security/Login/TokenLogin.cs", "compares with the dates of tokens"),
             new Allowance(Broker + "Security/Tls/", "compares with the dates of certificates"),
             new Allowance(Broker + "Security/Audit/", "entries are dated"),
+            new Allowance(Broker + "History/", "events are dated"),
             new Allowance(Streams + "Running/TaskTable.cs", "compares with the dates of records"),
             new Allowance(Streams + "State/DiskTable.cs", "dates what is stored, and compares with such dates")),
         new("tick count or stopwatch", @"\b(Environment\.TickCount|Stopwatch\b)", "TimeProvider.GetTimestamp and GetElapsedTime"),

@@ -13,7 +13,7 @@ public static class Layers
         "ActorBroker.Log", "ActorBroker.Raft", "ActorBroker.Kafka",
         "Akka",
         "ActorBroker.Messages",
-        "ActorBroker.Configuration", "ActorBroker.Limits", "ActorBroker.Security", "ActorBroker.Observability",
+        "ActorBroker.Configuration", "ActorBroker.Limits", "ActorBroker.Security", "ActorBroker.Observability", "ActorBroker.History",
         "ActorBroker.Topics", "ActorBroker.Storage", "ActorBroker.Replication", "ActorBroker.Cluster",
         "ActorBroker.Partitions", "ActorBroker.Membership", "ActorBroker.Controller",
         "ActorBroker.Coordination", "ActorBroker.Groups", "ActorBroker.Transactions", "ActorBroker.Delays", "ActorBroker.Sessions", "ActorBroker.Testing",

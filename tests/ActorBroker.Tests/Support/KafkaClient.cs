@@ -21,6 +21,9 @@ internal sealed class KafkaClient : IAsyncDisposable, IDisposable
 
     public NetworkStream Stream => _tcp.GetStream();
 
+    /// <summary>What it calls itself in requests of a given version.</summary>
+    public string ClientId { get; set; } = "test";
+
     public static Task<KafkaClient> ConnectAsync(BrokerNode node) => ConnectAsync(node.KafkaHost, node.KafkaPort);
 
     public static Task<KafkaClient> ConnectAsync(int port, CancellationToken end) => ConnectAsync("127.0.0.1", port, end);
@@ -70,7 +73,7 @@ internal sealed class KafkaClient : IAsyncDisposable, IDisposable
 
     public async Task SendAsync(IRequest request, short version, bool expectAnswer = true)
     {
-        var frame = Frame(request, version, ++_correlationId);
+        var frame = Frame(request, version, ++_correlationId, ClientId);
         if (expectAnswer)
         {
             _expected.Enqueue((request.Api, version, _correlationId));
@@ -142,10 +145,10 @@ internal sealed class KafkaClient : IAsyncDisposable, IDisposable
 
     private static short VersionOf(ApiKey api) => ByName.TryGetValue(api, out var version) ? version : ApiVersions.Served[api].Max;
 
-    private static byte[] Frame(IRequest request, short version, int correlationId)
+    private static byte[] Frame(IRequest request, short version, int correlationId, string clientId = "test")
     {
         using var writer = new WireWriter();
-        RequestEncoder.Encode(writer, version, correlationId, "test", request);
+        RequestEncoder.Encode(writer, version, correlationId, clientId, request);
         return writer.ToArray();
     }
 

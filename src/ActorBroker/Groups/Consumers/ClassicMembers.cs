@@ -109,7 +109,7 @@ internal sealed class ClassicMembers(GroupSettings settings)
             return GroupError.FencedInstance;
         }
 
-        group.Leave(member, isForAWhile: false, now);
+        group.Leave(member, isForAWhile: false, now, $"left{GroupHistory.Saying(leaving.Reason)}");
         return GroupError.None;
     }
 

@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using ActorBroker.History;
+using ActorBroker.Messages;
 using Akka.Actor;
 
 namespace ActorBroker.Groups.Consumers;
@@ -16,6 +18,9 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
     private readonly Dictionary<string, string> _staticIds = [];
     private readonly Subscriptions _subscriptions = new();
     private readonly PartitionHolders _holders = new();
+
+    /// <summary>Names of the topics that the members read before: they give up partitions of these later.</summary>
+    private ImmutableArray<TopicShape> _formerTopics = [];
 
     public string Id { get; } = id;
 
@@ -62,6 +67,9 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
         .ThenBy(votes => votes.Key, StringComparer.Ordinal)
         .FirstOrDefault()?.Key ?? settings.Consumers.Assignors[0];
 
+    /// <summary>Null: none is kept.</summary>
+    public GroupHistory? History => field ??= settings.Events is { } trail ? new GroupHistory(Id, trail, () => Epoch) : null;
+
     public ConsumerMember? Find(string memberId) => _members.GetValueOrDefault(memberId);
 
     public ConsumerMember? FindStatic(string? instanceId) => instanceId is not null && _staticIds.TryGetValue(instanceId, out var memberId) ? Find(memberId) : null;
@@ -103,9 +111,10 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
     /// <param name="owned">Partitions that it has; null: it does not say.</param>
     public ConsumerMember Update(string memberId, MemberProfile profile, PartitionSet? owned, ITopicView topics, long now)
     {
-        var member = Find(memberId) ?? (FindStatic(profile.InstanceId) is { } former ? Replace(former, memberId) : Add(memberId));
+        var member = Find(memberId) ?? (FindStatic(profile.InstanceId) is { } former ? Replace(former, memberId, profile) : Add(memberId));
         if (member.IsAway)
         {
+            History?.Returned(member.Name with { Host = profile.ClientHost }, Named(member.Assigned));
             member.Epoch = 0;
         }
 
@@ -118,6 +127,7 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
             if (!isSame)
             {
                 Raise();
+                TellProfile(member, isNew: ReferenceEquals(before, MemberProfile.Unknown));
             }
         }
 
@@ -135,7 +145,7 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
     /// <summary>It was heard of: its session begins anew.</summary>
     public void KeepAlive(ConsumerMember member, long now)
     {
-        member.ExpiresAt = now + (long)(member.Profile.Classic?.SessionTimeout ?? settings.Consumers.SessionTimeout).TotalMilliseconds;
+        member.ExpiresAt = now + (long)SessionOf(member).TotalMilliseconds;
         member.LostUntil = long.MaxValue;
     }
 
@@ -160,6 +170,7 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
     {
         if (_members.Count > 0 && _subscriptions.Resolve(topics) is var resolved && (!ShapesOf(resolved).SequenceEqual(Topics) || _subscriptions.HaveOtherRights(resolved)))
         {
+            History?.Because(ChangeOfTopics(ShapesOf(resolved)));
             Raise();
             Assign(topics);
         }
@@ -179,19 +190,34 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
 
         foreach (var member in dead ?? [])
         {
-            Leave(member, isForAWhile: member.ExpiresAt > now && member.RevokesUntil > now, now);
+            if (member.ExpiresAt <= now)
+            {
+                History?.FellSilent(member.Name, SessionOf(member) + TimeSpan.FromMilliseconds(now - member.ExpiresAt), HeldBy(member));
+                Remove(member);
+            }
+            else if (member.RevokesUntil <= now)
+            {
+                Leave(member, isForAWhile: false, now, $"did not give up partitions within {EventTrail.Seconds(member.Profile.RebalanceTimeout)} (max.poll.interval.ms)");
+            }
+            else
+            {
+                Leave(member, isForAWhile: true, now, $"lost its connection from {member.Name.Address}, and did not come back at once");
+            }
         }
     }
 
     /// <param name="isForAWhile">If it is static, it is expected back until its session ends, and has what it had.</param>
-    public void Leave(ConsumerMember member, bool isForAWhile, long now)
+    /// <param name="how">What it did, for the history.</param>
+    public void Leave(ConsumerMember member, bool isForAWhile, long now, string how = "left")
     {
         if (!isForAWhile || member.Profile.InstanceId is null)
         {
+            History?.Left(member.Name, how, HeldBy(member));
             Remove(member);
             return;
         }
 
+        History?.Paused(member.Name, how, Named(member.Assigned));
         KeepAlive(member, now);
         Hold(member, member.Assigned, PartitionSet.Empty);
         member.PreviousEpoch = ConsumerMember.AwayEpoch;
@@ -338,8 +364,18 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
     }
 
     /// <summary>A static member is back under a new id: all that it had is there.</summary>
-    private ConsumerMember Replace(ConsumerMember former, string memberId)
+    private ConsumerMember Replace(ConsumerMember former, string memberId, MemberProfile successor)
     {
+        var name = new MemberName(memberId, successor.InstanceId, successor.ClientId, successor.ClientHost);
+        if (former.IsAway)
+        {
+            History?.Returned(name, Named(former.Assigned));
+        }
+        else
+        {
+            History?.Replaced(former.Name, name, Named(former.Assigned));
+        }
+
         var member = Add(memberId);
         var (profile, assigned, target) = (former.Profile, former.Assigned, former.Target);
         Release(former);
@@ -367,6 +403,10 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
     {
         Release(member);
         Raise();
+        if (_members.Count == 0)
+        {
+            History?.Settled();
+        }
     }
 
     private void Release(ConsumerMember member)
@@ -402,10 +442,13 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
         var shapes = ShapesOf(resolved);
         if (!shapes.SequenceEqual(Topics))
         {
-            Topics = shapes;
+            (_formerTopics, Topics) = (Topics, shapes);
             Unsaved.Add(GroupRecord.Topics);
         }
 
+        History?.Rebalancing();
+        var cause = History?.Cause;
+        History?.Settled();
         ConsumerMember[] members = [.. _members.Values];
         var targets = PartitionAssignors.Find(Assignor)!.Assign(
             [.. members.Select(member => new Claimant(member.Id, member.Profile.InstanceId, resolved[member.Profile.Subscription], member.Target))]);
@@ -413,13 +456,14 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
         {
             if (!member.Target.Equals(target))
             {
-                member.Target = target;
+                (member.Target, member.TargetCause) = (target, cause);
                 Unsaved.Add(GroupRecord.Target, member.Id);
             }
 
             // Who is away reads nothing: others may have what is not to be its own any more.
             if (member.IsAway && !member.Assigned.IsWithin(target))
             {
+                TellReassigned(member, member.Assigned.And(target));
                 Hold(member, member.Assigned.And(target), PartitionSet.Empty);
                 Unsaved.Add(GroupRecord.Assigned, member.Id);
             }
@@ -473,9 +517,48 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
 
         member.MustHear |= !member.Assigned.Equals(assigned);
         member.State = state;
+        TellReassigned(member, assigned);
         Hold(member, assigned, revoking);
         Unsaved.Add(GroupRecord.Assigned, member.Id);
     }
+
+    private TimeSpan SessionOf(ConsumerMember member) => member.Profile.Classic?.SessionTimeout ?? settings.Consumers.SessionTimeout;
+
+    private void TellProfile(ConsumerMember member, bool isNew)
+    {
+        if (isNew)
+        {
+            History?.Joined(member.Name);
+        }
+        else
+        {
+            History?.Because($"{member.Name} changed its subscription");
+        }
+    }
+
+    private void TellReassigned(ConsumerMember member, PartitionSet assigned)
+    {
+        if (!member.Assigned.Equals(assigned))
+        {
+            History?.Reassigned(member.Name, Named(member.Assigned), Named(assigned), member.TargetCause ?? History.Cause);
+        }
+    }
+
+    private string ChangeOfTopics(ImmutableArray<TopicShape> topics) =>
+        topics.Except(Topics).FirstOrDefault() is { Name: not null } news ? $"topic {news.Name} has {Words.Count(news.Partitions, "partition")} now"
+        : Topics.Except(topics).FirstOrDefault() is { Name: not null } gone ? $"topic {gone.Name} was deleted, or may not be read any more"
+        : "the rights of its members have changed";
+
+    private TopicPartition[] HeldBy(ConsumerMember member) => Named(member.Assigned.With(member.Revoking));
+
+    private TopicPartition[] Named(PartitionSet partitions) =>
+    [
+        .. partitions.Join(
+            Topics.Concat(_formerTopics).DistinctBy(topic => topic.Id),
+            partition => partition.TopicId,
+            topic => topic.Id,
+            (partition, topic) => new TopicPartition(topic.Name, partition.Number)),
+    ];
 
     private void Hold(ConsumerMember member, PartitionSet assigned, PartitionSet revoking)
     {

@@ -74,6 +74,11 @@ internal sealed class ConsumerMember(string id)
     /// <summary>In the same, when it has to have given up what it is to.</summary>
     public long RevokesUntil { get; set; } = long.MaxValue;
 
+    /// <summary>Why its target is what it is, for the history; null: not known.</summary>
+    public string? TargetCause { get; set; }
+
+    public MemberName Name => new(Id, Profile.InstanceId, Profile.ClientId, Profile.ClientHost);
+
     public bool IsAway => Epoch == AwayEpoch;
 
     /// <summary>Whether there is nothing left to do for it in an epoch.</summary>

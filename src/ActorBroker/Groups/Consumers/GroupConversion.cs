@@ -53,6 +53,7 @@ internal static class GroupConversion
         if (members.Length > 0)
         {
             classic.Resume(now);
+            classic.History?.Because("its last member of the new protocol has gone, and it is a classic group again");
             classic.Rebalance(now);
         }
     }

@@ -33,6 +33,13 @@ public sealed class AccessBook
             return false;
         }
 
+        // Events name all groups, topics and clients: a rule for all topics is not enough to read them.
+        if (resource == ResourceKind.Topic && name == CausalEvent.Topic && operation != AccessOperation.Describe
+            && !Allows(principal, host, operation is AccessOperation.Read or AccessOperation.DescribeConfigs ? AccessOperation.Describe : AccessOperation.Alter, ResourceKind.Cluster, AccessRule.ClusterName))
+        {
+            return false;
+        }
+
         var isAllowed = false;
         foreach (var rule in About(resource, name))
         {

@@ -13,11 +13,10 @@ internal sealed class AuditTrail(IActorRef writer, int node, TimeProvider clock)
 
     /// <summary>Nobody washes the log away by being refused: of one address so many refusals are taken down a minute, and of all together so many.</summary>
     private readonly LogGate _refusals = new(clock, TimeSpan.FromMinutes(1), linesMax: 2000, addressLinesMax: 200);
-    private int _waiting;
-    private int _missing;
+    private readonly Backlog _waiting = new(WaitingMax);
 
     /// <summary>How many changes can be taken down for certain: 0 to 5,000. The rest of the room is for those who come meanwhile.</summary>
-    public int RoomForChanges => Math.Max(0, (WaitingMax / 2) - Volatile.Read(ref _waiting));
+    public int RoomForChanges => (int)Math.Max(0, (WaitingMax / 2) - _waiting.Count);
 
     public void Add(string user, string address, string? clientId, string action, string what, string? refusal = null)
     {
@@ -27,21 +26,19 @@ internal sealed class AuditTrail(IActorRef writer, int node, TimeProvider clock)
             return;
         }
 
-        Interlocked.Add(ref _missing, (int)held);
-        if (Interlocked.Increment(ref _waiting) > WaitingMax)
+        _waiting.Miss(held);
+        if (!_waiting.TryAdd())
         {
-            Interlocked.Decrement(ref _waiting);
-            Interlocked.Increment(ref _missing);
             return;
         }
 
         writer.Tell(new WriteAudit(this, new AuditEntry(
-            clock.GetUtcNow(), node, Cut(user), address, clientId is null ? null : Cut(clientId), action, Cut(what, 4 * LettersMax), refusal is null ? null : Cut(refusal, 2 * LettersMax), Interlocked.Exchange(ref _missing, 0))), ActorRefs.NoSender);
+            clock.GetUtcNow(), node, Cut(user), address, clientId is null ? null : Cut(clientId), action, Cut(what, 4 * LettersMax), refusal is null ? null : Cut(refusal, 2 * LettersMax), (int)_waiting.TakeMissing())), ActorRefs.NoSender);
     }
 
     private static string Cut(string text, int lettersMax = LettersMax) => text.Length <= lettersMax ? text : $"{text.AsSpan(0, lettersMax)}…";
 
-    public void OnWritten() => Interlocked.Decrement(ref _waiting);
+    public void OnWritten() => _waiting.Remove();
 }
 
 /// <summary>Command to an <see cref="AuditActor"/>.</summary>

@@ -43,7 +43,11 @@ internal sealed class DoorActor : ReceiveActor, IWithTimers
         _rights = new ClientRights(node.Security.Access, () => node.Metadata.Current.Access, AccessRule.Everything) { User = settings.User };
         if (isOwn)
         {
-            Receive<OwnProduce>(own => Accept(own.Command, own.IsPassedOn));
+            Receive<OwnProduce>(own => Accept(own.Command, isPassedOn: false));
+            Receive<WriteForNode>(letter => Accept(
+                new Produce(letter.Topic, null, letter.Value, letter.Correlation) { Partition = letter.Partition },
+                isPassedOn: true,
+                letter.Correlation == 0 ? null : new NodeId(letter.From)));
         }
         else
         {
@@ -69,9 +73,9 @@ internal sealed class DoorActor : ReceiveActor, IWithTimers
 
     protected override void PreStart() => Timers.StartPeriodicTimer(nameof(CheckTick), new CheckTick(), CheckInterval);
 
-    private void Accept(IDoorMessage message, bool isPassedOn)
+    private void Accept(IDoorMessage message, bool isPassedOn, NodeId? waiting = null)
     {
-        var call = new DoorCall(Sender, message, isPassedOn, _node.Now() + _settings.RequestTimeout);
+        var call = new DoorCall(Sender, message, isPassedOn, _node.Now() + _settings.RequestTimeout) { Waiting = waiting };
         if (_calls.Count >= _settings.RequestsMax)
         {
             call.Fail($"{_calls.Count} requests are unanswered, the limit (broker.door.requests-max)", isRetriable: true, Self);
@@ -87,7 +91,7 @@ internal sealed class DoorActor : ReceiveActor, IWithTimers
         {
             call.Fail(wrong, isRetriable: false, Self);
         }
-        else if (TopicNames.IsInternal(call.Topic))
+        else if (TopicNames.IsInternal(call.Topic) && !(_isOwn && call.Topic == TopicNames.ClusterEvents))
         {
             call.Fail("it is the broker's own topic", isRetriable: false, Self);
         }
@@ -138,7 +142,10 @@ internal sealed class DoorActor : ReceiveActor, IWithTimers
         var id = Begin(call);
         _creating.Add(call.Topic, [id]);
         _node.Metadata.Controller.Tell(
-            new CreateTopic(id, call.Topic, -1, -1, [], ConfigsOf(call.Topic), ValidateOnly: false, IsInternal: false), Self);
+            call.Topic == TopicNames.ClusterEvents
+                ? new CreateTopic(id, call.Topic, 1, -1, [], EventsTopic.Configs, ValidateOnly: false, IsInternal: true)
+                : new CreateTopic(id, call.Topic, -1, -1, [], ConfigsOf(call.Topic), ValidateOnly: false, IsInternal: false),
+            Self);
     }
 
     /// <summary>The audit log's topic says all of its settings itself: whoever may change the defaults of the cluster could empty it otherwise.</summary>
@@ -187,7 +194,8 @@ internal sealed class DoorActor : ReceiveActor, IWithTimers
         {
             case RouteGap.Elsewhere when _isOwn && !call.IsPassedOn:
                 var leader = image.LeaderOf(image.Partition(call.Place)!);
-                _node.Metadata.Controller.Tell(new TellNode(leader, new WriteForNode(call.Topic, partition, ((Produce)call.Message).Value!.Value.ToArray())), Self);
+                var letter = new WriteForNode(call.Topic, partition, ((Produce)call.Message).Value!.Value.ToArray(), _node.Node.Value, call.Correlation);
+                _node.Metadata.Controller.Tell(new TellNode(leader, letter), Self);
                 break;
             case RouteGap.Elsewhere when !call.IsPassedOn && image.Nodes[image.LeaderOf(image.Partition(call.Place)!)].AkkaAddress is { Length: > 0 } address:
                 Context.ActorSelection(address + BrokerDoor.Path).Tell(new PassedOn(call.Message), call.Client);
@@ -318,6 +326,9 @@ internal sealed class DoorActor : ReceiveActor, IWithTimers
                 _calls.Add(reply.Id, call);
                 EndCreation(call.Topic, each => each.Fail(refused.Message, refused.Error == ControllerError.NotAvailable, Self));
                 break;
+            case Appended appended when call.Waiting is { } node:
+                _node.Metadata.Controller.Tell(new TellNode(node, new WrittenForNode(call.Topic, call.Place.Partition, appended.BaseOffset.Value, call.Correlation)), Self);
+                break;
             case Appended appended:
                 call.Client.Tell(new Produced(call.Topic, call.Place.Partition, call.IsDelayed ? -1 : appended.BaseOffset.Value, call.Correlation), Self);
                 break;
@@ -396,4 +407,4 @@ internal sealed class DoorActor : ReceiveActor, IWithTimers
 }
 
 /// <summary>Command of the node itself, to a <see cref="DoorActor"/> of its own. It has no serializer: nobody outside can send it.</summary>
-internal sealed record OwnProduce(Produce Command, bool IsPassedOn = false);
+internal sealed record OwnProduce(Produce Command);

@@ -23,6 +23,9 @@ internal sealed class DoorCall(IActorRef client, IDoorMessage message, bool isPa
     /// <summary>On the node's own clock.</summary>
     public TimeSpan Deadline { get; set; } = deadline;
 
+    /// <summary>The node whose own record it is, if that waits to hear that it is written.</summary>
+    public NodeId? Waiting { get; init; }
+
     /// <summary>Which partition it came to be about.</summary>
     public TopicPartition Place { get; set; }
 

@@ -9,7 +9,7 @@ internal sealed class HeartbeatHandler() : RequestHandler<HeartbeatRequest>(ApiK
 {
     protected override void Handle(PendingRequest request, HeartbeatRequest body) =>
         new GroupCall<GroupAnswered>(request, answered => Answer(answered.Error), Answer)
-            .Send(new GroupHeartbeat(request.Part(0), body.GroupId, body.GenerationId, body.MemberId, body.GroupInstanceId));
+            .Send(new GroupHeartbeat(request.Part(0), body.GroupId, body.GenerationId, body.MemberId, body.GroupInstanceId) { ClientHost = request.Client });
 
     private static HeartbeatResponse Answer(GroupError error) => new() { ErrorCode = (short)error.ToErrorCode() };
 }

@@ -25,7 +25,11 @@ internal sealed class InitProducerIdHandler() : RequestHandler<InitProducerIdReq
         {
             new TransactionCall<ProducerBegun>(
                 request,
-                fresh => new BeginProducer(request.Part(0), id, TimeSpan.FromMilliseconds(body.TransactionTimeoutMs), body.ProducerId, body.ProducerEpoch, fresh),
+                fresh => new BeginProducer(request.Part(0), id, TimeSpan.FromMilliseconds(body.TransactionTimeoutMs), body.ProducerId, body.ProducerEpoch, fresh)
+                {
+                    ClientId = request.Header.ClientId ?? "",
+                    ClientHost = request.Client,
+                },
                 begun => new InitProducerIdResponse { ProducerId = begun.ProducerId, ProducerEpoch = begun.ProducerEpoch },
                 error => Refusal(error.ToErrorCode(request.Header.Version >= FirstVersionWithFenced))).Start();
         }

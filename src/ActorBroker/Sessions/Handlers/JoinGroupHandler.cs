@@ -33,7 +33,10 @@ internal sealed class JoinGroupHandler() : RequestHandler<JoinGroupRequest>(ApiK
                 session,
                 rebalance,
                 MustKnowMemberId: version >= FirstVersionWithKnownMemberId,
-                CanSkipAssignment: version >= FirstVersionWithSkippedAssignment),
+                CanSkipAssignment: version >= FirstVersionWithSkippedAssignment)
+            {
+                Reason = body.Reason,
+            },
             rebalance);
     }
 

@@ -14,7 +14,7 @@ internal sealed class LeaveGroupHandler() : RequestHandler<LeaveGroupRequest>(Ap
     {
         var isMany = request.Header.Version >= FirstVersionWithManyMembers;
         ImmutableArray<LeavingMember> members = isMany
-            ? [.. body.Members.Select(member => new LeavingMember(member.MemberId, member.GroupInstanceId))]
+            ? [.. body.Members.Select(member => new LeavingMember(member.MemberId, member.GroupInstanceId, member.Reason))]
             : [new LeavingMember(body.MemberId, null)];
         new GroupCall<LeftGroup>(request, left => Answer(left, members, isMany), error => new LeaveGroupResponse { ErrorCode = (short)error.ToErrorCode() })
             .Send(new LeaveGroup(request.Part(0), body.GroupId, members));

@@ -17,7 +17,7 @@ internal sealed class SettingSources(NodeServices node, ImmutableDictionary<stri
     private readonly TopicSettings _inForce = node.TopicDefaults.With(shared.SetItems(given));
 
     public static SettingSources Of(NodeServices node, TopicImage topic) => topic.IsInternal
-        ? new SettingSources(node, topic.Configs.SetItem("cleanup.policy", "compact"), ImmutableDictionary<string, string>.Empty)    // whatever it was given
+        ? new SettingSources(node, topic.Configs.SetItem("cleanup.policy", TopicNames.CleanupPolicyOf(topic.Name)), ImmutableDictionary<string, string>.Empty)    // whatever it was given
         : new SettingSources(node, topic.Configs, node.Metadata.Current.TopicDefaults);
 
     /// <summary>Of topics that were given nothing.</summary>

@@ -1,0 +1,98 @@
+using System.CommandLine;
+using System.Globalization;
+using System.Text.Json.Nodes;
+using ActorBroker.Cli.Output;
+using ActorBroker.Client;
+using ActorBroker.Messages;
+
+namespace ActorBroker.Cli.Commands;
+
+/// <summary><c>why</c>, and <c>why group</c>, <c>partition</c>, <c>topic</c>, <c>client</c>, <c>node</c></summary>
+internal sealed class WhyCommand
+{
+    private readonly Option<string?> _since = Opt.Text("--since", "From this time on: so long ago (90s, 10m, 2h, 7d), or ISO 8601.", "TIME");
+    private readonly Option<string?> _until = Opt.Text("--until", "Before this time.", "TIME");
+    private readonly Option<string?> _kinds = Opt.Text("--kind", $"Only these, with commas between them: {string.Join(", ", EventKinds.All)}.", "KIND[,KIND]");
+    private readonly Option<long> _limit = Opt.Number("--limit", "The newest so many.", "N", 1, 100_000, 50);
+
+    public static Command Create(CliIo io) => new WhyCommand().All(io);
+
+    private Command All(CliIo io) => Answering(io, new Command("why", "Tell what has happened, and why: to all, or to one group, partition, topic, client or node.")
+    {
+        About(io, "group", "Members that came and went, rebalances, who got which partition.", name => new EventFilter { Group = name }),
+        About(io, "partition", "Leaders, replicas, moves and readers of a partition, such as orders-3.", OfPartition),
+        About(io, "topic", "The same for all partitions of a topic.", name => new EventFilter { Topic = name }),
+        About(io, "client", "Disconnects, refusals, throttling, fences and groups of a client id, member id, user, address or transactional id.", name => new EventFilter { Client = name }),
+        About(io, "node", "When a node went and came, and what it took over and gave up.", OfNode),
+    }, _ => new EventFilter());
+
+    private Command About(CliIo io, string subject, string help, Func<string, EventFilter> filterOf)
+    {
+        var name = new Argument<string>(subject) { Description = $"Which {subject}." };
+        return Answering(io, new Command(subject, help) { name }, context => filterOf(context.Get(name)));
+    }
+
+    private Command Answering(CliIo io, Command command, Func<CommandContext, EventFilter> filterOf)
+    {
+        foreach (var option in (Option[])[_since, _until, _kinds, _limit]) command.Add(option);
+        return command.Does(io, async context =>
+        {
+            var now = io.Clock.GetLocalNow();
+            var filter = filterOf(context) with
+            {
+                Since = TimeOf(_since.Name, context.Get(_since), now),
+                Until = TimeOf(_until.Name, context.Get(_until), now),
+                Kinds = KindsOf(context.Get(_kinds)),
+                Limit = (int)context.Get(_limit),
+            };
+            var events = await context.Admin.ReadEventsAsync(filter, ct: context.Cancellation);
+            foreach (var told in events)
+            {
+                var time = TimeZoneInfo.ConvertTime(told.Time, io.Clock.LocalTimeZone);
+                var when = time.ToString(time.Date == now.Date ? "HH:mm:ss" : "yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture);
+                var epoch = told.Epoch is { } number ? $" (epoch {number})" : "";
+                context.Report($"{when} {TextTable.Printable(told.Sentence)}{epoch}", JsonNode.Parse(told.ToJson())!.AsObject());
+            }
+
+            if (events.Count == 0)
+            {
+                await io.Error.WriteLineAsync("nothing of that is in the cluster's history; nodes keep one where broker.events.enabled is on");
+            }
+        });
+    }
+
+    private static EventFilter OfPartition(string name) =>
+        name.LastIndexOf('-') is > 0 and var dash && int.TryParse(name.AsSpan(dash + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+            ? new EventFilter { Topic = name[..dash], Partition = number }
+            : throw new UsageException($"'{name}' is not a partition, such as orders-3; for all partitions of a topic there is `{CommandLine.Name} why topic`");
+
+    private static EventFilter OfNode(string name) => int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out var node)
+        ? new EventFilter { Node = node }
+        : throw new UsageException($"'{name}' is not the number of a node");
+
+    private static string[] KindsOf(string? text)
+    {
+        var kinds = text?.Split(',') ?? [];
+        return kinds.Except(EventKinds.All).FirstOrDefault() is { } unknown
+            ? throw new UsageException($"--kind {unknown} is not one of {string.Join(", ", EventKinds.All)}")
+            : kinds;
+    }
+
+    /// <summary>A time without a zone is local, as those that are printed.</summary>
+    private static DateTimeOffset? TimeOf(string option, string? text, DateTimeOffset now)
+    {
+        if (text is null) return null;
+        var unit = text switch
+        {
+            [.., 's'] => TimeSpan.FromSeconds(1),
+            [.., 'm'] => TimeSpan.FromMinutes(1),
+            [.., 'h'] => TimeSpan.FromHours(1),
+            [.., 'd'] => TimeSpan.FromDays(1),
+            _ => TimeSpan.Zero,
+        };
+        if (unit > TimeSpan.Zero && ushort.TryParse(text.AsSpan(..^1), NumberStyles.None, CultureInfo.InvariantCulture, out var count)) return now - (count * unit);
+        return DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeLocal, out var time)
+            ? time
+            : throw new UsageException($"{option} '{text}' is neither a duration, such as 10m, nor a time, such as 14:03 or 2026-01-31T12:00:00Z");
+    }
+}

@@ -1,0 +1,159 @@
+using ActorBroker.Cluster;
+using ActorBroker.History;
+using ActorBroker.Messages;
+using ActorBroker.Topics;
+
+namespace ActorBroker.Controller;
+
+/// <summary>Says in sentences what changes of the metadata mean for nodes and partitions, and why they were made. Pure.</summary>
+/// <remarks>Elections are told by who has won them (<see cref="Partitions.PartitionHistory"/>). That a cluster is founded, or gets topics, explains no trouble and is no event.</remarks>
+/// <param name="image">That the changes were decided on.</param>
+/// <param name="leader">Of the metadata.</param>
+internal sealed class MetadataHistory(ClusterImage image, NodeId leader)
+{
+    private const string Partitions = CausalEvent.PartitionsMark;
+
+    /// <summary>What the metadata log is to call when it knows what has become of changes: takes them down if they are committed, and calls <paramref name="done"/>.</summary>
+    public Action<bool> WhenCommitted(IReadOnlyList<IMetadataEvent> changes, EventTrail trail, Action<bool>? done) => isCommitted =>
+    {
+        foreach (var told in isCommitted ? changes.SelectMany(change => Of(change, changes)) : [])
+        {
+            if (told.Partitions is not [{ Topic: TopicNames.ClusterEvents }] || told.Kind == EventKinds.Loss)
+            {
+                trail.Add(told);
+            }
+        }
+
+        done?.Invoke(isCommitted);
+    };
+
+    public static CausalEvent Cancelled(TopicPartition name, PartitionImage partition, PartitionMove move, string reason) =>
+        OfMove($"the cluster gave up {Doing(move.From, move.To)}", reason, name, partition, move.From, move.To);
+
+    private IEnumerable<CausalEvent> Of(IMetadataEvent change, IReadOnlyList<IMetadataEvent> all) => change switch
+    {
+        NodeStatusChanged status when image.Nodes.Count > 1 && image.Nodes.TryGetValue(new NodeId(status.Node), out var node) =>
+            OfStatus(node, status, isRegistered: all[0] is NodeRegistered),
+        NodeRegistered back when image.Nodes.TryGetValue(new NodeId(back.Node), out var node) && node.FolderId != back.FolderId =>
+            [OfNode(node, "has lost what it had", "it was started with another data folder")],
+        InSyncChanged sync => sync.Partitions.SelectMany(OfLagging),
+        MovesStarted started => started.Moves.SelectMany(OfStarted),
+        MoveFinished finished when Find(finished.TopicId, finished.Partition) is (var name, { Move: { IsWithdrawal: false } move } partition) =>
+            [OfMove($"the cluster finished {Doing(move.From, move.To)}", move.To == NodeId.None ? "the other replicas have agreed" : $"node {move.To} has caught up", name, partition, move.From, move.To)],
+        ReplicasGivenUp lost => lost.Partitions.SelectMany(OfRemaining),
+        _ => [],
+    };
+
+    private IEnumerable<CausalEvent> OfStatus(NodeImage node, NodeStatusChanged status, bool isRegistered)
+    {
+        if (status.IsGivenUp && !node.IsGivenUp)
+        {
+            yield return OfNode(node, "is given up", "somebody has removed it from the cluster");
+        }
+
+        if (status.IsDrained != node.IsDrained)
+        {
+            yield return OfNode(node, status.IsDrained ? "is drained" : "is used again", "somebody has asked for that");
+        }
+
+        if (status.IsAlive && !node.IsOnline)
+        {
+            yield return OfNode(node, "is back", isRegistered ? "it was started again" : $"node {leader}, which leads the metadata, reaches it again");
+        }
+
+        if (status.IsAlive || !node.IsOnline)
+        {
+            yield break;
+        }
+
+        yield return OfNode(node, "is offline", status.IsLeaving ? "it was stopped" : $"node {leader}, which leads the metadata, cannot reach it");
+        TopicPartition[] stopped = [.. image.Topics.Values.SelectMany(topic => topic.Partitions
+            .Where(partition => partition.HasMajority(image.IsOnline) && !partition.HasMajority(other => other != node.Id && image.IsOnline(other)))
+            .Select(partition => new TopicPartition(topic.Name, partition.Number)))];
+        if (stopped.Length > 0)
+        {
+            yield return new CausalEvent(EventKinds.Election, $"nobody leads {Partitions}", $"node {node.Id} is offline, and too few replicas are left to elect a leader")
+            {
+                Partitions = stopped,
+                Nodes = [node.Id.Value],
+            };
+        }
+    }
+
+    private IEnumerable<CausalEvent> OfLagging(LaggingReplicas lagging)
+    {
+        if (Find(lagging.TopicId, lagging.Partition) is not var (name, partition))
+        {
+            return [];
+        }
+
+        if (lagging.Nodes.Contains(partition.Leader.Value))
+        {
+            return [Told(EventKinds.Election, $"nobody leads {Partitions}", $"node {partition.Leader}, which led before, does not hear most replicas, or these have lost what they had", partition.Leader.Value)];
+        }
+
+        int[] before = [.. (partition.OutOfSync ?? []).Select(node => node.Value)];
+        return
+        [
+            .. lagging.Nodes.Except(before).Select(node =>
+                Told(EventKinds.InSync, $"node {node} fell out of sync in {Partitions}", $"it was silent, or behind node {partition.Leader}, which leads, for 5 s", node)),
+            .. before.Except(lagging.Nodes).Where(node => partition.Replicas.Contains(new NodeId(node))).Select(node =>
+                Told(EventKinds.InSync, $"node {node} is in sync again in {Partitions}", $"it has caught up with node {partition.Leader}", node)),
+        ];
+
+        CausalEvent Told(string kind, string what, string cause, int node) => new(kind, what, cause) { Partitions = [name], Nodes = [node], Epoch = lagging.Epoch };
+    }
+
+    private IEnumerable<CausalEvent> OfStarted(StartedMove move)
+    {
+        if (Find(move.TopicId, move.Partition) is not var (name, partition))
+        {
+            return [];
+        }
+
+        var (from, to) = (new NodeId(move.From), new NodeId(move.To));
+        var cause = image.Nodes.GetValueOrDefault(from) switch
+        {
+            _ when from == to => $"node {from} has lost what it had",
+            { IsGivenUp: true } => $"node {from} is given up",
+            { IsDrained: true } => $"node {from} is drained",
+            _ when Reassignment.Of(image, partition) is not null => partition.Placed is [var first, ..] placed && first != NodeId.None
+                ? $"somebody wants the replicas on {(placed.Length == 1 ? "node" : "nodes")} {string.Join(", ", placed)}"
+                : $"there shall be {Words.Count(partition.Placed?.Length ?? 0, "replica")}",
+            { IsOnline: false } => $"node {from} has been away for too long (broker.cluster.replace-delay)",
+            null => "the broker's own topics get as many replicas as new topics do",
+            _ => $"node {from} holds more replicas than node {to}",
+        };
+        return [OfMove($"the cluster began {Doing(from, to)}", cause, name, partition, from, to)];
+    }
+
+    private IEnumerable<CausalEvent> OfRemaining(RemainingReplica remaining) => Find(remaining.TopicId, remaining.Partition) is not var (name, partition) ? [] :
+    [
+        new CausalEvent(
+            EventKinds.Loss,
+            partition.IsWith(new NodeId(remaining.Node)) ? $"node {remaining.Node} goes on with what it has of {Partitions}" : $"node {remaining.Node} begins {Partitions} anew, empty",
+            "somebody has given up the replicas that cannot be reached, and what only these had")
+        {
+            Partitions = [name],
+            Nodes = [remaining.Node],
+            Epoch = remaining.Epoch,
+        },
+    ];
+
+    private (TopicPartition Name, PartitionImage Partition)? Find(Guid topicId, int number) =>
+        image.Topic(topicId) is { } topic && topic.Partition(number) is { } partition ? (new TopicPartition(topic.Name, number), partition) : null;
+
+    private static CausalEvent OfNode(NodeImage node, string what, string cause) => new(EventKinds.Node, $"node {node.Id} {what}", cause) { Nodes = [node.Id.Value] };
+
+    private static CausalEvent OfMove(string what, string cause, TopicPartition name, PartitionImage partition, NodeId from, NodeId to) => new(EventKinds.Move, what, cause)
+    {
+        Partitions = [name],
+        Nodes = [.. new[] { from, to }.Where(node => node != NodeId.None).Select(node => node.Value).Distinct()],
+        Epoch = partition.Epoch.Value,
+    };
+
+    private static string Doing(NodeId from, NodeId to) =>
+        from == NodeId.None || from == to ? $"copying {Partitions} to node {to}"
+        : to == NodeId.None ? $"removing {Partitions} from node {from}"
+        : $"moving {Partitions} from node {from} to node {to}";
+}

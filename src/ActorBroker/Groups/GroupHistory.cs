@@ -1,0 +1,128 @@
+using ActorBroker.History;
+using ActorBroker.Messages;
+
+namespace ActorBroker.Groups;
+
+/// <summary>A member of a group of either protocol, as its history names it.</summary>
+/// <param name="Host">Address and port that it was heard from last.</param>
+internal readonly record struct MemberName(string Id, string? InstanceId, string ClientId, string Host)
+{
+    public string Address => EventTrail.AddressOf(Host);
+
+    /// <summary>By the name that people gave it, where there is one.</summary>
+    public override string ToString() => $"member {EventTrail.Short(InstanceId ?? (ClientId.Length > 0 ? ClientId : Id))}";
+}
+
+/// <summary>Takes down what happens to one group, in the same words for both protocols, and remembers why it has to share its partitions out anew.</summary>
+/// <remarks>Owner: the group.</remarks>
+/// <param name="epoch">The group's, or its generation.</param>
+internal sealed class GroupHistory(string group, EventTrail trail, Func<int> epoch)
+{
+    private const int CausesNamed = 3;
+    private const string Partitions = CausalEvent.PartitionsMark;
+
+    private readonly string _name = EventTrail.Short(group);
+    private readonly List<string> _causes = [];
+    private int _moreCauses;
+
+    /// <summary>All that has happened since partitions were shared out last.</summary>
+    public string Cause => _causes.Count == 0 ? "a rebalance had begun before this node took the group over"
+        : string.Join("; then ", _causes) + (_moreCauses > 0 ? $"; and {Words.Count(_moreCauses, "more change")}" : "");
+
+    /// <summary>What a client says of its own reasons, for the end of a sentence; nothing where it says nothing.</summary>
+    public static string Saying(string? reason) => string.IsNullOrEmpty(reason) ? "" : $", saying \"{EventTrail.Short(reason)}\"";
+
+    /// <summary>Partitions are to be shared out anew, for this reason.</summary>
+    public void Because(string cause)
+    {
+        if (_causes.Count < CausesNamed)
+        {
+            _causes.Add(cause);
+        }
+        else
+        {
+            _moreCauses++;
+        }
+    }
+
+    /// <summary>Partitions are shared out, or nobody is left: what happens from now on has other causes.</summary>
+    public void Settled()
+    {
+        _causes.Clear();
+        _moreCauses = 0;
+    }
+
+    public void Joined(MemberName member)
+    {
+        Add(EventKinds.MemberJoined, $"{member} joined {_name}", $"it asked for that, from {member.Address}", member);
+        Because($"{member} joined");
+    }
+
+    /// <param name="how">What the member did, such as <c>left</c>.</param>
+    /// <param name="had">Nobody reads these now.</param>
+    public void Left(MemberName member, string how, IReadOnlyList<TopicPartition> had)
+    {
+        var cause = $"{member} {how}";
+        Add(EventKinds.MemberLeft, had.Count > 0 ? $"{_name} lost {Partitions}" : $"{_name} lost a member", cause, member, had);
+        Because(cause);
+    }
+
+    public void FellSilent(MemberName member, TimeSpan silence, IReadOnlyList<TopicPartition> had) =>
+        Left(member, $"was silent for {EventTrail.Seconds(silence)}; its last heartbeat came from {member.Address}", had);
+
+    /// <summary>A static member is away, and keeps what it has until its session ends.</summary>
+    public void Paused(MemberName member, string how, IReadOnlyList<TopicPartition> kept) => Add(
+        EventKinds.MemberLeft, kept.Count > 0 ? $"{_name} keeps {Partitions} for {member}" : $"{_name} waits for {member}", $"it {how}, and is a static member", member, kept);
+
+    /// <summary>Somebody has come with the instance id of a static member, and has what that had.</summary>
+    public void Replaced(MemberName former, MemberName member, IReadOnlyList<TopicPartition> had) => Add(
+        EventKinds.Fence,
+        had.Count > 0 ? $"{_name} fenced {former} at {former.Address}, which had {Partitions}" : $"{_name} fenced {former} at {former.Address}",
+        $"a client with the same group.instance.id joined from {member.Address}",
+        former,
+        had);
+
+    /// <summary>A static member that had said that it is away is there again.</summary>
+    public void Returned(MemberName member, IReadOnlyList<TopicPartition> kept) => Add(
+        EventKinds.MemberJoined,
+        kept.Count > 0 ? $"{member} has {Partitions} of {_name} again" : $"{member} is in {_name} again",
+        $"it came back in time, from {member.Address}",
+        member,
+        kept);
+
+    public void Rebalancing() => Add(EventKinds.Rebalance, $"{_name} began a rebalance", Cause);
+
+    /// <summary>Nothing, where the member has what it had.</summary>
+    public void Reassigned(MemberName member, IReadOnlyList<TopicPartition> before, IReadOnlyList<TopicPartition> after, string cause)
+    {
+        if (before.Except(after).ToArray() is [_, ..] taken)
+        {
+            Add(EventKinds.PartitionsRevoked, $"{_name} took {Partitions} from {member}", cause, member, taken);
+        }
+
+        if (after.Except(before).ToArray() is [_, ..] given)
+        {
+            Add(EventKinds.PartitionsAssigned, $"{_name} gave {Partitions} to {member}", cause, member, given);
+        }
+    }
+
+    /// <param name="partition">That keeps the group.</param>
+    public void TakenOver(TopicPartition partition) => trail.Add(
+        new CausalEvent(EventKinds.Coordinator, $"node {trail.Node} coordinates {_name} from now on", $"it has begun to lead {partition}, which keeps the group")
+        {
+            Group = group,
+            Epoch = epoch(),
+            Nodes = [trail.Node.Value],
+        });
+
+    private void Add(string kind, string what, string cause, MemberName? member = null, IReadOnlyList<TopicPartition>? partitions = null) =>
+        trail.Add(new CausalEvent(kind, what, cause)
+        {
+            Group = group,
+            Epoch = epoch(),
+            Member = member?.Id,
+            Client = member?.ClientId,
+            Address = member?.Address,
+            Partitions = partitions ?? [],
+        });
+}

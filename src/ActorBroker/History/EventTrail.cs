@@ -1,0 +1,86 @@
+using System.Globalization;
+using ActorBroker.Limits;
+using ActorBroker.Messages;
+using Akka.Actor;
+
+namespace ActorBroker.History;
+
+/// <summary>Takes down what has happened on a node, and why. Never holds anybody up: what there is no room for is counted.</summary>
+/// <remarks>Any thread. Where a node keeps no history there is no trail, and <c>trail?.Add(…)</c> does not even make the sentence.</remarks>
+/// <param name="writer">Brings <see cref="WriteEvent"/> to an <see cref="EventWriterActor"/>.</param>
+internal sealed class EventTrail(IActorRef writer, NodeId node, TimeProvider clock)
+{
+    private const int NameLettersMax = 250;
+    private const int TextLettersMax = 1000;
+
+    /// <summary>About what an event takes in memory beside its texts, and a partition beside its topic's name.</summary>
+    private const int EventBytes = 300;
+    private const int PartitionBytes = 16;
+
+    /// <summary>Anybody who reaches the port can have a connection closed: such events get so little room that they wash nothing else away.</summary>
+    private readonly LogGate _clients = new(clock, TimeSpan.FromMinutes(1), linesMax: 60, addressLinesMax: 20);
+
+    public NodeId Node => node;
+
+    public TimeProvider Clock => clock;
+
+    /// <summary>Bytes of the events that are on their way to the writer.</summary>
+    public Backlog Waiting { get; } = new(16 * ByteSizes.MiB);
+
+    /// <summary>A duration as a sentence has it: <c>45 s</c>, <c>0.3 s</c>.</summary>
+    public static string Seconds(TimeSpan time) => time.TotalSeconds switch
+    {
+        >= 10 and var many => string.Create(CultureInfo.InvariantCulture, $"{many:0} s"),
+        >= 1 and var few => string.Create(CultureInfo.InvariantCulture, $"{few:0.#} s"),
+        var part => string.Create(CultureInfo.InvariantCulture, $"{part:0.###} s"),
+    };
+
+    /// <summary><c>10.0.0.7</c> of <c>10.0.0.7:51234</c>, <c>::1</c> of <c>[::1]:51234</c>.</summary>
+    public static string AddressOf(string endPoint) => endPoint.LastIndexOf(':') is > 0 and var colon ? endPoint[..colon].Trim('[', ']') : endPoint;
+
+    /// <summary>What a client has said, short enough to leave room for the rest of a sentence.</summary>
+    [return: System.Diagnostics.CodeAnalysis.NotNullIfNotNull(nameof(name))]
+    public static string? Short(string? name) => Printable(name, NameLettersMax);
+
+    public void Add(CausalEvent told)
+    {
+        told = Dated(told);
+        var bytes = EventBytes + (2L * (told.What.Length + told.Cause.Length)) + told.Partitions.Sum(partition => PartitionBytes + (long)partition.Topic.Length);
+        if (Waiting.TryAdd(bytes))
+        {
+            writer.Tell(new WriteEvent(told, bytes), ActorRefs.NoSender);
+        }
+    }
+
+    /// <summary>For what happens to a connection. Clients try again: the same, whatever the numbers in it, is taken down once a minute.</summary>
+    public void AddOfClient(CausalEvent told)
+    {
+        var subject = string.Concat($"{told.Kind} {Short(told.Client)} {Short(told.Cause)}".Where(letter => !char.IsAsciiDigit(letter)));
+        if (_clients.TryPass(out _, told.Address, subject: (told.Address, Short(told.Client), subject)))
+        {
+            Add(told);
+        }
+    }
+
+    /// <summary>With time and reporter, and with texts that are bounded and fit one line.</summary>
+    public CausalEvent Dated(CausalEvent told) => told with
+    {
+        Time = clock.GetUtcNow(),
+        Reporter = node.Value,
+        What = Printable(told.What, TextLettersMax)!,
+        Cause = Printable(told.Cause, TextLettersMax)!,
+        Group = Short(told.Group),
+        Member = Short(told.Member),
+        Client = Short(told.Client),
+        User = Short(told.User),
+        TransactionalId = Short(told.TransactionalId),
+    };
+
+    private static string? Printable(string? text, int lettersMax) => text is null || (text.Length <= lettersMax && !text.Any(char.IsControl))
+        ? text
+        : string.Concat(text.Take(lettersMax).Select(letter => char.IsControl(letter) ? '?' : letter)) + (text.Length > lettersMax ? "…" : "");
+}
+
+/// <summary>Command to an <see cref="EventWriterActor"/>.</summary>
+/// <param name="Bytes">What it counts for in <see cref="EventTrail.Waiting"/>.</param>
+internal sealed record WriteEvent(CausalEvent Event, long Bytes);

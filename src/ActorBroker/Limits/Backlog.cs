@@ -1,0 +1,34 @@
+namespace ActorBroker.Limits;
+
+/// <summary>Bounds what waits in an actor's mailbox, for senders who must not wait themselves: what finds no room is counted, and not sent.</summary>
+/// <remarks>Any thread.</remarks>
+/// <param name="max">In whatever unit its users weigh messages.</param>
+internal sealed class Backlog(long max)
+{
+    private long _waiting;
+    private long _missing;
+
+    /// <summary>What waits now.</summary>
+    public long Count => Volatile.Read(ref _waiting);
+
+    /// <returns>False: there is no room, and it counts as missing.</returns>
+    public bool TryAdd(long weight = 1)
+    {
+        if (Interlocked.Add(ref _waiting, weight) <= max)
+        {
+            return true;
+        }
+
+        Remove(weight);
+        Miss(1);
+        return false;
+    }
+
+    public void Remove(long weight = 1) => Interlocked.Add(ref _waiting, -weight);
+
+    /// <summary>Messages were left out for another reason.</summary>
+    public void Miss(long count) => Interlocked.Add(ref _missing, count);
+
+    /// <summary>How many were left out since the last call.</summary>
+    public long TakeMissing() => Interlocked.Exchange(ref _missing, 0);
+}

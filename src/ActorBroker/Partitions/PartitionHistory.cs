@@ -1,0 +1,59 @@
+using ActorBroker.Cluster;
+using ActorBroker.History;
+using ActorBroker.Messages;
+using ActorBroker.Replication;
+using ActorBroker.Topics;
+
+namespace ActorBroker.Partitions;
+
+/// <summary>What a replica knows of how it has come to lead.</summary>
+/// <param name="Former">Whom it knew as the leader last; <see cref="NodeId.None"/>: nobody since it was started.</param>
+/// <param name="IsHandedOver">That one has told it to stand.</param>
+/// <param name="Peers">Whom it reaches.</param>
+internal sealed record Succession(NodeId Former, bool IsHandedOver, PeersSeen Peers);
+
+/// <summary>Takes down what this node's partitions tell it: the replica knows how it was elected, the image why somebody wanted that.</summary>
+internal static class PartitionHistory
+{
+    private const string Partitions = CausalEvent.PartitionsMark;
+
+    /// <summary>Nothing, where a partition has one replica, or is led as it was created.</summary>
+    /// <param name="image">Does not know of the election yet.</param>
+    public static void AddElection(this EventTrail trail, LeaderElected elected, ClusterImage image)
+    {
+        if (elected.Succession is not { } succession || elected.Partition.Topic == TopicNames.ClusterEvents
+            || image.Topic(elected.TopicId)?.Partition(elected.Partition.Partition) is not { } partition || partition.Epoch >= elected.Epoch)
+        {
+            return;
+        }
+
+        var (leader, former) = (elected.Leader, succession.Former == NodeId.None ? partition.Leader : succession.Former);
+        var isAnother = former != leader && former != NodeId.None;
+        var cause = !isAnother ? succession.Former == leader ? "it had lost touch with most replicas, and was elected again" : "its replica was started anew, and was elected"
+            : succession.IsHandedOver ? $"node {former} handed over, {WhyHandedOver(image, partition, former, leader)}"
+            : succession.Peers.Sessions.GetValueOrDefault(former.Value) == PeerSession.None ? $"the connection to node {former}, which led before, was lost"
+            : $"node {former}, which led before, was not heard as the leader for a second";
+        trail.Add(new CausalEvent(EventKinds.Election, $"node {leader} took the lead of {Partitions}", cause)
+        {
+            Partitions = [elected.Partition],
+            Nodes = isAnother ? [leader.Value, former.Value] : [leader.Value],
+            Epoch = elected.Epoch.Value,
+        });
+    }
+
+    public static void AddFence(this EventTrail trail, PartitionFenced fenced) => trail.Add(
+        new CausalEvent(EventKinds.Fence, $"node {trail.Node} fenced {Partitions} against {(fenced.IsReadable ? "producers" : "all clients")}", fenced.Reason)
+        {
+            Partitions = [fenced.Partition],
+            Nodes = [trail.Node.Value],
+        });
+
+    private static string WhyHandedOver(ClusterImage image, PartitionImage partition, NodeId former, NodeId leader) => image.Nodes.GetValueOrDefault(former) switch
+    {
+        { IsLeaving: true } => "as it is being stopped",
+        { IsDrained: true } => "as it is drained",
+        _ when partition.Move?.From == former => "as its replica moves away",
+        _ when image.PreferredLeaderOf(partition) == leader => $"as node {leader} is the preferred leader, and in sync",
+        _ => "as a node does that stops, or is short of disk",
+    };
+}

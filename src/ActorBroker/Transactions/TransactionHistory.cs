@@ -1,0 +1,39 @@
+using ActorBroker.History;
+using ActorBroker.Messages;
+
+namespace ActorBroker.Transactions;
+
+/// <summary>Takes down what a coordinator does to a producer that has not asked for it.</summary>
+internal static class TransactionHistory
+{
+    /// <param name="state">Of the open transaction.</param>
+    public static void AddTimeout(this EventTrail trail, string id, TransactionState state) =>
+        trail.Add(Aborted(id, state, $"it was open for longer than {EventTrail.Seconds(state.Timeout)} (transaction.timeout.ms)"));
+
+    /// <summary>A producer's beginning is stored.</summary>
+    /// <param name="before">As the transactional id was.</param>
+    public static void AddBegun(this EventTrail trail, BeginProducer command, TransactionState before)
+    {
+        if (!before.IsKnown || command.ProducerId >= 0)
+        {
+            return;    // the first one, or the same one that has asked for another epoch
+        }
+
+        var address = EventTrail.AddressOf(command.ClientHost);
+        var cause = $"client {EventTrail.Short(command.ClientId)} at {address} began with the same transactional id";
+        var told = before.Status == TransactionStatus.Ongoing
+            ? Aborted(command.TransactionalId, before, cause)
+            : new CausalEvent(EventKinds.Fence, $"the coordinator fenced earlier producers of {EventTrail.Short(command.TransactionalId)}", cause);
+        trail.Add(told with { TransactionalId = command.TransactionalId, Epoch = before.Epoch, Client = command.ClientId, Address = address });
+    }
+
+    private static CausalEvent Aborted(string id, TransactionState state, string cause) => new(
+        EventKinds.TransactionAborted,
+        $"the coordinator aborted the transaction of {EventTrail.Short(id)}{(state.Partitions.Count > 0 ? $" in {CausalEvent.PartitionsMark}" : "")}",
+        cause)
+    {
+        TransactionalId = id,
+        Epoch = state.Epoch,
+        Partitions = [.. state.Partitions],
+    };
+}

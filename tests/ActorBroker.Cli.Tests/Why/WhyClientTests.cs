@@ -1,0 +1,158 @@
+using ActorBroker.Cli.Tests.Support;
+using ActorBroker.Client;
+using ActorBroker.Kafka;
+using ActorBroker.Kafka.Messages;
+using ActorBroker.Messages;
+using ActorBroker.Tests.Support;
+
+namespace ActorBroker.Cli.Tests.Why;
+
+/// <summary>Clients are cut off, refused, throttled and fenced, disks fail, and <c>why</c> tells of it; to those who may know.</summary>
+public sealed class WhyClientTests(WhyNode fixture) : IClassFixture<WhyNode>
+{
+    private BrokerNode Node => fixture.Node;
+
+    [Fact]
+    public async Task A_client_is_refused_and_cut_off_and_each_is_told_once_however_often_it_tries()
+    {
+        for (var attempt = 0; attempt < 3; attempt++)
+        {
+            await using var client = await WhyNode.ConnectAsync(Node, "forger");
+            await client.AskAsync<ProduceResponse>(KafkaRequests.Produce(CausalEvent.Topic, 0, KafkaRequests.Batch("all is well")), 9);
+            await client.Stream.WriteAsync(new byte[] { 0x7f, 0, 0, 0, 0, 0, 0, 0 });
+            await client.ExpectClosedAsync();
+        }
+
+        var lines = await Node.ExpectAsync(
+            "client forger",
+            "node 1 refused Produce to client forger at 127.0.0.1: __cluster_events is the broker's own topic",
+            "node 1 closed the connection of client forger at 127.0.0.1: a request of # bytes; the limit is …");
+        Assert.Equal(2, lines.Length);
+        await Node.ExpectAsync("client 127.0.0.1", "node 1 closed the connection of client forger at 127.0.0.1: …");
+    }
+
+    [Fact]
+    public async Task A_client_above_its_quota_has_to_wait()
+    {
+        using var admin = new BrokerAdmin(Node.Bootstrap);
+        await admin.AlterQuotaAsync([new QuotaEntity("client-id", "etl")], new Dictionary<string, double> { ["producer_byte_rate"] = 1000 });
+        await using var client = await WhyNode.ConnectAsync(Node, "etl");
+        await client.AskAsync<ProduceResponse>(KafkaRequests.Produce("orders", 0, KafkaRequests.Batch(new string('x', 100_000))), 9);
+
+        await Node.ExpectAsync("client etl", "node 1 had client etl at 127.0.0.1 wait for # s: it exceeds the quota producer_byte_rate = 1000 of client-id etl");
+    }
+
+    [Fact]
+    public async Task Transactions_are_aborted_by_a_successor_and_by_time()
+    {
+        await using var first = await WhyNode.ConnectAsync(Node, "pay-a");
+        await using var second = await WhyNode.ConnectAsync(Node, "pay-b");
+        await Eventually.TrueAsync(async () => (await first.AskAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { Key = "pay", KeyType = 1 }, 2)).ErrorCode == 0);
+        await OpenAsync(first, timeoutMs: 600_000, partition: 0);
+        await OpenAsync(second, timeoutMs: 200, partition: 1);
+
+        await Node.ExpectAsync(
+            "client pay",
+            "the coordinator aborted the transaction of pay in orders-0: client pay-b at 127.0.0.1 began with the same transactional id",
+            "the coordinator fenced earlier producers of pay: client pay-b at 127.0.0.1 began with the same transactional id",
+            "the coordinator aborted the transaction of pay in orders-1: it was open for longer than 0.2 s (transaction.timeout.ms)");
+
+        static async Task OpenAsync(KafkaClient client, int timeoutMs, int partition)
+        {
+            var producer = await Eventually.GetAsync(
+                () => client.AskAsync<InitProducerIdResponse>(new InitProducerIdRequest { TransactionalId = "pay", TransactionTimeoutMs = timeoutMs }, 4), begun => begun.ErrorCode == 0);
+            await client.AskAsync<AddPartitionsToTxnResponse>(new AddPartitionsToTxnRequest
+            {
+                V3AndBelowTransactionalId = "pay",
+                V3AndBelowProducerId = producer.ProducerId,
+                V3AndBelowProducerEpoch = producer.ProducerEpoch,
+                V3AndBelowTopics = [new() { Name = "orders", Partitions = [partition] }],
+            }, 3);
+        }
+    }
+
+    [Fact]
+    public async Task A_partition_whose_disk_fails_is_fenced()
+    {
+        await using var client = await KafkaClient.ConnectAsync(Node);
+        await client.CreateTopicAsync("fragile");
+        await client.ProduceAsync("fragile", 0, "kept");
+        fixture.Files.Broken = "fragile";
+        Assert.Equal(ErrorCode.KafkaStorageError, (ErrorCode)(await client.ProduceBatchAsync("fragile", 0, KafkaRequests.Batch("lost"))).ErrorCode);
+
+        await Node.ExpectAsync("partition fragile-0", "node 1 fenced fragile-0 against producers: …");
+    }
+
+    [Fact]
+    public async Task That_the_disk_was_full_is_written_when_there_is_room_again()
+    {
+        fixture.Files.Room = (100L << 30, 1 << 20);
+        await Eventually.TrueAsync(() => Node.Health().Disk is not null);
+        fixture.Files.Room = (100L << 30, 50L << 30);
+
+        await Node.ExpectAsync("node 1", "node 1 refuses producers: its disk has 1 MB left, and 1 GB is the least", "node 1 serves producers again: its disk has 50 GB left");
+    }
+
+    [Fact]
+    public async Task The_topic_is_the_brokers_own_and_bounded()
+    {
+        await using var client = await WhyNode.ConnectAsync(Node, "curious");
+        await client.AskAsync<ProduceResponse>(KafkaRequests.Produce("orders", 0, []), 9);
+        await Node.ExpectAsync("client curious", "node 1 refused …");
+        using var admin = new BrokerAdmin(Node.Bootstrap);
+
+        Assert.DoesNotContain(CausalEvent.Topic, (await Node.RunAsync("topics list")).Ok().Output, StringComparison.Ordinal);
+        (await Node.RunAsync($"topics delete {CausalEvent.Topic}")).FailedWith(1);
+        Assert.Contains("stays delete", (await Node.RunAsync($"topics alter {CausalEvent.Topic} --config cleanup.policy=compact")).FailedWith(1).Error, StringComparison.Ordinal);
+        (await Node.RunAsync($"topics alter {CausalEvent.Topic} --config retention.ms=86400000")).Ok();
+        Assert.Matches(@"cleanup\.policy\W+delete[^$]*retention\.bytes\W+33554432", (await Node.RunAsync($"topics describe {CausalEvent.Topic}")).Ok().Output);
+    }
+
+    [Fact]
+    public async Task It_takes_a_right_on_the_cluster_to_read_the_history_and_a_filter_leaves_others_what_is_theirs()
+    {
+        var hash = (await CliRun.WithInputAsync("secret\n", "users", "hash")).Ok().Output.Trim();
+        await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions
+        {
+            Set =
+            [
+                "broker.events.enabled=on", "broker.security.authorization=on", "broker.kafka.listeners.closed={ host = \"127.0.0.1\", protocol = sasl_plaintext }",
+                $"broker.security.administrators.root={hash}", "broker.groups.offsets-partitions=1", "akka.loglevel=OFF",
+            ],
+        });
+        using var root = new BrokerAdmin(new AdminOptions([$"127.0.0.1:{node.Advertised[1].Port}"])
+        {
+            Security = new ClientSecurity { Mechanism = "SCRAM-SHA-256", User = "root", Password = "secret" },
+        });
+        await root.CreateTopicAsync(new NewTopic("orders"));
+        await root.AddAccessAsync([Rule(ResourceKind.Topic, AccessRule.Everything, AccessOperation.Read), Rule(ResourceKind.Group, AccessRule.Everything, AccessOperation.Read)]);
+        await WhyNode.AwaitCoordinatorsAsync(node);
+        using var member = await NewMember.ConnectAsync(node, "billing", "alice");
+        await member.AwaitAsync(1);
+        await Eventually.GetAsync(() => root.ReadEventsAsync(), events => events.Count == 3);
+
+        Assert.Contains("TOPIC_AUTHORIZATION_FAILED", (await node.WhyAsync("group billing")).FailedWith(1).Error, StringComparison.Ordinal);
+        await root.AddAccessAsync([Rule(ResourceKind.Cluster, AccessRule.ClusterName, AccessOperation.Describe)]);
+        await node.ExpectAsync("", "billing gave orders-0 to member alice: member alice joined", "node 1 refused Fetch to client actorbroker at 127.0.0.1: …");
+
+        Assert.Equal([EventKinds.MemberJoined, EventKinds.Rebalance, EventKinds.PartitionsAssigned], await KindsForAsync("billing", "orders"));
+        Assert.Equal([EventKinds.MemberJoined, EventKinds.Rebalance], await KindsForAsync("billing"));
+        Assert.Empty(await KindsForAsync("orders"));
+        Assert.Equal([EventKinds.Refusal], (await KindsForAsync(AccessRule.ClusterName)).Distinct());
+
+        static AccessRule Rule(ResourceKind kind, string name, AccessOperation operation) => new(kind, name, false, "User:ANONYMOUS", AccessRule.Everything, operation, true);
+
+        async Task<IEnumerable<string>> KindsForAsync(params string[] names) =>
+            (await root.ReadEventsAsync(new EventFilter { MayDescribe = (_, name) => names.Contains(name) })).Select(told => told.Kind);
+    }
+
+    [Fact]
+    public async Task An_idle_connection_is_closed()
+    {
+        await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { Set = ["broker.events.enabled=on", "broker.kafka.idle-timeout=1s"] });
+        await using var client = await KafkaClient.ConnectAsync(node);
+        await client.ExpectClosedAsync();
+
+        await node.ExpectAsync("node 1", "node 1 closed the connection of a client at 127.0.0.1: it was idle for 1 s (broker.kafka.idle-timeout)");
+    }
+}

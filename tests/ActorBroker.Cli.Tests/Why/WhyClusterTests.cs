@@ -1,0 +1,144 @@
+using ActorBroker.Client;
+using ActorBroker.Messages;
+using ActorBroker.Tests.Support;
+
+namespace ActorBroker.Cli.Tests.Why;
+
+/// <summary>Partitions move, nodes are drained, stopped and lost, and <c>why</c> tells of it.</summary>
+public sealed class WhyClusterTests : IAsyncLifetime, IDisposable
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    private readonly Support.TemporaryFolder _folder = new();
+    private readonly Dictionary<int, BrokerNode> _nodes = [];
+    private readonly Dictionary<int, FailingFiles> _files = [];
+    private BrokerAdmin _admin = null!;
+
+    private BrokerNode First => _nodes[1];
+
+    public async Task InitializeAsync()
+    {
+        await StartAsync(1);
+        await Task.WhenAll(StartAsync(2), StartAsync(3));
+        _admin = new BrokerAdmin(new AdminOptions([First.Bootstrap]) { RequestTimeout = Patience });
+        await Eventually.TrueAsync(async () => (await _admin.DescribeQuorumAsync()).Members.Count(member => member.IsVoter) == 3, Patience);
+    }
+
+    public async Task DisposeAsync()
+    {
+        await Task.WhenAll(_nodes.Values.Select(node => node.System.Terminate()));
+        await Task.WhenAll(_nodes.Values.Select(node => node.StopAsync()));
+    }
+
+    public void Dispose()
+    {
+        _admin.Dispose();
+        _folder.Dispose();
+    }
+
+    [Fact]
+    public async Task Moves_and_handovers_are_told_with_who_wanted_them()
+    {
+        await PlaceAsync("orders", 2, 3, 1);
+        await PlaceAsync("single", 2);
+        await PlaceAsync("single", 3);
+        await First.ExpectAsync(
+            "partition single-0",
+            "the cluster began moving single-0 from node 2 to node 3: somebody wants the replicas on node 3",
+            "the cluster finished moving single-0 from node 2 to node 3: node 3 has caught up");
+        await First.ExpectAsync("partition single-0", "node 3 took the lead of single-0: node 2 handed over, …");
+
+        await _admin.DrainNodeAsync(new NodeId(2));
+        await First.ExpectAsync("node 2", "node 2 is drained: somebody has asked for that", "node 3 took the lead of orders-0: node 2 handed over, as it is drained");
+        await _admin.DrainNodeAsync(new NodeId(2), isDraining: false);
+        await PreferAsync("orders", 2);
+        await First.ExpectAsync(
+            "node 2", "node 2 is used again: somebody has asked for that", "node 2 took the lead of orders-0: node 3 handed over, as node 2 is the preferred leader, and in sync");
+
+        // A disk that takes nothing: a copy that comes never has all, and one that is there falls behind.
+        _files[2].Broken = "single";
+        await WriteAsync("single", 3);
+        await _admin.MovePartitionsAsync([new TopicPartition("single", 0)], [new NodeId(2)]);
+        await First.ExpectAsync("topic single", "the cluster began moving single-0 from node 3 to node 2: somebody wants the replicas on node 2");
+        await _admin.CancelMovesAsync([new TopicPartition("single", 0)]);
+        await First.ExpectAsync("topic single", "the cluster gave up moving single-0 from node 3 to node 2: it was taken back");
+        _files[3].Broken = "orders";
+        await WriteAsync("orders", 2);
+        await First.ExpectAsync("partition orders-0", "node 3 fenced orders-0 against …", "node 3 fell out of sync in orders-0: it was silent, or behind node 2, which leads, for 5 s");
+
+        await _nodes[3].StopAsync();
+        await First.ExpectAsync("node 3", "node 3 is offline: it was stopped", "nobody leads single-0: node 3 is offline, and too few replicas are left to elect a leader");
+        await StartAsync(3);
+        await First.ExpectAsync("node 3", "node 3 is back: it was started again", "node 3 is in sync again in orders-0: it has caught up with node 2");
+        await _nodes[2].StopAsync();
+        await First.ExpectAsync("partition orders-0", "node # took the lead of orders-0: node 2 handed over, as it is being stopped");
+    }
+
+    [Fact]
+    public async Task The_death_of_the_node_that_led_the_history_is_in_the_history()
+    {
+        await PlaceAsync("orders", 3, 1, 2);
+        await PlaceAsync("single", 3);
+        await _admin.DrainNodeAsync(new NodeId(2));
+        await _admin.DrainNodeAsync(new NodeId(2), isDraining: false);
+        await First.ExpectAsync("node 2", "node 2 is drained: …", "node 2 is used again: …");
+        await PlaceAsync(CausalEvent.Topic, 3, 1, 2);
+
+        await _nodes[3].System.Terminate();
+
+        await First.ExpectAsync("partition orders-0", "node # took the lead of orders-0: …node 3, which led before, was …");
+        await First.ExpectAsync("", "node 2 is drained: …", "node 3 is offline: node #, which leads the metadata, cannot reach it", "nobody leads single-0: …");
+        await _admin.RemoveNodeAsync(new NodeId(3), mayLoseData: true);
+        await First.ExpectAsync(
+            "",
+            "node 3 is given up: somebody has removed it from the cluster",
+            "node # begins single-0 anew, empty: somebody has given up the replicas that cannot be reached, and what only these had");
+        await First.ExpectAsync("topic orders", "the cluster began removing orders-0 from node 3: node 3 is given up");
+    }
+
+    private async Task StartAsync(int id)
+    {
+        var files = new FailingFiles();
+        var node = await BrokerNode.StartAsync(new BrokerNodeOptions
+        {
+            NodeId = id,
+            DataFolder = _folder[$"node-{id}"],
+            Files = files,
+            Seeds = id == 1 ? [] : [First.AkkaAddress],
+            Set = ["broker.events.enabled=on", "akka.loglevel=OFF"],
+        });
+        lock (_nodes)
+        {
+            (_nodes[id], _files[id]) = (node, files);
+        }
+    }
+
+    /// <summary>Until the topic's partition is there, and led by the first of them. It is made if there is none.</summary>
+    private async Task PlaceAsync(string topic, params int[] nodes)
+    {
+        NodeId[] replicas = [.. nodes.Select(node => new NodeId(node))];
+        if (await _admin.FindTopicAsync(topic) is null)
+        {
+            await _admin.CreateTopicAsync(new NewTopic(topic, 1, nodes.Length));
+        }
+
+        await _admin.MovePartitionsAsync([new TopicPartition(topic, 0)], replicas);
+        await Eventually.TrueAsync(
+            async () => (await _admin.FindTopicAsync(topic))!.Partitions[0].Replicas.SequenceEqual(replicas) && (await _admin.ListMovesAsync()).Count == 0, Patience);
+        await PreferAsync(topic, nodes[0]);
+    }
+
+    /// <summary>By itself a leader gives way to the preferred one only after half a minute.</summary>
+    private Task PreferAsync(string topic, int leader) => Eventually.TrueAsync(
+        async () =>
+        {
+            await _admin.ElectLeadersAsync([new TopicPartition(topic, 0)]);
+            return (await _admin.FindTopicAsync(topic))!.Partitions[0].Leader.Value == leader;
+        },
+        Patience);
+
+    private async Task WriteAsync(string topic, int leader)
+    {
+        await using var client = await KafkaClient.ConnectAsync(_nodes[leader]);
+        await Eventually.TrueAsync(async () => (await client.ProduceBatchAsync(topic, 0, KafkaRequests.Batch("a record"))).ErrorCode == 0, Patience);
+    }
+}

@@ -1,0 +1,141 @@
+using ActorBroker.History;
+using ActorBroker.Messages;
+using ActorBroker.Messages.Door;
+using Akka.Actor;
+using Akka.TestKit;
+using Akka.TestKit.Xunit2;
+
+namespace ActorBroker.Tests.History;
+
+/// <summary>The test is the door, and moves the time.</summary>
+public sealed class EventWriterTests : TestKit
+{
+    private readonly EventTrail _trail;
+    private readonly IActorRef _writer;
+    private readonly TestProbe _mailbox;
+
+    public EventWriterTests()
+        : base("""akka { loglevel = OFF, scheduler.implementation = "Akka.TestKit.TestScheduler, Akka.TestKit", test.single-expect-default = 60s }""")
+    {
+        _mailbox = CreateTestProbe();
+        var trail = _trail = new EventTrail(_mailbox, new NodeId(2), new StandingClock());
+        Action<Produce, IActorRef> write = TestActor.Tell;
+        _writer = ActorOfAsTestActorRef<EventWriterActor>(Props.Create(() => new EventWriterActor(trail, write)));
+    }
+
+    [Fact]
+    public void An_event_is_written_again_when_it_is_refused_or_lost_and_the_next_one_waits()
+    {
+        Add([Of("billing"), Of("shipping")]);
+        var first = ExpectMsg<Produce>();
+
+        _writer.Tell(new ProduceFailed(first.Topic, "no leader", IsRetriable: true, first.Correlation));
+        Pass(TimeSpan.FromSeconds(1));
+        Assert.Same(first, ExpectMsg<Produce>());
+        Pass(TimeSpan.FromSeconds(3));
+        Assert.Same(first, ExpectMsg<Produce>());
+        _writer.Tell(new Produced(first.Topic, 0, 0, first.Correlation));
+        _writer.Tell(new Produced(first.Topic, 0, 1, first.Correlation));    // of the one that seemed lost: no answer to the next
+
+        Assert.Equal("shipping", Read(ExpectMsg<Produce>()).Group);
+        Pass(TimeSpan.FromSeconds(3));
+        Assert.Equal("shipping", Read(ExpectMsg<Produce>()).Group);
+    }
+
+    [Fact]
+    public void What_happens_to_many_partitions_at_once_is_few_events()
+    {
+        Add(Enumerable.Range(0, 250).Select(number =>
+            new CausalEvent(EventKinds.Election, $"node 2 took the lead of {CausalEvent.PartitionsMark}", "node 1 is gone") { Partitions = [new("orders", number)], Epoch = 2 }));
+
+        var written = WriteAll();
+
+        Assert.Equal([100, 100, 50], written.Select(told => told.Partitions.Count));
+        Assert.Equal("node 2 took the lead of orders-0, orders-1, orders-2, orders-3, orders-4 and 95 more: node 1 is gone", written[0].Sentence);
+    }
+
+    [Fact]
+    public void A_group_that_never_rests_leaves_room_for_others_and_the_gap_is_told()
+    {
+        Add([.. Enumerable.Repeat(Of("restless"), EventWriterActor.PerMinuteOfOneMax + 7), Of("billing")]);
+
+        var written = WriteAll();
+
+        Assert.Equal(EventWriterActor.PerMinuteOfOneMax, written.Count(told => told.Group == "restless"));
+        Assert.Equal("billing", written[^2].Group);
+        Assert.Equal("node 2 left 7 events out: there were more than it takes down", written[^1].Sentence);
+    }
+
+    [Fact]
+    public void What_a_writer_that_stands_still_is_sent_is_bounded()
+    {
+        var large = Of("billing") with { Partitions = [.. Enumerable.Repeat(new TopicPartition("four", 0), 200_000)] };
+
+        for (var sent = 0; sent < 10; sent++)
+        {
+            _trail.Add(large);
+        }
+
+        Assert.Equal(6, _trail.Waiting.TakeMissing());
+    }
+
+    [Fact]
+    public void One_address_has_few_events_whatever_it_calls_itself()
+    {
+        for (var client = 0; client < 1000; client++)
+        {
+            _trail.AddOfClient(new CausalEvent(EventKinds.Disconnect, "closed", "noise") { Address = "10.0.0.7", Client = $"client-{client}" });
+        }
+
+        _trail.AddOfClient(new CausalEvent(EventKinds.Disconnect, "closed", "idle") { Address = "10.0.0.8" });
+
+        Assert.Equal("10.0.0.8", ((WriteEvent)_mailbox.ReceiveN(21).Last()).Event.Address);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("null")]
+    [InlineData("""{"kind":"node"}""")]
+    [InlineData("""{"kind":"node","what":null,"cause":"c"}""")]
+    public void What_is_no_event_is_read_as_none(string json) => Assert.Null(CausalEvent.FromJson(System.Text.Encoding.UTF8.GetBytes(json)));
+
+    [Fact]
+    public void An_event_of_a_later_version_is_read() =>
+        Assert.Equal("it rained: clouds", CausalEvent.FromJson("""{"kind":"weather","what":"it rained","cause":"clouds","litres":3}"""u8)!.Sentence);
+
+    private static CausalEvent Of(string group) => new(EventKinds.Rebalance, $"{group} began a rebalance", "a member joined") { Group = group };
+
+    private static CausalEvent Read(Produce record) => CausalEvent.FromJson(record.Value!.Value.Span)!;
+
+    private void Add(IEnumerable<CausalEvent> events)
+    {
+        foreach (var told in events)
+        {
+            _trail.Add(told);
+            _writer.Tell(_mailbox.ExpectMsg<WriteEvent>());
+        }
+
+        Pass(TimeSpan.FromMilliseconds(100));
+    }
+
+    private void Pass(TimeSpan time) => ((TestScheduler)Sys.Scheduler).Advance(time);
+
+    /// <summary>The writer works on the test's thread: what it has not sent now, it has not.</summary>
+    private List<CausalEvent> WriteAll()
+    {
+        List<CausalEvent> written = [];
+        while (HasMessages)
+        {
+            var record = ExpectMsg<Produce>();
+            written.Add(Read(record));
+            _writer.Tell(new Produced(record.Topic, 0, written.Count, record.Correlation));
+        }
+
+        return written;
+    }
+
+    private sealed class StandingClock : TimeProvider
+    {
+        public override long GetTimestamp() => 1;
+    }
+}
