@@ -1,6 +1,7 @@
 using System.Net.Http.Json;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using ActorBroker.Client;
 using ActorBroker.Clients.Acceptance.Programs;
 using ActorBroker.MultiNode.Support;
 using ActorBroker.Tests.Support;
@@ -8,7 +9,7 @@ using Confluent.Kafka;
 
 namespace ActorBroker.Clients.Acceptance;
 
-/// <summary>Prometheus looks at a node, and knows the alerts that come with the repository.</summary>
+/// <summary>Prometheus looks at a node, and knows the alerts and the dashboard that come with the repository.</summary>
 public sealed class PrometheusTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
@@ -27,17 +28,20 @@ public sealed class PrometheusTests
     }
 
     [SkippableFact]
-    public async Task A_node_tells_every_metric_that_an_alert_looks_at()
+    public async Task A_node_tells_every_metric_that_an_alert_looks_at_and_every_query_of_the_dashboard_finds_something()
     {
         await ClientPrograms.Prometheus.RequireAsync();
         await using var node = await NodeProcess.StartAsync();
         await node.CreateTopicAsync("orders", 2);
         await ProduceAndCommitAsync(node.Broker);
+        await using var second = await NodeProcess.JoinAsync(node, 2);
+        using var admin = new BrokerAdmin(node.Broker);
+        await admin.CreateTopicAsync(new NewTopic("replicated", 1, ReplicationFactor: 2));
         using var folder = new TemporaryFolder();
         var port = FreePorts.Take();
         await File.WriteAllTextAsync(Path.Combine(folder.Path, "prometheus.yml"), $$"""
             global: { scrape_interval: 1s }
-            scrape_configs: [{ job_name: actorbroker, static_configs: [{ targets: ["127.0.0.1:{{node.HttpPort}}"] }] }]
+            scrape_configs: [{ job_name: actorbroker, static_configs: [{ targets: ["127.0.0.1:{{node.HttpPort}}", "127.0.0.1:{{second.HttpPort}}"] }] }]
             """);
         await using var prometheus = ChildProcess.Start("prometheus", ["--config.file=prometheus.yml", "--storage.tsdb.path=data", $"--web.listen-address=127.0.0.1:{port}"], workingFolder: folder.Path);
         using var http = new HttpClient();
@@ -47,6 +51,39 @@ public sealed class PrometheusTests
             .Where(name => !name.StartsWith("actorbroker_connector_", StringComparison.Ordinal)).ToArray();    // HostedWorkerTests has a connector
         Assert.NotEmpty(wanted);
         await Eventually.GetAsync(async () => wanted.Except(await KnownAsync(http, port)).ToArray(), missing => missing.Length == 0, Patience);
+
+        var (queries, variables) = await DashboardAsync();
+        Assert.True(queries.Length > 20);
+        foreach (var query in queries)
+        {
+            await Eventually.GetAsync(() => ResultsAsync(http, port, query), results => results.Length > 0, Patience, query);
+        }
+
+        foreach (var (series, label) in variables)
+        {
+            Assert.True((await ResultsAsync(http, port, series))[0].GetProperty("metric").TryGetProperty(label, out _), $"{series} has no label {label}");
+        }
+    }
+
+    /// <summary>The queries of its panels, and the series and labels that its variables are made of; filled in as Grafana does where all is chosen.</summary>
+    private static async Task<(string[] Queries, (string Series, string Label)[] Variables)> DashboardAsync()
+    {
+        var text = await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "grafana", "actorbroker.json"));
+        text = Regex.Replace(text, @"\$(job|__rate_interval|instance|topic|group)\b", name => name.Value switch { "$job" => "actorbroker", "$__rate_interval" => "1m", _ => ".*" });
+        using var dashboard = JsonDocument.Parse(text);
+        var targets = dashboard.RootElement.GetProperty("panels").EnumerateArray()
+            .Where(panel => panel.GetProperty("type").GetString() != "row").SelectMany(panel => panel.GetProperty("targets").EnumerateArray());
+        var variables = dashboard.RootElement.GetProperty("templating").GetProperty("list").EnumerateArray()
+            .Where(variable => variable.GetProperty("type").GetString() == "query")
+            .Select(variable => Regex.Match(variable.GetProperty("query").GetString()!, @"^label_values\((.+), (\w+)\)$"));
+        return ([.. targets.Select(target => target.GetProperty("expr").GetString()!)], [.. variables.Select(parts => (parts.Groups[1].Value, parts.Groups[2].Value))]);
+    }
+
+    /// <exception cref="HttpRequestException">It is no query.</exception>
+    private static async Task<JsonElement[]> ResultsAsync(HttpClient http, int port, string query)
+    {
+        var answer = await http.GetFromJsonAsync<JsonElement>(new Uri($"http://127.0.0.1:{port}/api/v1/query?query={Uri.EscapeDataString(query)}"));
+        return [.. answer.GetProperty("data").GetProperty("result").EnumerateArray()];
     }
 
     private static async Task ProduceAndCommitAsync(string broker)
