@@ -29,12 +29,14 @@ internal static class NodeHost
         try
         {
             ConnectSettings? connect = null;
+            TraceSettings? traces = null;
             options = options with
             {
-                ReadMore = config => connect = ConnectSettings.Read(config),
+                ReadMore = config => (connect, traces) = (ConnectSettings.Read(config), TraceSettings.Read(config)),
                 Prepare = async settings => health = await HealthEndpoint.StartAsync(settings).ConfigureAwait(false),
             };
             var node = await BrokerNode.StartAsync(options, end.Token).ConfigureAwait(false);
+            using var export = traces is null ? null : TraceExport.Start(traces, node);
             var wasExpelled = false;
             await using (node.ConfigureAwait(false))
             {

@@ -29,6 +29,9 @@ public sealed class BrokerNode : IAsyncDisposable
     /// <summary>Name of the <see cref="System.Diagnostics.Metrics.Meter"/> that has the node's metrics, for an application's own OpenTelemetry: <c>AddMeter(BrokerNode.MeterName)</c>.</summary>
     public const string MeterName = BrokerMeter.Name;
 
+    /// <summary>Name of the <see cref="System.Diagnostics.ActivitySource"/> that has the spans of traced records, for the same: <c>AddSource(BrokerNode.ActivitySourceName)</c>.</summary>
+    public const string ActivitySourceName = RecordTraces.Name;
+
     private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromMinutes(1);
     private readonly DataFolder _data;

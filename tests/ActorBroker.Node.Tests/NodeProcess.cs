@@ -40,6 +40,9 @@ internal sealed class NodeProcess : IDisposable
         }
     }
 
+    /// <summary>Whether it has loaded an assembly with this in its name; null: the system does not tell.</summary>
+    public bool? HasLoaded(string name) => OperatingSystem.IsLinux() ? File.ReadAllText($"/proc/{_process.Id}/maps").Contains(name, StringComparison.Ordinal) : null;
+
     /// <summary>Starts the program; the arguments may say {folder} for a new empty folder.</summary>
     public static NodeProcess Start(params string[] arguments) => StartIn(Directory.CreateTempSubdirectory("actorbroker-node-").FullName, arguments);
 

@@ -19,6 +19,7 @@ public sealed class NodeProgramTests
         var health = await http.GetStringAsync(new Uri($"http://{ready["http"]}/health"));
         Assert.Contains("\"ok\"", health, StringComparison.Ordinal);
         Assert.Contains(ready["kafka"], health, StringComparison.Ordinal);
+        Assert.NotEqual(true, node.HasLoaded("OpenTelemetry"));    // nobody wants traces
 
         node.Signal(signal);
         Assert.Equal((0, ""), await node.EndAsync());

@@ -19,6 +19,7 @@ internal sealed class TaskScope(Topology topology, int partition, Func<StoreNode
     private readonly Dictionary<object, object> _opened = [];
     private (int Written, int Flowing, long TimeMs) _before;
     private int _sent;
+    private RecordTrace? _trace;
 
     /// <summary>While time moves: from where, and to which operators it has come, by how long their events are held.</summary>
     private (long FromMs, long HeldMs)? _move;
@@ -49,7 +50,15 @@ internal sealed class TaskScope(Topology topology, int partition, Func<StoreNode
     public Sender Self { get; set; }
 
     /// <summary>Where the event in hand is.</summary>
-    public string Operator { get; set; } = "";
+    public string Operator
+    {
+        get;
+        set
+        {
+            field = value;
+            _trace?.Enter(value);
+        }
+    } = "";
 
     /// <summary>Where it has come from. A result that time has brought has its store, and no offset.</summary>
     public (TopicPartition Partition, Offset Offset) InHand { get; set; }
@@ -108,11 +117,11 @@ internal sealed class TaskScope(Topology topology, int partition, Func<StoreNode
     }
 
     public void Write(string topic, byte[]? key, byte[]? value, long timestampMs, IReadOnlyList<RecordHeader> headers) =>
-        Output.Add(new Outgoing(topic, key, value, timestampMs, headers));
+        Output.Add(new Outgoing(topic, key, value, timestampMs, _trace?.PassOn(headers) ?? headers));
 
     /// <summary>To another part, by way of a topic of the topology's own.</summary>
     public void Send(string topic, byte[]? key, byte[]? value, long timestampMs, IReadOnlyList<RecordHeader> headers) =>
-        Send(new Outgoing(topic, key, value, timestampMs, headers), SentUntilMs);
+        Send(new Outgoing(topic, key, value, timestampMs, _trace?.PassOn(headers) ?? headers), SentUntilMs);
 
     /// <param name="timeMs">How far the task was when it had sent all before this one.</param>
     public void Send(in Outgoing record, long timeMs) => Output.Add(_sent++ % SignEvery == 0 ? record with { Headers = Self.Sign(record.Headers, timeMs) } : record);
@@ -145,7 +154,14 @@ internal sealed class TaskScope(Topology topology, int partition, Func<StoreNode
 
         try
         {
-            work(record);
+            if (RecordTrace.Begin(record) is { } trace)
+            {
+                WorkTraced(record, work, trace);
+            }
+            else
+            {
+                work(record);
+            }
         }
         catch (Exception cause) when (cause is not OutOfMemoryException)
         {
@@ -164,6 +180,25 @@ internal sealed class TaskScope(Topology topology, int partition, Func<StoreNode
 
             TakeBack(written, flowing);
             Write(deadLetters, record.Key, record.Value, record.TimestampMs, Explained(record.Headers, cause.Message, cause));
+        }
+    }
+
+    private void WorkTraced(in Arrived record, Action<Arrived> work, RecordTrace trace)
+    {
+        _trace = trace;
+        try
+        {
+            work(record);
+        }
+        catch (Exception cause)
+        {
+            trace.Fail(cause);
+            throw;
+        }
+        finally
+        {
+            _trace = null;
+            trace.Dispose();
         }
     }
 

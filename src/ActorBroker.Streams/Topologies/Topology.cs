@@ -15,6 +15,9 @@ namespace ActorBroker.Streams;
 /// <remarks>Build it on one thread. It can be run several times then, in one process or in many, which share the work.</remarks>
 public sealed partial class Topology
 {
+    /// <summary>Of the <see cref="System.Diagnostics.ActivitySource"/> that has the spans of traced records, for an application's OpenTelemetry: <c>AddSource(Topology.ActivitySourceName)</c>.</summary>
+    public const string ActivitySourceName = "ActorBroker.Streams";
+
     private static readonly MethodInfo WindowedOf = typeof(Topology).GetMethod(nameof(SerdeOfWindowed), BindingFlags.Instance | BindingFlags.NonPublic)!;
     private readonly Dictionary<Type, object> _serdes = [];
     private readonly HashSet<string> _names = new(StringComparer.Ordinal);

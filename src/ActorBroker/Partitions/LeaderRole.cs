@@ -1,5 +1,6 @@
 using ActorBroker.Log;
 using ActorBroker.Messages;
+using ActorBroker.Observability;
 using ActorBroker.Raft;
 using ActorBroker.Replication;
 using ActorBroker.Topics;
@@ -20,6 +21,7 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
     private TransactionStarts? _starts;
     private TopicSettings _topic = topic;
     private ReaderRole? _readers;
+    private TracedAppends? _traced;
     private int _collectedBytes;
     private bool _isStopped;
     private bool _hasReadersElsewhere;
@@ -173,6 +175,7 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
     /// <summary>More may be written, or committed: answers who waited for that.</summary>
     public void Advance()
     {
+        _traced?.Advance(new Offset(replica.DurableEnd), log.Offsets.HighWatermark, Voters);
         _written.Release(new Offset(replica.DurableEnd), log.Offsets.Start, self);
         _committed.Release(Offset.Min(log.Offsets.HighWatermark, new Offset(replica.EndHeldBy(Math.Min(_topic.InSyncMin, Voters)))), log.Offsets.Start, self);
         _readers?.Wake();
@@ -349,6 +352,7 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
             Refuse(command, error, producer);
         }
 
+        _traced?.Fail(error);
         _written.RefuseAll(error, self);
         _committed.RefuseAll(error, self);
     }
@@ -374,6 +378,11 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
 
     private void Collect(BatchLease batch)
     {
+        if (RecordTraces.IsOn)
+        {
+            (_traced ??= new TracedAppends(identity)).Staged(batch);
+        }
+
         _collected.Add(batch);
         _collectedBytes += batch.Length;
         if (_collectedBytes >= _settings.WriteBytesMax)

@@ -5,6 +5,7 @@ using ActorBroker.Delays;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Messages.Door;
+using ActorBroker.Observability;
 using ActorBroker.Partitions;
 using ActorBroker.Security.Access;
 using ActorBroker.Sessions.Handlers;
@@ -373,6 +374,11 @@ internal sealed class DoorActor : ReceiveActor, IWithTimers
         {
             call.Fail($"{call.Place}: {problem}", isRetriable: false, Self);
             return;
+        }
+
+        if (RecordTraces.IsOn && batches is not null)
+        {
+            RecordTraces.Delivered(_node.Node, call.Place, batches.Bytes.Span, call.From, clientId: null, records.Next is { } next ? new Offset(next) : null);
         }
 
         call.Client.Tell(

@@ -3,6 +3,7 @@ using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Log;
 using ActorBroker.Messages;
+using ActorBroker.Observability;
 using ActorBroker.Partitions;
 using ActorBroker.Sessions.Fetching;
 using ActorBroker.Sessions.Rights;
@@ -176,6 +177,7 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
             if (error == ErrorCode.None && !MayRead(topic))
             {
                 error = ErrorCode.TopicAuthorizationFailed;
+                request.TellRefusal($"{request.Login.Rights.User} is not allowed to read topic {topic}");
             }
 
             // Never null records: some clients take null for a broken answer.
@@ -293,6 +295,11 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
             {
                 request.Own(batches, fetched.BytesTaken);
                 part.Answer.Records = batches.Bytes;
+                if (RecordTraces.IsOn)
+                {
+                    RecordTraces.Delivered(request.Node.Node, part.Name, batches.Bytes.Span, new Offset(part.Asked.Wanted.FetchOffset), request.Header.ClientId);
+                }
+
                 foreach (var aborted in fetched.Aborted)
                 {
                     part.Answer.AbortedTransactions!.Add(new() { ProducerId = aborted.ProducerId, FirstOffset = aborted.First.Value });

@@ -1,0 +1,49 @@
+using System.Diagnostics;
+using ActorBroker.Limits;
+using Akka.Event;
+using OpenTelemetry;
+using OpenTelemetry.Exporter;
+using OpenTelemetry.Resources;
+using OpenTelemetry.Trace;
+
+namespace ActorBroker.Node;
+
+/// <summary>Sends a node's spans to an OTLP receiver. The one place that knows OpenTelemetry: a node without traces never loads it.</summary>
+/// <remarks>Spans wait in a bounded queue for a thread of the exporter's own; what finds no room there is dropped.</remarks>
+internal static class TraceExport
+{
+    /// <returns>Sends what waits, and ends.</returns>
+    public static IDisposable Start(TraceSettings settings, BrokerNode node)
+    {
+        var options = new OtlpExporterOptions
+        {
+            Endpoint = settings.Endpoint,
+            Protocol = settings.Protocol == TraceProtocol.Grpc ? OtlpExportProtocol.Grpc : OtlpExportProtocol.HttpProtobuf,
+        };
+        var resource = ResourceBuilder.CreateEmpty().AddService("actorbroker", serviceInstanceId: $"{node.NodeId}").AddTelemetrySdk().AddEnvironmentVariableDetector();
+        return Sdk.CreateTracerProviderBuilder()
+            .AddSource(BrokerNode.ActivitySourceName)
+            .SetResourceBuilder(resource)
+            .SetSampler(new TraceIdRatioBasedSampler(settings.SampleRatio))    // by the trace's id: all nodes choose the same
+            .AddProcessor(new BatchActivityExportProcessor(new TellingExporter(options, node.System.Log), scheduledDelayMilliseconds: 1000))
+            .Build();
+    }
+
+    /// <summary>OpenTelemetry keeps its failures to itself.</summary>
+    private sealed class TellingExporter(OtlpExporterOptions options, ILoggingAdapter log) : OtlpTraceExporter(options)
+    {
+        private readonly LogGate _lines = new(TimeProvider.System, TimeSpan.FromMinutes(1));
+        private readonly string _receiver = options.Endpoint.Authority;
+
+        public override ExportResult Export(in Batch<Activity> activityBatch)
+        {
+            var result = base.Export(activityBatch);
+            if (result == ExportResult.Failure && _lines.TryPass(out var held))
+            {
+                log.Warning("Spans are lost: {0} does not take them. Is an OTLP receiver there, with this protocol (broker.traces)?{1}", _receiver, LogGate.More(held));
+            }
+
+            return result;
+        }
+    }
+}
