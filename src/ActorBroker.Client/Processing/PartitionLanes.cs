@@ -27,7 +27,8 @@ internal sealed class PartitionLanes(TopicPartition partition, Offset readEnd)
     public bool IsClosed { get; set; }
 
     /// <summary>What to commit: the first record that is not done, and what is done behind it.</summary>
-    public ProgressNote Progress() => ProgressNote.Of(
-        ReadEnd,
+    /// <param name="emptyUntil">There is no record from <see cref="ReadEnd"/> to here.</param>
+    public ProgressNote Progress(Offset emptyUntil = default) => ProgressNote.Of(
+        Offset.Max(ReadEnd, emptyUntil),
         Lanes.Values.Select(lane => new OpenKey(lane.Key, lane.First, lane.First == lane.FailedAt ? lane.Failures : 0, lane.DueMs ?? 0)));
 }

@@ -273,9 +273,14 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
         Send(commits).PipeTo(Self, Self, () => new Committed(commits, null), error => new Committed(commits, error));
     }
 
-    private static Dictionary<PartitionLanes, CommittedOffset> CommitsOf(IEnumerable<PartitionLanes> partitions) => partitions
-        .Select(partition => (Of: partition, Note: partition.Progress()))
+    private Dictionary<PartitionLanes, CommittedOffset> CommitsOf(IEnumerable<PartitionLanes> partitions) => partitions
+        .Select(partition => (Of: partition, Note: partition.Progress(PositionOf(partition))))
         .ToDictionary(each => each.Of, each => new CommittedOffset(each.Note.Position, LeaderEpoch.None, each.Note.Write()));
+
+    /// <summary>The consumer's position is behind the records that were taken from it, and also behind offsets that have none: markers, and records that wait.
+    /// In a partition that is being given up it may be behind a record that was dropped here, and says nothing.</summary>
+    private Offset PositionOf(PartitionLanes partition) =>
+        _consumer.Board.Assigned.GetValueOrDefault(partition.Partition) is { IsGone: false, Position: { } position } ? position : Offset.None;
 
     private Task Send(Dictionary<PartitionLanes, CommittedOffset> commits) => _consumer.CommitAsync(commits.ToDictionary(
         each => each.Key.Partition, each => _keepsNotes ? each.Value : each.Value with { Metadata = "" }));

@@ -31,6 +31,20 @@ public sealed class ProcessingTests(RetryNode node)
     }
 
     [Fact]
+    public async Task Offsets_without_a_record_leave_no_lag()
+    {
+        await node.WriteAsync("marked", []);
+        await using var producer = node.Client.CreateProducer<string, string>(new() { TransactionalId = "marked" });
+        await using var transaction = await producer.BeginTransactionAsync();
+        await producer.SendAsync(new("marked", "a", "a1"));
+        await transaction.CommitAsync();
+
+        await using var run = Start(Options("marked"), (_, _) => Task.CompletedTask);
+
+        await node.UntilPositionAsync("marked", 2);
+    }
+
+    [Fact]
     public async Task Without_retries_an_exception_ends_it_before_its_record()
     {
         await node.WriteAsync("thrown", ["a1", "a2", "a3"]);
