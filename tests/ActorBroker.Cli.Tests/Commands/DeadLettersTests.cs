@@ -64,6 +64,24 @@ public sealed class DeadLettersTests(BrokerFixture broker) : IClassFixture<Broke
         Assert.Equal(["0@0"], await IdsAsync("sink"));
     }
 
+    [Fact]
+    public async Task A_groups_retries_are_set_and_shown_and_its_letters_go_back_to_it_alone()
+    {
+        Assert.Contains("has no retries", (await broker.RunAsync("groups", "retry", "billing")).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains("not a list", (await broker.RunAsync("groups", "retry", "billing", "--delays", "soon")).FailedWith(2).Error, StringComparison.Ordinal);
+        (await broker.RunAsync("groups", "retry", "billing", "--delays", "1000,90s")).Ok();
+        (await broker.RunAsync("groups", "retry", "billing", "--attempts", "5", "--backoff", "1.5")).Ok();
+        Assert.Equal(
+            "group billing: retries after 1s,90s, 5 attempts, back-off 1.5; they come in billing.retry, and end in billing.dead-letters\n",
+            (await broker.RunAsync("groups", "retry", "billing")).Ok().Output);
+
+        await WriteAsync("billing.dead-letters", "a:1\n", "no stock", "--header", "dead-letter.group=billing");
+        (await broker.RunAsync("dead-letters", "replay", "billing", "--all")).Ok();
+
+        var again = (await broker.RunAsync("consume", "billing.retry", "--follow", "--count", "1", "--format", "%k %v %h")).Ok().Output;
+        Assert.Equal("a 1 retry.origin=orders-1@17,retry.attempt=1", again);
+    }
+
     private async Task WriteAsync(string topic, string lines, string reason, params string[] more) => (await broker.RunAsync(lines,
     [
         "produce", topic, "--key-separator", ":", .. more, "--header", $"dead-letter.reason={reason}", "--header", "dead-letter.origin=orders-1@17",
