@@ -1,3 +1,4 @@
+using ActorBroker.Cli.Output;
 using Microsoft.Win32.SafeHandles;
 
 namespace ActorBroker.Cli;
@@ -10,13 +11,33 @@ namespace ActorBroker.Cli;
 /// <param name="IsTyped">True when <paramref name="Input"/> is a person's keyboard.</param>
 internal sealed record CliIo(Stream Input, Stream Output, TextWriter Error, bool IsInteractive, TimeProvider Clock, bool IsTyped = false) : IDisposable
 {
-    public static CliIo OfProcess() => new(
-        StandardStream.IsOpen(0) ? Console.OpenStandardInput() : Stream.Null,
-        StandardStream.IsOpen(1) ? OutputOfProcess() : Stream.Null,
-        StandardStream.IsOpen(2) ? Console.Error : TextWriter.Null,
-        !Console.IsErrorRedirected,
-        TimeProvider.System,
-        !Console.IsInputRedirected);
+    /// <summary>Null: <see cref="Output"/> is no terminal that can be drawn on.</summary>
+    public Screen? Screen { get; init; }
+
+    public Palette OutputPalette { get; init; }
+
+    public Palette ErrorPalette { get; init; }
+
+    public static CliIo OfProcess()
+    {
+        var isObeyed = Screen.AreEscapesObeyed(Environment.GetEnvironmentVariable);
+        var isScreen = isObeyed && !Console.IsOutputRedirected;
+        return new(
+            StandardStream.IsOpen(0) ? Console.OpenStandardInput() : Stream.Null,
+            StandardStream.IsOpen(1) ? OutputOfProcess() : Stream.Null,
+            StandardStream.IsOpen(2) ? Console.Error : TextWriter.Null,
+            !Console.IsErrorRedirected,
+            TimeProvider.System,
+            !Console.IsInputRedirected)
+        {
+            Screen = isScreen ? Screen.OfProcess() : null,
+            OutputPalette = Palette.Of(isScreen, Environment.GetEnvironmentVariable),
+            ErrorPalette = Console.IsErrorRedirected ? default : Palette.Of(isObeyed, Environment.GetEnvironmentVariable),
+        };
+    }
+
+    /// <summary>A line for people about something that did not stop the command.</summary>
+    public Task WarnAsync(string text) => Error.WriteLineAsync($"{ErrorPalette.Paint("warning:", Tone.Warning)} {text}");
 
     public void Dispose()
     {

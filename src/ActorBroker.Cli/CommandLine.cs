@@ -3,8 +3,12 @@ using System.CommandLine.Invocation;
 using System.CommandLine.Parsing;
 using ActorBroker.Cli.Administration;
 using ActorBroker.Cli.Commands;
+using ActorBroker.Cli.Completion;
 using ActorBroker.Cli.Connectors;
 using ActorBroker.Cli.DeadLetters;
+using ActorBroker.Cli.Doctor;
+using ActorBroker.Cli.Output;
+using ActorBroker.Cli.Top;
 using ActorBroker.Client;
 
 namespace ActorBroker.Cli;
@@ -23,10 +27,17 @@ internal static class CommandLine
     /// <returns>0 done, 1 failed, 2 called wrongly.</returns>
     public static async Task<int> RunAsync(IReadOnlyList<string> args, CliIo io, CancellationToken cancellationToken = default)
     {
-        var parsed = Root(io).Parse(args.Count == 0 ? ["--help"] : args);
-        var isWrong = parsed.Errors.Count > 0 && parsed.Action is null or ParseErrorAction;
+        var root = Root(io);
         try
         {
+            if (args is [Completer.Name, ..])
+            {
+                await Completer.RunAsync(root, [.. args.Skip(1)], io, cancellationToken);
+                return Ok;
+            }
+
+            var parsed = root.Parse(args.Count == 0 ? ["--help"] : args);
+            var isWrong = parsed.Errors.Count > 0 && parsed.Action is null or ParseErrorAction;
             if (isWrong) throw new UsageException(WhatIsWrong(parsed));
             using var text = new StreamWriter(io.Output, leaveOpen: true);
             var invocation = new InvocationConfiguration { Output = text, Error = io.Error, EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = CleanUpMax };
@@ -38,7 +49,7 @@ internal static class CommandLine
         }
         catch (Exception failure) when (failure is CliException or BrokerException or OperationCanceledException or IOException or UnauthorizedAccessException)
         {
-            await io.Error.WriteLineAsync(failure is OperationCanceledException ? "interrupted" : $"error: {ErrorText.Of(failure)}");
+            await io.Error.WriteLineAsync(failure is OperationCanceledException ? "interrupted" : $"{io.ErrorPalette.Paint("error:", Tone.Bad)} {ErrorText.Of(failure)}");
             return failure is UsageException ? WrongUsage : Failed;
         }
     }
@@ -51,17 +62,7 @@ internal static class CommandLine
             SharedOptions.ClientConfig,
             SharedOptions.Json,
             SharedOptions.Timeout,
-            new Command("topics", "Create, list, describe, change, move and delete topics.")
-            {
-                TopicsCreateCommand.Create(io),
-                TopicsListCommand.Create(io),
-                TopicsDescribeCommand.Create(io),
-                TopicsAlterCommand.Create(io),
-                TopicsAddPartitionsCommand.Create(io),
-                TopicsMoveCommand.Create(io),
-                TopicsElectCommand.Create(io),
-                TopicsDeleteCommand.Create(io),
-            },
+            Topics(io),
             ProduceCommand.Create(io),
             ConsumeCommand.Create(io),
             ConnectCommand.Create(io),
@@ -101,6 +102,9 @@ internal static class CommandLine
                 ClusterDrainCommand.Create(io),
                 ClusterRemoveCommand.Create(io),
             },
+            TopCommand.Create(io),
+            DoctorCommand.Create(io),
+            CompletionCommand.Create(io),
             new Command("bench", "Measure a broker, or several beside each other: throughput, latency, connections.")
             {
                 BenchProduceCommand.Create(io),
@@ -113,6 +117,18 @@ internal static class CommandLine
         root.HelpName = Name;
         return root;
     }
+
+    private static Command Topics(CliIo io) => new("topics", "Create, list, describe, change, move and delete topics.")
+    {
+        TopicsCreateCommand.Create(io),
+        TopicsListCommand.Create(io),
+        TopicsDescribeCommand.Create(io),
+        TopicsAlterCommand.Create(io),
+        TopicsAddPartitionsCommand.Create(io),
+        TopicsMoveCommand.Create(io),
+        TopicsElectCommand.Create(io),
+        TopicsDeleteCommand.Create(io),
+    };
 
     /// <summary>Says what there is instead, so that a slip is mended without a look at the help.</summary>
     private static string WhatIsWrong(ParseResult parsed)

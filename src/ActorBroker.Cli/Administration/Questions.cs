@@ -64,6 +64,20 @@ internal static class Questions
         }
     }
 
+    /// <summary>The answer; null where there is none, for who shows what can be known.</summary>
+    public static async Task<T?> OrNothingAsync<T>(this Task<T> answer)
+        where T : class
+    {
+        try
+        {
+            return await answer;
+        }
+        catch (BrokerException)
+        {
+            return null;
+        }
+    }
+
     /// <summary>A partition that the caller has named.</summary>
     /// <exception cref="UsageException">The topic does not have it.</exception>
     public static int Require(this TopicDescription topic, long partition) => partition < topic.Partitions.Length ? (int)partition

@@ -1,3 +1,5 @@
+using ActorBroker.Cli.Output;
+
 namespace ActorBroker.Cli.Backup;
 
 /// <summary>Counts what is copied, and shows it on the error stream while a person watches.</summary>
@@ -27,7 +29,7 @@ internal sealed class CopyProgress(CliIo io, long recordsTotal) : IDisposable
             var now = Elapsed;
             if (!io.IsInteractive || now - _shown < Pause) return;
             _shown = now;
-            io.Error.Write($"\r{Math.Min(100, 100 * Records / Math.Max(recordsTotal, 1)),3} % of {Words.Count(recordsTotal, "record")}, {Words.Size(Bytes)}, {Words.Size(Bytes / now.TotalSeconds)}/s    ");
+            io.Error.Write($"\r{Bar.Of(Records, recordsTotal, io.ErrorPalette)} of {Words.Count(recordsTotal, "record")}, {Words.Size(Bytes)}, {Words.Size(Bytes / now.TotalSeconds)}/s    ");
         }
     }
 

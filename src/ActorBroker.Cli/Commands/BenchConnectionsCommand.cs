@@ -26,7 +26,7 @@ internal sealed class BenchConnectionsCommand
         var count = (int)context.Get(_connections);
         var run = new ConnectionsRun(context.Admin, count, (int)context.Get(_opening), TimeSpan.FromSeconds(context.Get(_hold)));
         var result = meter.Stop(await run.RunAsync(meter.Start(() => new Workload(context.Io.Clock, count, duration: null, context.Get(_rate))), context.Cancellation));
-        if (run.FirstFailure is { } failure) await context.Io.Error.WriteLineAsync($"warning: the first connection that failed: {failure}");
+        if (run.FirstFailure is { } failure) await context.Io.WarnAsync($"the first connection that failed: {failure}");
         return ((string?)null, result);
     });
 }

@@ -92,7 +92,7 @@ internal sealed class BenchSuiteCommand
         }
         catch (Exception failure) when (failure is CliException or (BrokerException and not BrokerUnavailableException))
         {
-            await context.Io.Error.WriteLineAsync($"warning: {peer.Name}: {load.Name}: {ErrorText.Of(failure)}");
+            await context.Io.WarnAsync($"{peer.Name}: {load.Name}: {ErrorText.Of(failure)}");
             return null;
         }
     }

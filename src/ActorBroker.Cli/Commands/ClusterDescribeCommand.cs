@@ -44,11 +44,11 @@ internal static class ClusterDescribeCommand
         }
 
         var offline = new TextTable("OFFLINE PARTITION", "REPLICAS");
-        foreach (var (topic, partition) in state.Offline.Take(RowsMax)) offline.Add($"{topic.Name}-{partition.Number}", partition.Replicas);
+        foreach (var (topic, partition) in state.Offline.Take(RowsMax)) offline.Add(new Toned($"{topic.Name}-{partition.Number}", Tone.Bad), partition.Replicas);
         WriteSome(output, offline, state.Offline.Count());
         if (WhatToDo(state) is { } advice) output.WriteLine(advice);
         var lagging = new TextTable("UNDER-REPLICATED PARTITION", "LEADER", "REPLICAS", "IN SYNC");
-        foreach (var (topic, partition) in state.UnderReplicated.Take(RowsMax)) lagging.Add($"{topic.Name}-{partition.Number}", partition.Leader, partition.Replicas, partition.InSync);
+        foreach (var (topic, partition) in state.UnderReplicated.Take(RowsMax)) lagging.Add(new Toned($"{topic.Name}-{partition.Number}", Tone.Warning), partition.Leader, partition.Replicas, partition.InSync);
         WriteSome(output, lagging, state.UnderReplicated.Count());
         var moves = new TextTable("MOVING PARTITION", "FROM", "TO");
         foreach (var move in moving.Take(RowsMax)) moves.Add(move.Partition, move.From, move.To);

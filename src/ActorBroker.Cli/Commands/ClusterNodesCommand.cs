@@ -18,7 +18,7 @@ internal static class ClusterNodesCommand
     public static TextTable Table(ClusterState state)
     {
         var table = new TextTable("NODE", "ADDRESS", "RACK", "STATUS", "LEADS");
-        foreach (var node in state.Cluster.Nodes) table.Add(node.Id, $"{node.Host}:{node.Port}", RackOf(node), state.StatusOf(node), state.LedBy(node.Id));
+        foreach (var node in state.Cluster.Nodes) table.Add(node.Id, $"{node.Host}:{node.Port}", RackOf(node), Toned.State(state.StatusOf(node)), state.LedBy(node.Id));
         return table;
     }
 

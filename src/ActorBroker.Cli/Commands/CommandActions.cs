@@ -12,7 +12,7 @@ internal static class CommandActions
             using var context = new CommandContext(parsed, io, cancellation);
             await run(context);
             await context.Output.FlushAsync(CancellationToken.None);
-            return CommandLine.Ok;
+            return context.ExitCode;
         });
         return command;
     }

@@ -18,7 +18,7 @@ internal sealed class CommandContext : IDisposable
         Parsed = parsed;
         Io = io;
         Cancellation = cancellation;
-        Output = new ByteOutput(io.Output);
+        Output = new ByteOutput(io.Output) { Palette = io.OutputPalette };
         var (security, brokers) = ClientConfigFile.Read(parsed.GetValue(SharedOptions.ClientConfig));
         var isSaid = parsed.GetResult(SharedOptions.Bootstrap) is { Implicit: false };
         Admin = new BrokerAdmin(new AdminOptions(BootstrapAddresses.Parse(isSaid || brokers is null ? parsed.GetValue(SharedOptions.Bootstrap)! : brokers))
@@ -42,6 +42,9 @@ internal sealed class CommandContext : IDisposable
     public JsonLines Json => _json ??= new JsonLines(Output);
 
     public bool IsJson => Parsed.GetValue(SharedOptions.Json);
+
+    /// <summary>For a command that has done its work, and whose answer is no.</summary>
+    public int ExitCode { get; set; } = CommandLine.Ok;
 
     /// <summary>Ctrl-C.</summary>
     public CancellationToken Cancellation { get; }

@@ -48,7 +48,7 @@ internal static class GroupsDescribeCommand
             }
             catch (UnknownTopicOrPartitionException failure)
             {
-                await context.Io.Error.WriteLineAsync($"warning: {ErrorText.Of(failure)}");   // deleted since: the commits outlive the topic
+                await context.Io.WarnAsync($"{ErrorText.Of(failure)}");   // deleted since: the commits outlive the topic
             }
 
             progress.AddRange(partitions.Select(number => (Number: number, Name: new TopicPartition(topic.Key, number))).Select(partition => new Progress(
@@ -69,7 +69,7 @@ internal static class GroupsDescribeCommand
         if (progress.Count + group.Members.Length == 0) return;
         output.WriteLine();
         var table = new TextTable("TOPIC", "PARTITION", "COMMITTED", "END", "LAG", "MEMBER", "CLIENT", "HOST");
-        foreach (var at in progress) table.Add(at.Topic, at.Partition, at.Committed, at.End, at.Lag, Name(at.Member), at.Member?.ClientId, at.Member?.ClientHost);
+        foreach (var at in progress) table.Add(at.Topic, at.Partition, at.Committed, at.End, new Toned(at.Lag, at.Lag > 0 ? Tone.Warning : Tone.Plain), Name(at.Member), at.Member?.ClientId, at.Member?.ClientHost);
         foreach (var idle in group.Members.Except(progress.Select(at => at.Member))) table.Add(null, null, null, null, null, Name(idle), idle!.ClientId, idle.ClientHost);
         table.WriteTo(output);
     }

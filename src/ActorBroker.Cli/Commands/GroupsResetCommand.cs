@@ -82,7 +82,7 @@ internal static class GroupsResetCommand
         int[] partitions = [.. ends.Keys.Order()];
         foreach (var silent in info.Numbers().Except(partitions))
         {
-            await context.Io.Error.WriteLineAsync($"warning: {topic}/{silent} does not answer: its offset stays as it is");
+            await context.Io.WarnAsync($"{topic}/{silent} does not answer: its offset stays as it is");
         }
 
         if (shift is not { } by)

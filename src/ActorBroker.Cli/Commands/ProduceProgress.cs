@@ -1,3 +1,5 @@
+using ActorBroker.Cli.Output;
+
 namespace ActorBroker.Cli.Commands;
 
 /// <summary>Shows on the error stream how much of a file is read, while it is sent and a person watches.</summary>
@@ -14,7 +16,7 @@ internal sealed class ProduceProgress(CliIo io, long total) : IDisposable
         var now = io.Clock.GetElapsedTime(_started);
         if (now - _shown < Pause) return;
         _shown = now;
-        io.Error.Write($"\r{100 * bytes / Math.Max(total, 1),3} % of {Words.Size(total)}, {Words.Size(bytes / now.TotalSeconds)}/s    ");
+        io.Error.Write($"\r{Bar.Of(bytes, total, io.ErrorPalette)} of {Words.Size(total)}, {Words.Size(bytes / now.TotalSeconds)}/s    ");
     }
 
     public void Dispose()

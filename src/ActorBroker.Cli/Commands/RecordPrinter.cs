@@ -113,7 +113,7 @@ internal sealed class RecordPrinter(CommandContext context, Consumer<Ignore?, Ig
     {
         var start = (await context.Admin.OffsetsAsync(topic, [partition.Partition], OffsetSpec.Earliest, context.Cancellation))[partition.Partition];
         if (gone.Value >= start) throw new CliException($"topic '{topic}' partition {partition.Partition}: offset {gone} is behind its end: give another --from");
-        await context.Io.Error.WriteLineAsync($"warning: topic '{topic}' partition {partition.Partition}: offsets {gone} to {start - 1} are deleted, going on at {start}");
+        await context.Io.WarnAsync($"topic '{topic}' partition {partition.Partition}: offsets {gone} to {start - 1} are deleted, going on at {start}");
         await consumer.SeekAsync(partition, new Offset(start));
     }
 

@@ -3,7 +3,6 @@ using System.Text.Json.Nodes;
 using ActorBroker.Cli.Administration;
 using ActorBroker.Cli.Output;
 using ActorBroker.Client;
-using ActorBroker.Log;
 using ActorBroker.Messages;
 
 namespace ActorBroker.Cli.Commands;
@@ -19,12 +18,11 @@ internal static class TransactionsHangingCommand
         {
             var topic = context.Get(name);
             TopicPartition[] partitions = [.. (await context.Admin.TopicAsync(topic, context.Cancellation)).Numbers().Select(number => new TopicPartition(topic, number))];
-            var open = (await context.Admin.ActiveProducersAsync(partitions, ct: context.Cancellation)).Where(producer => producer.TransactionStart != Offset.None).ToArray();
-            var hanging = await HangingAsync(context, open);
+            var (open, hanging) = await OpenTransactions.ReadAsync(context.Admin, partitions, context.Cancellation);
             foreach (var producer in context.Get(abort) ? hanging : []) await context.Admin.AbortInPartitionAsync(producer, ct: context.Cancellation);
             if (!context.IsJson && hanging.Count == 0)
             {
-                context.Output.WriteLine($"no transaction hangs in {topic}{(open.Length == 0 ? "" : $"; {Words.Count(open.Length, "open one")} will be ended by a coordinator")}");
+                context.Output.WriteLine($"no transaction hangs in {topic}{(open == 0 ? "" : $"; {Words.Count(open, "open one")} will be ended by a coordinator")}");
                 return;
             }
 
@@ -43,20 +41,5 @@ internal static class TransactionsHangingCommand
                 ["aborted"] = context.Get(abort),
             });
         });
-    }
-
-    /// <summary>Those whose producer has no transaction under way at a coordinator, or one without the partition.</summary>
-    private static async Task<List<ActiveProducer>> HangingAsync(CommandContext context, ActiveProducer[] open)
-    {
-        if (open.Length == 0) return [];
-        var coordinated = new HashSet<(long, TopicPartition)>();
-        foreach (var transaction in await context.Admin.ListTransactionsAsync(ct: context.Cancellation))
-        {
-            if (open.All(producer => producer.ProducerId != transaction.ProducerId)) continue;
-            var described = await context.Admin.DescribeTransactionAsync(transaction.TransactionalId, ct: context.Cancellation);
-            foreach (var partition in described?.Partitions ?? []) coordinated.Add((transaction.ProducerId, partition));
-        }
-
-        return [.. open.Where(producer => !coordinated.Contains((producer.ProducerId, producer.Partition)))];
     }
 }

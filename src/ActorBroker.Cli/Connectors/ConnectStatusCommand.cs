@@ -27,7 +27,7 @@ internal static class ConnectStatusCommand
             {
                 var status = statuses.GetValueOrDefault(connector.Name) is { } said && said.Revision == connector.Revision && io.Clock.GetUtcNow() - said.Time < SilenceMax ? said : null;
                 var lag = status?.Lag is not { } behind ? "-" : behind.Unit == "bytes" ? Words.Size(behind.Amount) : $"{behind.Amount} {behind.Unit}";
-                table.Add(connector.Name, connector.Kind, StateOf(connector, status), status?.Worker, lag, status?.Records, status?.DeadLetters, status?.Failures);
+                table.Add(connector.Name, connector.Kind, Toned.State(StateOf(connector, status)), status?.Worker, lag, status?.Records, status?.DeadLetters, status?.Failures);
                 all.Add(ToJson(connector, status));
                 troubles.AddRange(new[] { status?.Error, status?.Lag?.Alarm }.OfType<string>().Distinct().Select(trouble => $"{connector.Name}: {trouble}"));
             }

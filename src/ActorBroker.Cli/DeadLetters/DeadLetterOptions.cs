@@ -9,6 +9,8 @@ namespace ActorBroker.Cli.DeadLetters;
 /// <summary>By what the commands of <c>dead-letters</c> are told which letters are meant.</summary>
 internal sealed class DeadLetterOptions
 {
+    public const string NameHelp = "A group, stream or connector, or its dead-letter topic.";
+
     public Option<string?> Reason { get; } = Opt.Text("--reason", "Only letters whose reason contains this, in any case.", "TEXT");
 
     public Option<string?> Key { get; } = Opt.Text("--key", "Only letters with this key.", "KEY");
@@ -19,7 +21,7 @@ internal sealed class DeadLetterOptions
 
     public static Argument<string> Name(ArgumentArity arity) => new("NAME")
     {
-        Description = "A group, stream or connector, or its dead-letter topic.",
+        Description = NameHelp,
         Arity = arity,
     };
 

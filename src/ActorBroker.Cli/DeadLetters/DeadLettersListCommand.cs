@@ -51,7 +51,7 @@ internal static class DeadLettersListCommand
         context.List(table, reasons, reason => new() { ["reason"] = reason.Reason, ["letters"] = reason.Count, ["last"] = reason.Last?.ToUnixTimeMilliseconds() });
         if (reasons.Sum(reason => reason.Count) == DeadLetterAdmin.CountedMax)
         {
-            await context.Io.Error.WriteLineAsync($"warning: only the first {DeadLetterAdmin.CountedMax} letters are counted");
+            await context.Io.WarnAsync($"only the first {DeadLetterAdmin.CountedMax} letters are counted");
         }
     }
 

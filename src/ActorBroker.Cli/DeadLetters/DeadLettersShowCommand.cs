@@ -48,7 +48,7 @@ internal static class DeadLettersShowCommand
         {
             foreach (var line in text?.ReplaceLineEndings("\n").Split('\n') ?? [])
             {
-                output.WriteLine($"{label.PadRight(LabelWidth)}{TextTable.Printable(line)}");
+                output.WriteLine($"{output.Palette.Paint(label.PadRight(LabelWidth), Tone.Head)}{TextTable.Printable(line)}");
                 label = "";
             }
         }

@@ -9,6 +9,9 @@ internal sealed class ByteOutput(Stream stream) : IBufferWriter<byte>
 {
     private readonly ArrayBufferWriter<byte> _buffer = new(64 * ByteSizes.KiB);
 
+    /// <summary>For text that people read; never for records or JSON.</summary>
+    public Palette Palette { get; init; }
+
     /// <summary>Above it, print no more before a flush.</summary>
     public bool IsLarge => _buffer.WrittenCount >= ByteSizes.MiB;
 

@@ -9,19 +9,28 @@ internal sealed class TextTable(params string[] heads)
     /// <summary>Longer cells are printed whole, and push what is behind them: one long name must not widen all rows.</summary>
     private const int WidthMax = 100;
 
-    private readonly List<string[]> _rows = [];
+    private readonly List<(string Text, Tone Tone)[]> _rows = [];
 
-    /// <param name="cells">Text, numbers, or one or several nodes; null, or no node, is a dash.</param>
-    public void Add(params object?[] cells) => _rows.Add([.. cells.Select(Text)]);
+    /// <param name="cells">Text, numbers, or one or several nodes; null, or no node, is a dash. Each may be <see cref="Toned"/>.</param>
+    public void Add(params object?[] cells) => _rows.Add([.. cells.Select(cell => cell is Toned toned ? (Text(toned.Value), toned.Tone) : (Text(cell), Tone.Plain))]);
 
     public void WriteTo(ByteOutput output)
     {
-        var widths = heads.Select((head, column) => _rows.Select(row => row[column].Length).Where(length => length <= WidthMax).Append(head.Length).Max()).ToArray();
-        var areNumbers = heads.Select((_, column) => _rows.Count > 0 && _rows.All(row => row[column] == "-" || IsNumber(row[column]))).ToArray();
-        foreach (var row in _rows.Prepend(heads))
+        foreach (var line in Lines(output.Palette)) output.WriteLine(line);
+    }
+
+    public IEnumerable<string> Lines(Palette palette)
+    {
+        var widths = heads.Select((head, column) => _rows.Select(row => row[column].Text.Length).Where(length => length <= WidthMax).Append(head.Length).Max()).ToArray();
+        var areNumbers = heads.Select((_, column) => _rows.Count > 0 && _rows.All(row => row[column].Text == "-" || IsNumber(row[column].Text))).ToArray();
+        foreach (var row in _rows.Prepend([.. heads.Select(head => (head, Tone.Head))]))
         {
-            var cells = row.Select((cell, column) => areNumbers[column] ? cell.PadLeft(widths[column]) : cell.PadRight(widths[column]));
-            output.WriteLine(string.Join("  ", cells).TrimEnd());
+            var cells = row.Select((cell, column) =>
+            {
+                var (text, blanks) = (palette.Paint(cell.Text, cell.Text == "-" ? Tone.Faint : cell.Tone), new string(' ', Math.Max(0, widths[column] - cell.Text.Length)));
+                return areNumbers[column] ? blanks + text : text + blanks;
+            });
+            yield return string.Join("  ", cells).TrimEnd();
         }
     }
 
@@ -40,6 +49,7 @@ internal sealed class TextTable(params string[] heads)
     private static bool IsUnprintable(char letter) => char.GetUnicodeCategory(letter)
         is UnicodeCategory.Control or UnicodeCategory.Format or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator;
 
+    /// <summary>With its unit, if it has one: 12.5k, 3 MiB.</summary>
     private static bool IsNumber(string cell) =>
-        decimal.TryParse(cell, NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out _);
+        decimal.TryParse(cell.AsSpan().TrimEnd("kKMGiB+ "), NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out _);
 }

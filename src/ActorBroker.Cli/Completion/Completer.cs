@@ -1,0 +1,90 @@
+using System.CommandLine;
+using ActorBroker.Cli.Commands;
+using ActorBroker.Cli.DeadLetters;
+using ActorBroker.Cli.Output;
+using ActorBroker.Client;
+
+namespace ActorBroker.Cli.Completion;
+
+/// <summary>
+/// <c>__complete WORD… :BEGINNING</c> prints what may come behind the words and begins so, a line each, with a tab and what it is. Nothing: let the shell
+/// offer files. Arguments and options that are called TOPIC, GROUP or NODE in the help are completed from the cluster that the words name.
+/// </summary>
+/// <remarks>The colon is there since not every shell can pass an empty word.</remarks>
+internal static class Completer
+{
+    public const string Name = "__complete";
+
+    /// <summary>A person waits at a prompt that does not react.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+
+    public static async Task RunAsync(RootCommand root, IReadOnlyList<string> args, CliIo io, CancellationToken ct)
+    {
+        if (args is not [.., [':', .. var beginning]]) throw new UsageException($"{Name} is for the scripts of `actorbroker completion`");
+        string[] words = [.. args.SkipLast(1)];
+        var (command, option, arguments) = Walk(root, words);
+        var argument = command.Arguments.ElementAtOrDefault(arguments);
+        var found = option is not null ? await ValuesAsync(option.HelpName, root, words[..^1], io, ct)
+            : beginning.StartsWith('-') || (command.Subcommands.Count == 0 && argument is null) ? Described(OptionsOf(root, command))
+            : command.Subcommands.Count > 0 ? Described(command.Subcommands)
+            : await ValuesAsync(argument!.Description == DeadLetterOptions.NameHelp ? DeadLetterOptions.NameHelp : argument.HelpName ?? argument.Name, root, words, io, ct);
+        var output = new ByteOutput(io.Output);
+        foreach (var (name, about) in found.Where(each => each.Name.StartsWith(beginning, StringComparison.Ordinal) && each.Name == TextTable.Printable(each.Name)))
+        {
+            output.WriteLine(about is null ? name : $"{name}\t{about}");
+        }
+
+        await output.FlushAsync(ct);
+    }
+
+    private static IEnumerable<Option> OptionsOf(RootCommand root, Command command) => command.Options.Union(root.Options.Where(option => option.Recursive));
+
+    private static IEnumerable<(string Name, string? About)> Described(IEnumerable<Symbol> symbols) =>
+        symbols.Where(symbol => !symbol.Hidden).Select(symbol => (symbol.Name, symbol.Description?.Split(". ")[0].TrimEnd('.')));
+
+    /// <returns>The command that the words lead to, the option whose value comes next, and how many arguments are given.</returns>
+    private static (Command Command, Option? Open, int Arguments) Walk(RootCommand root, string[] words)
+    {
+        (Command command, Option? open, var arguments) = (root, null, 0);
+        foreach (var word in words)
+        {
+            if (open is not null) open = null;
+            else if (word.StartsWith('-')) open = OptionsOf(root, command).FirstOrDefault(each => each.Arity.MinimumNumberOfValues > 0 && (each.Name == word || each.Aliases.Contains(word)));
+            else if (command.Subcommands.FirstOrDefault(each => each.Name == word) is { } below) command = below;
+            else arguments++;
+        }
+
+        return (command, open, arguments);
+    }
+
+    private static async Task<IEnumerable<(string Name, string? About)>> ValuesAsync(string? kind, RootCommand root, string[] words, CliIo io, CancellationToken ct)
+    {
+        if (kind?.Split('|') is [_, _, ..] choices) return choices.Where(choice => !choice.Any(char.IsUpper)).Select(choice => (choice, (string?)null));
+        try
+        {
+            using var context = new CommandContext(root.Parse(ClusterWords(words)), io, ct);
+            return (await NamesAsync(kind, context.Admin, ct)).Select(name => (name, (string?)null));
+        }
+        catch (Exception unknown) when (unknown is BrokerException or CliException or InvalidOperationException)
+        {
+            return [];    // a prompt is no place for an error: the command itself will tell it
+        }
+    }
+
+    /// <summary>Those that say which cluster is meant: the others may be incomplete.</summary>
+    private static string[] ClusterWords(string[] words)
+    {
+        Option[] options = [SharedOptions.Bootstrap, SharedOptions.ClientConfig];
+        var names = options.SelectMany(option => option.Aliases.Append(option.Name)).ToHashSet();
+        return [.. words.Where((word, at) => names.Contains(word.Split('=')[0]) || (at > 0 && names.Contains(words[at - 1])))];
+    }
+
+    private static async Task<IEnumerable<string>> NamesAsync(string? kind, BrokerAdmin admin, CancellationToken ct) => kind switch
+    {
+        "TOPIC" or "TOPIC[-PARTITION]" => (await admin.ListTopicsAsync(timeout: Patience, ct: ct)).Select(topic => topic.Name),
+        DeadLetterOptions.NameHelp => (await admin.ListTopicsAsync(timeout: Patience, ct: ct)).Select(topic => topic.Name).Where(DeadLetterAdmin.IsDeadLetterTopic),
+        "GROUP" => (await admin.ListGroupsAsync(Patience, ct)).Select(group => group.GroupId),
+        "NODE" or "NODE[,NODE]" => (await admin.DescribeClusterAsync(Patience, ct)).Nodes.Select(node => $"{node.Id}"),
+        _ => [],
+    };
+}

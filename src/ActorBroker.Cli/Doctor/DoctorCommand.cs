@@ -1,0 +1,112 @@
+using System.CommandLine;
+using ActorBroker.Cli.Administration;
+using ActorBroker.Cli.Commands;
+using ActorBroker.Cli.Output;
+using ActorBroker.Client;
+
+namespace ActorBroker.Cli.Doctor;
+
+/// <summary><c>doctor</c></summary>
+internal static class DoctorCommand
+{
+    /// <summary>Findings of one kind that a person is shown: a node that is away makes one for each topic.</summary>
+    private const int OfAKindMax = 3;
+    private const string Indent = "         ";
+
+    public static Command Create(CliIo io)
+    {
+        var strict = Opt.Flag("--strict", "Exit code 1 for warnings, too.");
+        var all = Opt.Flag("--all", $"Show all findings, not only {OfAKindMax} of each kind.");
+        return new Command("doctor", "Check the cluster and say what to change, with the command for it. Changes nothing; exit code 1 if there is a problem.")
+        {
+            strict,
+            all,
+        }.Does(io, async context =>
+        {
+            var load = await ClusterLoad.ReadAsync(context.Admin, context.Cancellation);
+            Finding[] findings = [.. (await FindAsync(context, load)).OrderBy(finding => finding.Severity)];
+            if (context.IsJson) WriteJson(context, findings);
+            else WriteText(context, load, findings, context.Get(all) ? int.MaxValue : OfAKindMax);
+            var worst = context.Get(strict) ? Severity.Warning : Severity.Problem;
+            context.ExitCode = findings.Any(finding => finding.Severity <= worst) ? CommandLine.Failed : CommandLine.Ok;
+        });
+    }
+
+    private static async Task<IEnumerable<Finding>> FindAsync(CommandContext context, ClusterLoad load)
+    {
+        var (admin, ct) = (context.Admin, context.Cancellation);
+        var groups = new GroupChecks(admin, load, ct);
+        IReadOnlyDictionary<string, IReadOnlyList<ConfigEntry>> configs = new Dictionary<string, IReadOnlyList<ConfigEntry>>();
+        var found = await Task.WhenAll(
+            CheckAsync("settings of topics", async () =>
+            {
+                if (load.State.Topics.Count > 0) configs = await admin.DescribeConfigsAsync([.. load.State.Topics.Select(topic => topic.Name)], ct: ct);
+                return [];
+            }),
+            CheckAsync("disks", () => load.Figures.Count > 0 ? Task.FromResult<IEnumerable<Finding>>([]) : throw new CliException("no node tells its figures to this client")),
+            CheckAsync("positions of groups", groups.OfPositionsAsync),
+            CheckAsync("members of groups", () => load.Silent.Count == 0 ? groups.OfMembersAsync() : throw new CliException("a node does not answer")),
+            CheckAsync("transactions", () => load.Silent.Count == 0 ? groups.OfTransactionsAsync() : throw new CliException("a node does not answer")),
+            CheckAsync("dead letters", groups.OfDeadLettersAsync));
+        return [.. NodeChecks.Of(load, admin.Options.Security), .. TopicChecks.Of(load.State, configs), .. found.SelectMany(each => each)];
+    }
+
+    /// <summary>A check that cannot be made stops no other one, and does not pass for one that found nothing.</summary>
+    private static async Task<IEnumerable<Finding>> CheckAsync(string what, Func<Task<IEnumerable<Finding>>> check)
+    {
+        try
+        {
+            return await check();
+        }
+        catch (Exception failure) when (failure is BrokerException or CliException)
+        {
+            return [new Finding(Severity.Advice, "not-checked", what, $"{what} are not checked: {failure.Message.TrimEnd('.')}", "when that has changed, ask again", "doctor")];
+        }
+    }
+
+    /// <summary>Those of this call that say which cluster is meant.</summary>
+    private static IEnumerable<string> OptionsOf(CommandContext context) => new Option[] { SharedOptions.Bootstrap, SharedOptions.ClientConfig }
+        .SelectMany(option => context.Parsed.GetResult(option) is { Implicit: false, Tokens: [.., var value] } ? [option.Name, value.Value] : Array.Empty<string>());
+
+    private static string NameOf(Severity severity) => severity.ToString().ToLowerInvariant();
+
+    private static void WriteJson(CommandContext context, Finding[] findings)
+    {
+        foreach (var finding in findings)
+        {
+            context.Json.Write(new()
+            {
+                ["severity"] = NameOf(finding.Severity),
+                ["check"] = finding.Check,
+                ["subject"] = finding.Subject.Length == 0 ? null : finding.Subject,
+                ["finding"] = finding.Text,
+                ["remedy"] = finding.Remedy,
+                ["command"] = finding.CommandLine(OptionsOf(context)),
+            });
+        }
+    }
+
+    private static void WriteText(CommandContext context, ClusterLoad load, Finding[] findings, int ofAKindMax)
+    {
+        var (output, palette) = (context.Output, context.Output.Palette);
+        foreach (var kind in findings.GroupBy(finding => (finding.Severity, finding.Check)))
+        {
+            var tone = kind.Key.Severity switch { Severity.Problem => Tone.Bad, Severity.Warning => Tone.Warning, Severity.Advice => Tone.Faint };
+            foreach (var finding in kind.Take(ofAKindMax))
+            {
+                output.WriteLine($"{palette.Paint(NameOf(finding.Severity).PadRight(Indent.Length), tone)}{palette.Paint(TextTable.Printable(finding.Text), Tone.Head)}");
+                output.WriteLine($"{Indent}{TextTable.Printable(finding.Remedy)}:");
+                output.WriteLine($"{Indent}{palette.Paint(TextTable.Printable(finding.CommandLine(OptionsOf(context))), Tone.Command)}");
+                output.WriteLine();
+            }
+
+            if (kind.Count() > ofAKindMax) output.WriteLine($"{Indent}… and {kind.Count() - ofAKindMax} more of this kind (--all)\n");
+        }
+
+        var (problems, warnings) = (findings.Count(finding => finding.Severity == Severity.Problem), findings.Count(finding => finding.Severity == Severity.Warning));
+        var verdict = findings.Length == 0 ? "nothing to change" : $"{Words.Count(problems, "problem")}, {Words.Count(warnings, "warning")}";
+        var groups = load.Groups.Select(group => group.GroupId).Union(load.Positions.Select(position => position.GroupId)).Count();
+        output.WriteLine($"{Words.Count(load.State.Cluster.Nodes.Length, "node")}, {Words.Count(load.State.Topics.Count(topic => !topic.IsInternal), "topic")}, "
+            + $"{Words.Count(groups, "group")}: {palette.Paint(verdict, problems > 0 ? Tone.Bad : warnings > 0 ? Tone.Warning : Tone.Good)}");
+    }
+}

@@ -1,0 +1,110 @@
+using ActorBroker.Cli.Administration;
+using ActorBroker.Client;
+using ActorBroker.Messages;
+using ActorBroker.Messages.Delivery;
+using static ActorBroker.Cli.Doctor.Severity;
+
+namespace ActorBroker.Cli.Doctor;
+
+/// <summary>What <c>doctor</c> finds about consumers and what holds them up. Only partitions in which a group is behind are asked for more.</summary>
+internal sealed class GroupChecks(BrokerAdmin admin, ClusterLoad load, CancellationToken ct)
+{
+    private const int GroupsAtOnce = 16;
+
+    /// <summary>Clients' transactions time out after a minute, unless somebody wants more.</summary>
+    private static readonly TimeSpan LongTransaction = TimeSpan.FromMinutes(5);
+
+    private readonly PositionFigures[] _behind = Behind(load);
+
+    public async Task<IEnumerable<Finding>> OfPositionsAsync()
+    {
+        if (_behind.Length == 0) return [];
+        var starts = await admin.OffsetsAsync([.. _behind.Select(position => position.Partition)], OffsetSpec.Earliest, ct: ct);
+        var empty = load.Groups.Where(group => group.State == "Empty").Select(group => group.GroupId).ToHashSet();
+        List<Finding> findings = [];
+        foreach (var positions in _behind.GroupBy(position => (position.GroupId, position.Partition.Topic)))
+        {
+            var (group, topic) = positions.Key;
+            if (positions.Sum(position => Math.Max(0, starts[position.Partition].Offset.Value - position.Offset)) is > 0 and var lost)
+            {
+                findings.Add(new(Warning, "records-missed", group, $"{topic} has deleted up to {Words.Count(lost, "record")} that group {group} had not read",
+                    "keep records longer, or read sooner; its retention is shown by", "topics", "describe", topic));
+            }
+            else if (empty.Contains(group) && RetryTopics.GroupOf(topic) is null)    // records that wait take offsets which no position passes
+            {
+                findings.Add(new(Advice, "nobody-reads", group, $"group {group} has no members, and is {Words.Count(positions.Sum(load.LagOf) ?? 0, "record")} behind in {topic}",
+                    "start its consumers; if it is not needed any more", "groups", "delete", group));
+            }
+        }
+
+        return findings;
+    }
+
+    public async Task<IEnumerable<Finding>> OfMembersAsync()
+    {
+        var topics = load.State.Topics.ToDictionary(topic => topic.Name, topic => topic.Partitions.Length);
+        List<Finding> findings = [];
+        foreach (var some in load.Groups.Where(group => group is { State: "Stable", ProtocolType: "consumer" }).Chunk(GroupsAtOnce))
+        {
+            foreach (var group in await Task.WhenAll(some.Select(group => admin.DescribeGroupAsync(group.GroupId, ct: ct))))
+            {
+                findings.AddRange(OfMembers(group, topics));
+            }
+        }
+
+        return findings;
+    }
+
+    /// <param name="partitions">Of each topic.</param>
+    public static IEnumerable<Finding> OfMembers(GroupDescription group, IReadOnlyDictionary<string, int> partitions)
+    {
+        var (name, retries) = (group.GroupId, RetryTopics.RetryOf(group.GroupId));
+        string[] read = [.. group.Members.SelectMany(member => member.Topics.Concat(member.Partitions.Select(each => each.Topic))).Distinct()];
+        if (read.Length > 0 && partitions.ContainsKey(retries) && !read.Contains(retries))
+        {
+            yield return new(Warning, "retries-unread", name, $"no member of group {name} reads {retries}: what it hands back never comes again",
+                "subscribe to it beside the other topics; the members are shown by", "groups", "describe", name);
+        }
+
+        var largest = read.Where(topic => topic != retries && partitions.ContainsKey(topic)).MaxBy(topic => partitions[topic]);
+        if (largest is not null && partitions[largest] < group.Members.Length && group.Members.Count(member => member.Partitions.IsEmpty) is > 0 and var idle)
+        {
+            yield return new(Advice, "idle-members", name, $"{idle} of {group.Members.Length} members of group {name} have no partition",
+                "unless they stand by, add partitions; keys change theirs then", "topics", "add-partitions", largest, "--total", $"{group.Members.Length}");
+        }
+    }
+
+    public async Task<IEnumerable<Finding>> OfTransactionsAsync()
+    {
+        var old = await admin.ListTransactionsAsync(LongTransaction, ct: ct).IfServedAsync() ?? [];
+        List<Finding> findings =
+        [
+            .. old.Where(transaction => transaction.State == "Ongoing").Select(transaction => new Finding(
+                Warning, "long-transaction", transaction.TransactionalId,
+                $"a transaction of {transaction.TransactionalId} is open for more than {LongTransaction.TotalMinutes} minutes: who reads what is committed waits for it",
+                "if its producer is stuck, shut it out", "transactions", "abort", transaction.TransactionalId)),
+        ];
+        var hanging = _behind.Length == 0 ? null : await OpenTransactions.ReadAsync(admin, [.. _behind.Select(position => position.Partition).Distinct()], ct).IfServedAsync();
+        findings.AddRange((hanging?.Hanging ?? []).Select(producer => producer.Partition.Topic).Distinct().Select(topic => new Finding(
+            Problem, "hanging-transaction", topic, $"a transaction is open in {topic} that no coordinator will end: who reads what is committed never comes past it",
+            "abort it", "transactions", "hanging", topic, "--abort")));
+        return findings;
+    }
+
+    public async Task<IEnumerable<Finding>> OfDeadLettersAsync()
+    {
+        var reachable = load.Reachable();
+        var isWhole = load.State.Topics.Where(topic => DeadLetterAdmin.IsDeadLetterTopic(topic.Name))
+            .All(topic => topic.Numbers().All(number => reachable.Contains(new TopicPartition(topic.Name, number))));
+        return (isWhole ? await admin.ListDeadLetterTopicsAsync(ct) : throw new CliException("not all of their partitions can be reached"))
+            .Where(topic => topic.Count > 0).Select(topic => new Finding(
+                Warning, "dead-letters", topic.Name, $"{topic.Name} has {(topic.HasMore ? "more than " : "")}{Words.Count(topic.Count, "letter")} that nobody has replayed",
+                "see why, mend that, and replay them", "dead-letters", "list", topic.Name, "--by-reason"));
+    }
+
+    private static PositionFigures[] Behind(ClusterLoad load)
+    {
+        var reachable = load.Reachable();
+        return [.. load.Positions.Where(position => load.LagOf(position) > 0 && reachable.Contains(position.Partition))];
+    }
+}

@@ -1,0 +1,77 @@
+using System.Net;
+using ActorBroker.Cli.Administration;
+using ActorBroker.Client;
+using ActorBroker.Messages;
+using static ActorBroker.Cli.Doctor.Severity;
+
+namespace ActorBroker.Cli.Doctor;
+
+/// <summary>What <c>doctor</c> finds about nodes. Pure.</summary>
+internal static class NodeChecks
+{
+    public static IEnumerable<Finding> Of(ClusterLoad load, ClientSecurity security)
+    {
+        var cluster = load.State.Cluster;
+        if (cluster.Controller == NodeId.None)
+        {
+            yield return new(Problem, "no-metadata-leader", "", "no node leads the metadata: no topic can be changed, and no partition moves",
+                "start the nodes that are away; they are shown by", "cluster", "describe");
+        }
+
+        if (cluster.Nodes.Length == 2)
+        {
+            yield return new(Advice, "two-nodes", "", "two nodes have no majority when one is away", "start a third one, and see it join", "cluster", "nodes");
+        }
+
+        if (security is { UsesTls: false, Mechanism: null } && cluster.Nodes.FirstOrDefault(node => !IsLocal(node.Host)) is { } open)
+        {
+            yield return new(Warning, "open-to-strangers", "", $"{open.Host}:{open.Port} lets in whoever reaches it, without a login or encryption",
+                "make certificates and settings that close it", ["security", "init", "closed", .. cluster.Nodes.SelectMany(node => new[] { "--node", node.Host })]);
+        }
+
+        foreach (var finding in cluster.Nodes.SelectMany(node => OfNode(load, node))) yield return finding;
+    }
+
+    private static bool IsLocal(string host) => host == "localhost" || (IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address));
+
+    private static IEnumerable<Finding> OfNode(ClusterLoad load, NodeDescription node)
+    {
+        var (id, name) = ($"{node.Id}", $"node {node.Id} ({node.Host}:{node.Port})");
+        if (node.IsFenced)
+        {
+            yield return new(Problem, "node-away", id, $"{name} is away", "start it; if it does not come back, have others take its place", "cluster", "remove", id, "--wait");
+        }
+        else if (load.Silent.TryGetValue(node.Id, out var silence))
+        {
+            yield return new(Problem, "node-silent", id, $"{name} is in the cluster, and does not answer here: {silence.TrimEnd('.')}",
+                "it has just ended, or tells clients an address that they cannot reach; look again", "cluster", "nodes");
+        }
+        else if (load.State.Draining.Contains(node.Id) && !load.State.Partitions.Any(each => each.Partition.Replicas.Contains(node.Id)))
+        {
+            yield return new(Advice, "node-drained", id, $"{name} is drained, and holds nothing", "stop it, or have it take partitions again", "cluster", "drain", id, "--undo");
+        }
+
+        if (!load.Figures.TryGetValue(node.Id, out var figures)) yield break;
+        if (figures.Disk is { } disk && (disk.IsFull || disk.FreeBytes < disk.Bytes / 10)) yield return OfDisk(load, id, name, disk, figures);
+        if (figures.Disk?.IsFull != true && figures.Topics.Sum(topic => topic.Replicas.Count(replica => replica.IsFenced)) is > 0 and var fenced)
+        {
+            yield return new(Problem, "storage-error", id, $"{name} has fenced {Words.Count(fenced, "partition")} after a storage error",
+                "its log says which; mend the disk and restart it, or hand its partitions over", "cluster", "drain", id, "--wait");
+        }
+    }
+
+    private static Finding OfDisk(ClusterLoad load, string id, string name, DiskFigures disk, NodeFigures figures)
+    {
+        var text = $"{name} has {Words.Size(disk.FreeBytes)} of {Words.Size(disk.Bytes)} free{(disk.IsFull ? ", and refuses producers" : "")}";
+        var (severity, check) = disk.IsFull ? (Problem, "disk-full") : (Warning, "disk-nearly-full");
+        var own = load.State.Topics.Where(topic => !topic.IsInternal).Select(topic => topic.Name).ToHashSet();
+        var largest = figures.Topics.Where(topic => own.Contains(topic.Name)).MaxBy(topic => topic.Replicas.Sum(replica => replica.Bytes));
+        var bytes = largest?.Replicas.Sum(replica => replica.Bytes) ?? 0;
+
+        // Giving up records is only worth naming where it makes room.
+        return bytes < disk.Bytes / 20
+            ? new(severity, check, id, text, "no topic takes much of it: make room, or hand its partitions over", "cluster", "drain", id, "--wait")
+            : new(severity, check, id, text, $"make room; or delete the older half of {largest!.Name}, which takes {Words.Size(bytes)} there",
+                "topics", "alter", largest.Name, "--config", $"retention.bytes={largest.Replicas.Max(replica => replica.Bytes) / 2}");
+    }
+}

@@ -1,0 +1,93 @@
+using System.Globalization;
+using ActorBroker.Cli.Administration;
+using ActorBroker.Client;
+using ActorBroker.Messages;
+using ActorBroker.Messages.Delivery;
+using static ActorBroker.Cli.Doctor.Severity;
+
+namespace ActorBroker.Cli.Doctor;
+
+/// <summary>What <c>doctor</c> finds about topics: one finding of a kind for a topic, however many partitions it is about. Pure.</summary>
+internal static class TopicChecks
+{
+    private const string MinInSync = "min.insync.replicas";
+
+    /// <param name="configs">By topic, as far as they were told.</param>
+    public static IEnumerable<Finding> Of(ClusterState state, IReadOnlyDictionary<string, IReadOnlyList<ConfigEntry>> configs)
+    {
+        var names = state.Topics.Select(topic => topic.Name).ToHashSet();
+        var moving = state.Moves.Select(move => move.Partition.Topic).ToHashSet();
+        foreach (var topic in state.Topics)
+        {
+            var least = int.TryParse(Setting(topic, MinInSync), CultureInfo.InvariantCulture, out var number) ? number : 1;
+            foreach (var finding in OfService(state, topic, least, moving.Contains(topic.Name)).Concat(OfSettings(state, topic, least))) yield return finding;
+            if (Setting(topic, DeliverySettingNames.RetryDelays) is { Length: > 0 } && RetryTopics.GroupOf(topic.Name) is { } group
+                && RetryTopics.DeadLettersOf(group) is var letters && !names.Contains(letters))
+            {
+                yield return new(Problem, "no-dead-letter-topic", topic.Name, $"{letters} is missing, so group {group} can hand no record back",
+                    "create it", "topics", "create", letters, "--config", "retention.ms=-1");
+            }
+        }
+
+        if (state.LackingNodes.Count() is > 0 and var lacking)
+        {
+            yield return new(Warning, "too-few-nodes", "", $"{Words.Count(lacking, "partition")} shall have more replicas than there are nodes for",
+                "start another node, and see them move", "cluster", "describe");
+        }
+
+        string? Setting(TopicDescription topic, string name) => configs.GetValueOrDefault(topic.Name)?.FirstOrDefault(entry => entry.Name == name)?.Value;
+    }
+
+    private static IEnumerable<Finding> OfService(ClusterState state, TopicDescription topic, int least, bool isMoving)
+    {
+        var led = topic.Partitions.Where(partition => partition.Leader != NodeId.None).ToArray();
+        if (topic.Partitions.Except(led).ToArray() is [_, ..] offline)
+        {
+            var away = state.Cluster.Nodes.Where(node => node.IsFenced && offline.Any(partition => partition.Replicas.Contains(node.Id))).Select(node => node.Id).ToArray();
+            yield return new(Problem, "offline", topic.Name, $"nobody leads {Some(offline.Length)}",
+                away.Length > 0 ? $"start node {string.Join(", ", away)}; the replicas are shown by" : "their nodes are there; if it lasts, see what is left of them",
+                away.Length > 0 ? ["topics", "describe", topic.Name] : ["cluster", "describe"]);
+        }
+
+        if (led.Count(partition => partition.InSync.Length < least && partition.Replicas.Length >= least) is > 0 and var refusing)
+        {
+            yield return new(Problem, "too-few-in-sync", topic.Name, $"{Some(refusing)}: fewer than {least} replicas are in sync, and producers with acks=all are refused",
+                "start the nodes that are away; or go on with fewer copies", "topics", "alter", topic.Name, "--config", $"{MinInSync}={Math.Max(1, led.Min(each => each.InSync.Length))}");
+        }
+        else if (led.Count(partition => partition.InSync.Length < partition.Replicas.Length) is > 0 and var lagging)
+        {
+            yield return new(isMoving ? Advice : Warning, "under-replicated", topic.Name, $"{Some(lagging)}: a replica is {(isMoving ? "on its way" : "away or behind")}",
+                "see which, and start its node if that is away", "topics", "describe", topic.Name);
+        }
+
+        if (!isMoving && led.Count(partition => partition.Replicas is [var first, ..] && first != partition.Leader && partition.InSync.Contains(first)) is > 0 and var other)
+        {
+            yield return new(Advice, "leader-not-preferred", topic.Name, $"{Some(other)}: not led by the preferred node, so that the load is uneven",
+                "hand them back now", "topics", "elect", topic.Name);
+        }
+
+        string Some(int count) => count == topic.Partitions.Length ? topic.Name : $"{count} of {topic.Partitions.Length} partitions of {topic.Name}";
+    }
+
+    private static IEnumerable<Finding> OfSettings(ClusterState state, TopicDescription topic, int least)
+    {
+        var replicas = topic.Partitions.Select(partition => partition.Replicas.Length).DefaultIfEmpty(least).Min();
+        string[] lower = ["topics", "alter", topic.Name, "--config", $"{MinInSync}={Math.Max(1, Math.Min(replicas - 1, (replicas / 2) + 1))}"];
+        if (least > replicas)
+        {
+            yield return new(Problem, "min-in-sync-unreachable", topic.Name, $"{topic.Name} has {Words.Count(replicas, "replica")} and {MinInSync}={least}: no write with acks=all succeeds",
+                "ask for no more than there are", lower);
+        }
+        else if (least == replicas && replicas >= 3)
+        {
+            yield return new(Warning, "min-in-sync-all", topic.Name, $"{topic.Name} needs all {replicas} replicas for a write with acks=all: each restart of a node stops producers",
+                "ask for a majority", lower);
+        }
+
+        if (replicas < 3 && !topic.IsInternal && state.UsableNodes.Count() >= 3)
+        {
+            yield return new(Warning, "few-replicas", topic.Name, $"{topic.Name} has {Words.Count(replicas, "replica")}: it does not get over the loss of a node",
+                "give it three", "topics", "alter", topic.Name, "--replication-factor", "3", "--wait");
+        }
+    }
+}

@@ -1,0 +1,23 @@
+namespace ActorBroker.Cli.Output;
+
+/// <summary>Small pictures of numbers, in characters.</summary>
+internal static class Bar
+{
+    private const int Width = 20;
+    private const string Heights = "▁▂▃▄▅▆▇█";
+
+    /// <summary><c>█████░░░░░░░░░░░░░░░  25 %</c></summary>
+    public static string Of(long done, long total, Palette palette)
+    {
+        var share = Math.Clamp((double)done / Math.Max(total, 1), 0, 1);
+        var filled = (int)(share * Width);
+        return $"{palette.Paint(new string('█', filled), Tone.Good)}{palette.Paint(new string('░', Width - filled), Tone.Faint)} {(int)(share * 100),3} %";
+    }
+
+    /// <summary>A character for each value, as high as it is beside the largest.</summary>
+    public static string Sparkline(IReadOnlyCollection<double> values)
+    {
+        var largest = values.Append(double.Epsilon).Max();
+        return string.Concat(values.Select(value => Heights[(int)Math.Round(value / largest * (Heights.Length - 1))]));
+    }
+}

@@ -1,0 +1,64 @@
+using System.Text;
+
+namespace ActorBroker.Cli.Output;
+
+/// <summary>What a piece of text means to who looks at it. The words say it, too: colour only leads the eye.</summary>
+internal enum Tone
+{
+    Plain,
+    Head,
+    Faint,
+    Good,
+    Warning,
+    Bad,
+    Command,
+}
+
+/// <summary>A cell of a <see cref="TextTable"/> that is not plain.</summary>
+internal readonly record struct Toned(object? Value, Tone Tone)
+{
+    /// <summary>The state of a node, a group or a connector.</summary>
+    public static Toned State(string? state) => new(state, state?.ToLowerInvariant() switch
+    {
+        "online" or "stable" or "running" => Tone.Good,
+        "fenced" or "silent" or "failed" or "dead" => Tone.Bad,
+        "empty" or "paused" => Tone.Faint,
+        _ => Tone.Warning,
+    });
+}
+
+/// <summary>The colours of one stream: the terminal's own eight, which fit its background, or none.</summary>
+internal readonly record struct Palette(bool IsOn)
+{
+    /// <summary>Colours where a person looks. <c>NO_COLOR</c> takes them away there, and <c>FORCE_COLOR</c> gives them to a pipe, as to <c>less -R</c>.</summary>
+    /// <param name="isScreen">The stream is a terminal that obeys escape sequences.</param>
+    public static Palette Of(bool isScreen, Func<string, string?> environment) =>
+        new(string.IsNullOrEmpty(environment("NO_COLOR")) && (isScreen || environment("FORCE_COLOR") is not (null or "" or "0")));
+
+    public string Paint(string text, Tone tone) => !IsOn || tone == Tone.Plain || text.Length == 0 ? text : $"\e[{CodeOf(tone)}m{text}\e[0m";
+
+    /// <summary>The first so many characters of a painted line that can be seen.</summary>
+    public static string Clip(string line, int width)
+    {
+        var (kept, isInCode) = (new StringBuilder(), false);
+        foreach (var letter in line)
+        {
+            isInCode |= letter == '\e';
+            if (isInCode || width-- > 0) kept.Append(letter);
+            isInCode &= letter != 'm';
+        }
+
+        return kept.ToString();
+    }
+
+    private static string CodeOf(Tone tone) => tone switch
+    {
+        Tone.Plain => "0",
+        Tone.Head => "1",
+        Tone.Faint => "2",
+        Tone.Good => "32",
+        Tone.Warning => "33",
+        Tone.Bad => "1;31",
+        Tone.Command => "36",
+    };
+}

@@ -1,0 +1,158 @@
+using System.Text.Json.Nodes;
+using ActorBroker.Cli.Commands;
+using ActorBroker.Cli.Output;
+using ActorBroker.Client;
+using ActorBroker.Messages;
+using ActorBroker.Messages.Delivery;
+
+namespace ActorBroker.Cli.Top;
+
+/// <summary>A <see cref="TopView"/> as lines, or as JSON.</summary>
+/// <param name="width">Characters of a line; names are shortened so that the numbers behind them fit.</param>
+internal sealed class TopText(Palette palette, int width)
+{
+    /// <summary>What the numbers of a topic take, and those of a group, with their blanks.</summary>
+    private const int NumbersWidth = 56;
+
+    /// <summary>The head of each table, and the empty line before it.</summary>
+    private const int TableLines = 2;
+
+    public static JsonObject ToJson(TopView view, DateTimeOffset time) => new()
+    {
+        ["timestamp"] = time.ToUnixTimeMilliseconds(),
+        ["offline"] = view.State.Offline.Count(),
+        ["underReplicated"] = view.State.UnderReplicated.Count(),
+        ["nodes"] = view.Nodes.ToJson(row => With(row.Traffic, new()
+        {
+            ["node"] = row.Node.Id.Value,
+            ["status"] = row.Status,
+            ["leads"] = row.Leads,
+            ["connections"] = row.Connections,
+            ["diskFreeBytes"] = row.Disk?.FreeBytes,
+        })),
+        ["topics"] = view.Topics.ToJson(row => With(row.Traffic, new() { ["topic"] = row.Name, ["partitions"] = row.Partitions, ["bytes"] = row.Bytes })),
+        ["groups"] = view.Groups.ToJson(row => new JsonObject
+        {
+            ["group"] = row.Group,
+            ["topic"] = row.Topic,
+            ["state"] = row.State,
+            ["lag"] = row.Lag,
+            ["recordsPerSecond"] = Rounded(row.Rate),
+            ["lagChangePerSecond"] = Rounded(row.LagChange),
+        }),
+    };
+
+    /// <param name="history">Records a second that came in, the newest last.</param>
+    /// <param name="height">Lines at most. Tables share them, and say how many rows they leave out.</param>
+    public IEnumerable<string> Lines(TopView view, IReadOnlyCollection<double> history, int height)
+    {
+        string[] head = [Health(view), Totals(view.Total, history)];
+        var rows = Share(height - head.Length - (3 * TableLines), [view.Nodes.Count, view.Topics.Count, view.Groups.Count]);
+        var nameWidth = Math.Max(20, width - NumbersWidth);
+        return
+        [
+            .. head,
+            .. Table(new("NODE", "STATUS", "LEADS", "IN/S", "BYTES/S", "OUT/S", "BYTES/S", "CONNS", "DISK FREE"), view.Nodes, rows[0], row =>
+                [row.Node.Id, Toned.State(row.Status), row.Leads, .. Cells(row.Traffic), row.Connections, Disk(row.Disk)]),
+            .. Table(new("TOPIC", "PARTS", "IN/S", "BYTES/S", "OUT/S", "BYTES/S", "SIZE"), view.Topics, rows[1], row =>
+                [Short(row.Name, nameWidth), row.Partitions, .. Cells(row.Traffic), Size(row.Bytes)]),
+            .. Table(new("GROUP", "TOPIC", "STATE", "LAG", "DONE/S", "TREND"), view.Groups, rows[2], row =>
+            [
+                Short(row.Group, (nameWidth / 2) + 4), Short(row.Topic, (nameWidth / 2) + 4),
+                Toned.State(row.State), Count(row.Lag), Count(row.Rate), Trend(row),
+            ]),
+        ];
+    }
+
+    /// <summary>Each gets the same, and what one does not need goes to the others.</summary>
+    private static int[] Share(int lines, int[] wanted)
+    {
+        var given = new int[wanted.Length];
+        var left = wanted.Length;
+        foreach (var (index, count) in wanted.Index().OrderBy(each => each.Item))
+        {
+            given[index] = Math.Min(count, Math.Max(1, lines / left--));
+            lines -= given[index];
+        }
+
+        return given;
+    }
+
+    /// <summary>Names that begin alike differ at their ends.</summary>
+    private static string Short(string name, int lengthMax) =>
+        name.Length <= lengthMax ? name : $"{name.AsSpan(0, lengthMax / 2)}…{name.AsSpan(name.Length - ((lengthMax - 1) / 2))}";
+
+    private static double? Rounded(double? rate) => rate is { } some ? Math.Round(some, 1) : null;
+
+    private static JsonObject With(Traffic traffic, JsonObject json)
+    {
+        (json["recordsInPerSecond"], json["bytesInPerSecond"]) = (Rounded(traffic.RecordsIn), Rounded(traffic.BytesIn));
+        (json["recordsOutPerSecond"], json["bytesOutPerSecond"]) = (Rounded(traffic.RecordsOut), Rounded(traffic.BytesOut));
+        return json;
+    }
+
+    private static object?[] Cells(Traffic traffic) => [Count(traffic.RecordsIn), Size(traffic.BytesIn), Count(traffic.RecordsOut), Size(traffic.BytesOut)];
+
+    private static Toned Count(double? count) => new(CountText(count), count > 0 ? Tone.Plain : Tone.Faint);
+
+    private static string? CountText(double? count) => count switch
+    {
+        null => null,
+        < 10 => $"{count:0.#}",
+        < 1e4 => $"{count:0}",
+        < 1e6 => $"{count / 1e3:0.0}k",
+        < 1e9 => $"{count / 1e6:0.0}M",
+        _ => $"{count / 1e9:0.0}G",
+    };
+
+    private static Toned Size(double? bytes) => new(bytes is { } some ? Words.Size(Math.Round(some)) : null, bytes > 0 ? Tone.Plain : Tone.Faint);
+
+    private static Toned Disk(DiskFigures? disk) => disk is null ? default
+        : new(Words.Size(disk.FreeBytes), disk.IsFull ? Tone.Bad : disk.FreeBytes < disk.Bytes / 10 ? Tone.Warning : Tone.Plain);
+
+    /// <summary>A lag of what a group does in a few seconds is that of its commits.</summary>
+    private static Toned Trend(GroupRow row) => row switch
+    {
+        { Lag: 0 } => new("up to date", Tone.Good),
+        { Lag: null } or { Rate: null } or { LagChange: null } => default,
+        _ when row.Lag <= row.Rate * 10 => new("keeps up", Tone.Good),
+        _ when RetryTopics.GroupOf(row.Topic) is not null => new("retries wait", Tone.Faint),
+        { LagChange: > 0 } => new("falls behind", Tone.Warning),
+        { LagChange: < 0 } => new($"done in {TimeText(row.Lag.Value / -row.LagChange.Value)}", Tone.Plain),
+        { Rate: > 0 } => new("steady", Tone.Plain),
+        _ => new("stands", Tone.Warning),
+    };
+
+    private static string TimeText(double seconds) => seconds < 120 ? $"{seconds:0} s" : seconds < 7200 ? $"{seconds / 60:0} min" : $"{seconds / 3600:0} h";
+
+    private string Health(TopView view)
+    {
+        var state = view.State;
+        string?[] troubles =
+        [
+            state.Cluster.Controller == NodeId.None ? palette.Paint("no metadata leader", Tone.Bad) : null,
+            view.Nodes.Count(row => row.Status is "fenced" or "silent") is > 0 and var away ? palette.Paint($"{Words.Count(away, "node")} away", Tone.Bad) : null,
+            state.Offline.Count() is > 0 and var offline ? palette.Paint($"{offline} offline", Tone.Bad) : null,
+            state.UnderReplicated.Count() is > 0 and var lagging ? palette.Paint($"{lagging} under-replicated", Tone.Warning) : null,
+        ];
+        var size = $"{Words.Count(view.Nodes.Count, "node")}, {Words.Count(view.Topics.Count, "topic")}, {Words.Count(state.PartitionCount, "partition")}";
+        return $"{palette.Paint(size, Tone.Head)}: {string.Join(", ", troubles.OfType<string>().DefaultIfEmpty(palette.Paint("all in sync", Tone.Good)))}";
+    }
+
+    private string Totals(Traffic total, IReadOnlyCollection<double> history)
+    {
+        var text = $"in {Rate(total.RecordsIn, total.BytesIn)}   out {Rate(total.RecordsOut, total.BytesOut)}";
+        var room = width - Math.Max(text.Length, NumbersWidth) - 2;
+        return history.Count < 2 || room < 2 ? text : $"{text.PadRight(NumbersWidth)}  {palette.Paint(Bar.Sparkline([.. history.TakeLast(room)]), Tone.Command)}";
+
+        static string Rate(double? records, double? bytes) =>
+            records is null ? "-" : $"{CountText(records)}/s{(bytes is { } some ? $", {Words.Size(Math.Round(some))}/s" : "")}";
+    }
+
+    private IEnumerable<string> Table<T>(TextTable table, IReadOnlyList<T> rows, int linesMax, Func<T, object?[]> cellsOf)
+    {
+        var shown = rows.Count > linesMax ? linesMax - 1 : rows.Count;
+        foreach (var row in rows.Take(shown)) table.Add(cellsOf(row));
+        return ["", .. table.Lines(palette), .. shown < rows.Count ? [palette.Paint($"… and {rows.Count - shown} more", Tone.Faint)] : Array.Empty<string>()];
+    }
+}

@@ -1,0 +1,101 @@
+using ActorBroker.Cli.Administration;
+using ActorBroker.Client;
+using ActorBroker.Messages;
+
+namespace ActorBroker.Cli.Top;
+
+/// <summary>Records and bytes a second. Null: not known.</summary>
+internal readonly record struct Traffic(double? RecordsIn, double? BytesIn, double? RecordsOut, double? BytesOut)
+{
+    public static Traffic operator +(Traffic a, Traffic b) =>
+        new(Sum(a.RecordsIn, b.RecordsIn), Sum(a.BytesIn, b.BytesIn), Sum(a.RecordsOut, b.RecordsOut), Sum(a.BytesOut, b.BytesOut));
+
+    public static Traffic Sum(IEnumerable<Traffic> all) => all.Aggregate(default(Traffic), (a, b) => a + b);
+
+    private static double? Sum(double? a, double? b) => a is null ? b : a + (b ?? 0);
+}
+
+/// <param name="Status">online, draining, fenced, or silent: the cluster has it, and it does not answer here.</param>
+internal sealed record NodeRow(NodeDescription Node, string Status, int Leads, Traffic Traffic, int? Connections, DiskFigures? Disk);
+
+/// <param name="Bytes">On the disks, all replicas together.</param>
+internal sealed record TopicRow(string Name, int Partitions, Traffic Traffic, long? Bytes);
+
+/// <summary>A group in one of its topics.</summary>
+/// <param name="Lag">Null: that of a partition is not known.</param>
+/// <param name="Rate">Records a second by which its positions have moved.</param>
+/// <param name="LagChange">Records a second by which the lag has grown.</param>
+internal sealed record GroupRow(string Group, string Topic, string? State, long? Lag, double? Rate, double? LagChange);
+
+/// <summary>What <c>top</c> shows: the differences between moments of a cluster. The busiest topics and the groups that are furthest behind come first. Pure.</summary>
+internal sealed record TopView(ClusterState State, IReadOnlyList<NodeRow> Nodes, IReadOnlyList<TopicRow> Topics, IReadOnlyList<GroupRow> Groups)
+{
+    public Traffic Total => Traffic.Sum(Topics.Select(topic => topic.Traffic));
+
+    /// <param name="before">For the rates of topics and nodes; null: there are none yet.</param>
+    /// <param name="longBefore">For those of groups, whose positions move in steps, when they commit.</param>
+    public static TopView Of(ClusterLoad now, ClusterLoad? before, ClusterLoad? longBefore, TimeProvider clock)
+    {
+        var seconds = SecondsSince(before);
+        var traffic = seconds > 0 ? TrafficOf(now, before!, seconds).ToArray() : [];
+        var (byNode, byTopic) = (traffic.ToLookup(each => each.Node, each => each.Traffic), traffic.ToLookup(each => each.Topic, each => each.Traffic));
+        var sizes = now.Figures.Values.SelectMany(node => node.Topics).ToLookup(topic => topic.Name, topic => topic.Replicas.Sum(replica => replica.Bytes));
+        var nodes = now.State.Cluster.Nodes.Select(node => new NodeRow(
+            node,
+            now.Silent.ContainsKey(node.Id) ? "silent" : now.State.StatusOf(node),
+            now.State.LedBy(node.Id),
+            Traffic.Sum(byNode[node.Id]),
+            now.Figures.GetValueOrDefault(node.Id)?.Connections,
+            now.Figures.GetValueOrDefault(node.Id)?.Disk));
+        var topics = now.State.Topics.Where(topic => !topic.IsInternal)
+            .Select(topic => new TopicRow(topic.Name, topic.Partitions.Length, Traffic.Sum(byTopic[topic.Name]), sizes.Contains(topic.Name) ? sizes[topic.Name].Sum() : null))
+            .OrderByDescending(topic => (topic.Traffic.RecordsIn ?? 0) + (topic.Traffic.RecordsOut ?? 0));
+        return new TopView(now.State, [.. nodes], [.. topics], GroupsOf(now, longBefore, SecondsSince(longBefore)));
+
+        double SecondsSince(ClusterLoad? then) => then is null ? 0 : clock.GetElapsedTime(then.Timestamp, now.Timestamp).TotalSeconds;
+    }
+
+    private static IEnumerable<(NodeId Node, string Topic, Traffic Traffic)> TrafficOf(ClusterLoad now, ClusterLoad before, double seconds)
+    {
+        var isInternal = now.State.Topics.Where(topic => topic.IsInternal).Select(topic => topic.Name).ToHashSet();
+        foreach (var (node, figures) in now.Figures.Where(each => before.Figures.ContainsKey(each.Key)))
+        {
+            var old = before.Figures[node].Topics.ToLookup(topic => topic.Name);
+            foreach (var topic in figures.Topics.Where(topic => !isInternal.Contains(topic.Name)))
+            {
+                var was = old[topic.Name].FirstOrDefault() ?? topic;
+                yield return (node, topic.Name, new Traffic(
+                    Rate(topic.RecordsIn, was.RecordsIn), Rate(topic.BytesIn, was.BytesIn), Rate(topic.RecordsOut, was.RecordsOut), Rate(topic.BytesOut, was.BytesOut)));
+            }
+        }
+
+        foreach (var (topic, partition) in now.Figures.Count > 0 ? [] : now.State.Partitions.Where(each => !each.Topic.IsInternal))
+        {
+            var name = new TopicPartition(topic.Name, partition.Number);
+            if (now.Ends.TryGetValue(name, out var end) && before.Ends.TryGetValue(name, out var was))
+            {
+                yield return (partition.Leader, topic.Name, new Traffic(Rate(end, was), null, null, null));
+            }
+        }
+
+        // Counters begin anew when their node does.
+        double Rate(long count, long was) => Math.Max(0, count - was) / seconds;
+    }
+
+    private static GroupRow[] GroupsOf(ClusterLoad now, ClusterLoad? before, double seconds)
+    {
+        var states = now.Groups.ToDictionary(group => group.GroupId, group => group.State);
+        var old = (seconds > 0 ? before!.Positions : []).ToDictionary(position => (position.GroupId, position.Partition));
+        return [.. now.Positions.GroupBy(position => (position.GroupId, position.Partition.Topic)).Select(positions =>
+        {
+            var pairs = positions.Where(each => old.ContainsKey((each.GroupId, each.Partition))).Select(each => (Now: each, Was: old[(each.GroupId, each.Partition)])).ToArray();
+            return new GroupRow(
+                positions.Key.GroupId,
+                positions.Key.Topic,
+                states.GetValueOrDefault(positions.Key.GroupId) is { Length: > 0 } state ? state : null,
+                positions.All(each => now.LagOf(each) is not null) ? positions.Sum(now.LagOf) : null,
+                pairs.Length == 0 ? null : pairs.Sum(pair => Math.Max(0, pair.Now.Offset - pair.Was.Offset)) / seconds,
+                pairs.Length == 0 ? null : pairs.Sum(pair => now.LagOf(pair.Now) - before!.LagOf(pair.Was)) / seconds);
+        }).OrderByDescending(row => row.Lag).ThenBy(row => row.Group, StringComparer.Ordinal).ThenBy(row => row.Topic, StringComparer.Ordinal)];
+    }
+}

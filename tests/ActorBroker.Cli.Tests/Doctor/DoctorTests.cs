@@ -1,0 +1,97 @@
+using System.Text.Json;
+using ActorBroker.Cli.Administration;
+using ActorBroker.Cli.Doctor;
+using ActorBroker.Cli.Tests.Support;
+using ActorBroker.Client;
+using ActorBroker.Log;
+using ActorBroker.Messages;
+
+namespace ActorBroker.Cli.Tests.Doctor;
+
+public sealed class DoctorTests
+{
+    [Fact]
+    public async Task What_it_finds_on_a_node_is_gone_after_the_commands_that_it_names()
+    {
+        await using var node = await BrokerNode.StartAsync();
+        Assert.StartsWith("1 node, 0 topics, 0 groups: ", (await RunAsync("doctor")).Ok().Lines[^1], StringComparison.Ordinal);
+        (await RunAsync("topics create orders")).Ok();
+        (await RunAsync("produce orders", "a\nb\nc\n")).Ok();
+        using var admin = new BrokerAdmin(node.Bootstrap);
+        await admin.AlterGroupOffsetsAsync("idle", new Dictionary<TopicPartition, Offset> { [new("orders", 0)] = new(1) });
+        (await RunAsync("topics create payments --config min.insync.replicas=2")).Ok();
+        (await RunAsync("groups retry billing --delays 1s")).Ok();
+        (await RunAsync("topics delete billing.dead-letters")).Ok();
+
+        var sick = await RunAsync("doctor --json");
+
+        Assert.Equal((1, ""), (sick.ExitCode, sick.Error));
+        Assert.Equal(["problem no-dead-letter-topic", "problem min-in-sync-unreachable", "advice nobody-reads"], KindsOf(sick));
+        foreach (var finding in FindingsOf(sick)) (await CliRun.OfAsync(finding.GetProperty("command").GetString()!.Split(' ')[1..])).Ok();
+        Assert.Empty(KindsOf((await RunAsync("doctor --json")).Ok()));
+
+        await admin.AlterGroupOffsetsAsync("it's late", new Dictionary<TopicPartition, Offset> { [new("orders", 0)] = Offset.Zero });
+        await admin.DeleteRecordsAsync(new("orders", 0), new Offset(2));
+        (await RunAsync("produce billing.dead-letters", "x\n")).Ok();
+        Assert.Equal(["warning records-missed", "warning dead-letters"], KindsOf((await RunAsync("doctor --json")).Ok()));
+        Assert.Equal(1, (await RunAsync("doctor --strict")).ExitCode);
+
+        Task<CliRun> RunAsync(string line, string input = "") => CliRun.WithInputAsync(input, [.. line.Split(' '), "-b", node.Bootstrap]);
+
+        static string[] KindsOf(CliRun run) => [.. FindingsOf(run).Select(finding => $"{finding.GetProperty("severity")} {finding.GetProperty("check")}")];
+
+        // How full the disk of this machine is, is not the test's doing.
+        static IEnumerable<JsonElement> FindingsOf(CliRun run) => run.Json.Where(finding => finding.GetProperty("check").GetString() != "disk-nearly-full");
+    }
+
+    [Theory]
+    [InlineData(1, "123", "123", 2, "")]
+    [InlineData(-1, "123", "", 1, "offline: cluster describe")]
+    [InlineData(1, "123", "12", 2, "under-replicated: topics describe t")]
+    [InlineData(1, "123", "1", 2, "too-few-in-sync: topics alter t --config min.insync.replicas=1")]
+    [InlineData(2, "123", "123", 1, "leader-not-preferred: topics elect t")]
+    [InlineData(1, "123", "123", 3, "min-in-sync-all: topics alter t --config min.insync.replicas=2")]
+    [InlineData(1, "1", "1", 1, "few-replicas: topics alter t --replication-factor 3 --wait")]
+    public void A_topic_is_judged_by_its_replicas(int leader, string replicas, string inSync, int least, string found)
+    {
+        var configs = new Dictionary<string, IReadOnlyList<ConfigEntry>> { ["t"] = [new("min.insync.replicas", $"{least}", ConfigSource.Topic)] };
+
+        Assert.Equal(found, Text(TopicChecks.Of(Loads.Of(Loads.Topic("t", leader, replicas, inSync)).State, configs)));
+    }
+
+    [Fact]
+    public void Nodes_are_judged_by_their_presence_their_disk_and_their_address()
+    {
+        var well = Loads.Of(Loads.Topic("t", replicas: "12"));
+        var nodes = well.State.Cluster.Nodes;
+
+        Assert.Equal("", Check(well.With(Figures(free: 500))));
+        Assert.Equal("node-away: cluster remove 3 --wait", Check(Among(nodes[0], nodes[1], nodes[2] with { IsFenced = true })));
+        Assert.Equal("two-nodes: cluster nodes; open-to-strangers: security init closed --node a --node 127.0.0.1", Check(Among(nodes[0] with { Host = "a" }, nodes[1])));
+        Assert.Equal("node-silent: cluster nodes", Check(well with { Silent = new Dictionary<NodeId, string> { [new(2)] = "refused" } }));
+        Assert.Equal("node-drained: cluster drain 3 --undo", Check(well with { State = well.State with { Draining = new HashSet<NodeId> { new(2), new(3) } } }));
+        Assert.Equal("disk-nearly-full: topics alter t --config retention.bytes=200", Check(well.With(Figures(free: 99))));
+        Assert.Equal("disk-full: cluster drain 1 --wait", Check(well.With(Figures(free: 1, bytes: 10))));
+        Assert.Equal("storage-error: cluster drain 1 --wait", Check(well.With(Figures(free: 500, isFenced: true))));
+
+        ClusterLoad Among(params NodeDescription[] all) => well with { State = well.State with { Cluster = well.State.Cluster with { Nodes = [.. all] } } };
+
+        static string Check(ClusterLoad load) => Text(NodeChecks.Of(load, ClientSecurity.None));
+
+        static NodeFigures Figures(long free, long bytes = 400, bool isFenced = false) =>
+            new(new DiskFigures(1_000, free, free < 10), 0, [new("t", 0, 0, 0, 0, [new(0, true, isFenced, 0, bytes)])], []);
+    }
+
+    [Fact]
+    public void A_group_is_judged_by_what_its_members_read_and_its_name_is_no_command()
+    {
+        GroupMember[] members = [new("a", "", "", "", ["t"], [new("t", 0)]), new("b", "", "", "", ["t"], [])];
+
+        var found = GroupChecks.OfMembers(new("x'; rm *", "Stable", "consumer", "", [.. members]), new Dictionary<string, int> { ["t"] = 1, ["x'; rm *.retry"] = 1 });
+
+        Assert.Equal(@"retries-unread: groups describe 'x'\''; rm *'; idle-members: topics add-partitions t --total 2", Text(found));
+    }
+
+    private static string Text(IEnumerable<Finding> findings) =>
+        string.Join("; ", findings.Select(finding => $"{finding.Check}:{finding.CommandLine([])[CommandLine.Name.Length..]}"));
+}

@@ -1,0 +1,71 @@
+using ActorBroker.Cli.Administration;
+using ActorBroker.Cli.Tests.Support;
+using ActorBroker.Cli.Top;
+using ActorBroker.Client;
+using ActorBroker.Messages;
+
+namespace ActorBroker.Cli.Tests.Top;
+
+public sealed class TopViewTests
+{
+    private static readonly TopicPartition Orders = new("orders", 0);
+
+    [Fact]
+    public void Rates_are_differences_and_a_group_is_told_when_it_will_be_done()
+    {
+        var (before, now) = (At(0, written: 100_000, read: 0), At(2, written: 100_200, read: 2_200));
+
+        var lines = new TopText(default, 80).Lines(TopView.Of(now, before, before, TimeProvider.System), [], 100);
+
+        Assert.Equal(
+            [
+                "3 nodes, 2 topics, 2 partitions: all in sync",
+                "in 100/s, 100 KiB/s   out 1100/s, 1.1 MiB/s",
+                "",
+                "NODE  STATUS  LEADS  IN/S  BYTES/S  OUT/S  BYTES/S  CONNS  DISK FREE",
+                "   1  online      2   100  100 KiB   1100  1.1 MiB      5      1 GiB",
+                "   2  online      0     -        -      -        -      -          -",
+                "   3  online      0     -        -      -        -      -          -",
+                "",
+                "TOPIC   PARTS  IN/S  BYTES/S  OUT/S  BYTES/S  SIZE",
+                "orders      1   100  100 KiB   1100  1.1 MiB   0 B",
+                "idle        1     -        -      -        -     -",
+                "",
+                "GROUP    TOPIC   STATE    LAG  DONE/S  TREND",
+                "billing  orders      -  98.0k    1100  done in 98 s",
+            ],
+            lines);
+    }
+
+    [Fact]
+    public void A_node_that_has_started_again_and_a_broker_without_figures_give_no_nonsense()
+    {
+        var (before, now) = (At(0, written: 500, read: 0), At(1, written: 800, read: 0));
+        var none = new Dictionary<NodeId, NodeFigures>();
+
+        Assert.Equal(0, TopView.Of(At(2, written: 3, read: 0), now, null, TimeProvider.System).Total.RecordsIn);
+        Assert.Equal(new Traffic(300, null, null, null), TopView.Of(now with { Figures = none }, before with { Figures = none }, null, TimeProvider.System).Total);
+    }
+
+    [Fact]
+    public void Many_topics_with_long_names_fit_the_screen_and_leave_room_for_groups()
+    {
+        var load = At(0, 1, 0);
+        load = load with { State = load.State with { Topics = [.. Enumerable.Range(0, 500).Select(i => Loads.Topic($"{new string('t', 200)}{i}"))] } };
+
+        var lines = new TopText(default, 80).Lines(TopView.Of(load, null, null, TimeProvider.System), [], 23).ToArray();
+
+        Assert.Equal(23, lines.Length);
+        Assert.All(lines, line => Assert.InRange(line.Length, 0, 80));
+        Assert.Contains("… and 490 more", lines);
+        Assert.StartsWith("billing", lines[^1], StringComparison.Ordinal);
+    }
+
+    private static ClusterLoad At(int seconds, long written, long read) => Loads.Of(Loads.Topic("idle"), Loads.Topic("orders"))
+        .With(new(new DiskFigures(1L << 32, 1L << 30, false), 5, [new("orders", written, written * 1024, read, read * 1024, [])], [])) with
+    {
+        Ends = new Dictionary<TopicPartition, long> { [Orders] = written },
+        Positions = [new("billing", Orders, read)],
+        Timestamp = seconds * TimeProvider.System.TimestampFrequency,
+    };
+}
