@@ -18,6 +18,7 @@ internal static class DelayBenchmark
     private const int ValueBytes = 100;
     private const int InFlight = 20_000;
     private const int Seconds = 10;
+    private const int Runs = 3;
 
     public static async Task<int> RunAsync(string[] args)
     {
@@ -37,15 +38,21 @@ internal static class DelayBenchmark
         var taken = rest / watch.Elapsed.TotalSeconds;
         Console.WriteLine($"  {waiting:N0} wait: {Megabytes(node)} MB; taken at {taken:N0} /s, for {(Cpu(node) - cpu).TotalMicroseconds / rest:0.0} µs of its CPU each");
 
-        // Due in another order than they are written, so that each is read alone.
-        var count = rate * Seconds;
-        var firstMs = NowMs() + 2000 + (long)(2000 * count / taken);
-        await SendAsync(client, count, () => firstMs + random.Next(Seconds * 1000));
-        cpu = Cpu(node);
-        var late = await ReadAsync(client, count);
-        Console.WriteLine(
-            $"  {rate:N0} are due each second for {Seconds} s: a consumer has them {late.Percentile(0.5) / 1000:0} ms late (median), {late.Percentile(0.99) / 1000:0} ms (p99), "
-            + $"{late.Percentile(1) / 1000:0} ms at most; {(Cpu(node) - cpu).TotalMicroseconds / count:0.0} µs of the node's CPU each, {Megabytes(node)} MB");
+        // The first run includes the compilation of what releases and reads.
+        for (var run = 0; run < Runs; run++)
+        {
+            // Due in another order than they are written, so that each is read alone.
+            var count = rate * Seconds;
+            var firstMs = NowMs() + 2000 + (long)(2000.0 * count / taken);
+            var reading = ReadAsync(client, count);
+            await SendAsync(client, count, () => firstMs + random.Next(Seconds * 1000));
+            cpu = Cpu(node);
+            var late = await reading;
+            Console.WriteLine(
+                $"  {rate:N0} are due each second for {Seconds} s: a consumer has them {late.Percentile(0.5) / 1000:0} ms late (median), {late.Percentile(0.99) / 1000:0} ms (p99), "
+                + $"{late.Percentile(1) / 1000:0} ms at most; {(Cpu(node) - cpu).TotalMicroseconds / count:0.0} µs of the node's CPU each, {Megabytes(node)} MB");
+        }
+
         await system.Terminate();
         await Peer.StopAsync(node);
         return 0;
