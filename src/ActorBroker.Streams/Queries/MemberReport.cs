@@ -18,6 +18,9 @@ internal sealed record MemberReport(
     double ReadRate,
     double WriteRate)
 {
+    /// <summary>The topology as a graph, with this member's rates at its edges; null from members of a version that does not tell it.</summary>
+    public IReadOnlyList<PartReport>? Parts { get; init; }
+
     /// <returns>Null: it is none, or one of a version that says other things.</returns>
     public static MemberReport? Read(ReadOnlySpan<byte> json)
     {
@@ -35,3 +38,9 @@ internal sealed record MemberReport(
 /// <param name="Position">Offset of the next record.</param>
 /// <param name="Lag">Records behind it.</param>
 internal sealed record PartitionReport(string Topic, int Partition, long? Position, long? Lag);
+
+/// <summary>Operators that work on a partition together, between the topics that they read and those that they write. Changelogs are not among these.</summary>
+internal sealed record PartReport(IReadOnlyList<string> Operators, IReadOnlyList<EdgeReport> Reads, IReadOnlyList<EdgeReport> Writes);
+
+/// <param name="Rate">Records a second, since the last report.</param>
+internal sealed record EdgeReport(string Topic, double Rate);

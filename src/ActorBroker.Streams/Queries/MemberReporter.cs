@@ -17,6 +17,8 @@ internal sealed class MemberReporter(Topology topology, string member, BrokerCli
     private long _read;
     private long _written;
 
+    public EdgeCounts Edges { get; } = new(topology);
+
     /// <summary>The partitions here are others now.</summary>
     public void HasNews() => _hasNews = true;
 
@@ -33,7 +35,10 @@ internal sealed class MemberReporter(Topology topology, string member, BrokerCli
 
         var (stores, partitions) = describe();
         var seconds = Math.Max(since.TotalSeconds, 0.001);
-        var report = new MemberReport(member, options.Stores?.Address, topology.ToString(), stores, partitions, _read / seconds, _written / seconds);
+        var report = new MemberReport(member, options.Stores?.Address, topology.ToString(), stores, partitions, _read / seconds, _written / seconds)
+        {
+            Parts = Edges.Take(seconds),
+        };
         (_hasNews, _toldAt, _read, _written) = (false, options.Clock.GetTimestamp(), 0, 0);
         _telling = WriteAsync(JsonSerializer.Serialize(report, JsonSerializerOptions.Web));
     }

@@ -216,6 +216,7 @@ internal sealed class StreamWorker : IAsyncDisposable
         {
             if (_tasks.Find(record.TopicPartition) is { } inbox)
             {
+                _reporter.Edges.Read(record.TopicPartition.Topic);
                 inbox.Records.Enqueue(new Arrived(record.TopicPartition, record.Offset, record.TimestampMs, record.Key, record.Value, record.Headers));
                 if (inbox.Records.Count >= WaitingMax && !inbox.IsPaused)
                 {
@@ -288,6 +289,7 @@ internal sealed class StreamWorker : IAsyncDisposable
         var count = Math.Min(task.Output.Count, BurstMax);
         for (var i = 0; i < count; i++)
         {
+            _reporter.Edges.Wrote(task.Part, task.Output[i].Topic);
             _outlet.Send(task.Output[i]);
         }
 

@@ -27,9 +27,12 @@ internal sealed class StreamTask
     {
         (Partition, _wallNow, _scope) = (partition, wallNow, new TaskScope(topology, partition, tables, globals, wallNow));
         IdleAfterMs = topology.IdleAfterMs;
+        Part = part;
         _sources = topology.Sources.Where(source => source.Part.Root == part).ToDictionary(
             source => source.Topic, source => (source.Open(_scope), topology.SenderOf(new TopicPartition(source.Topic, partition)), source.WrittenBy is not null));
     }
+
+    public Part Part { get; }
 
     public int Partition { get; }
 

@@ -60,7 +60,7 @@ public sealed class EventStream<TKey, TValue>
         RequireSame(other.Topology);
         Part.Unite(other.Part);
         var merged = new EventStream<TKey, TValue>(Topology, Part, Key, Lineage.With(other.Lineage));
-        Topology.Tell("merge");
+        Topology.Tell("merge", Part);
         _next.Add(merged.Open);
         other._next.Add(merged.Open);
         return merged;
@@ -72,7 +72,7 @@ public sealed class EventStream<TKey, TValue>
     {
         var topic = $"{Topology.Name}-{name ?? $"key-{Topology.Sources.Count}"}-repartition";
         var (serde, value) = (Topology.SerdeOf<T>(), Topology.SerdeOf<TValue>());
-        var what = Topology.Tell($"key by {topic}");
+        var what = Topology.Tell($"key by {topic}", Part);
         _next.Add(scope => (in Event<TKey, TValue> e) =>
         {
             scope.Operator = what;
@@ -90,7 +90,7 @@ public sealed class EventStream<TKey, TValue>
         ArgumentException.ThrowIfNullOrEmpty(name);
         ArgumentNullException.ThrowIfNull(flow);
         ArgumentOutOfRangeException.ThrowIfLessThan(batchMax, 1);
-        var (topic, what) = ($"{Topology.Name}-{name}-repartition", Topology.Tell($"via {name}"));
+        var (topic, what) = ($"{Topology.Name}-{name}-repartition", Topology.Tell($"via {name}", Part));
         var (value, outKey, outValue) = (Topology.SerdeOf<TValue>(), Topology.SerdeOf<TOutKey>(), Topology.SerdeOf<TOut>());
         var passage = new FlowPassage(what, batchMax, async (records, materializer) =>
         [
@@ -182,7 +182,7 @@ public sealed class EventStream<TKey, TValue>
     public Topology To(string topic)
     {
         var (key, value) = (Key, Topology.SerdeOf<TValue>());
-        var what = Topology.AddSink(topic, key.SuffixBytes);
+        var what = Topology.AddSink(topic, Part, key.SuffixBytes);
         _next.Add(scope => (in Event<TKey, TValue> e) =>
         {
             scope.Operator = what;
@@ -200,6 +200,7 @@ public sealed class EventStream<TKey, TValue>
     {
         var (late, value) = ($"{Topology.Name}-{name}-late", Topology.SerdeOf<TValue>());
         Topology.OwnSinks.Add(late);
+        Topology.Outlets.Add((Part, late));
         _next.Add(scope =>
         {
             var take = open(scope);
@@ -297,7 +298,7 @@ public sealed class EventStream<TKey, TValue>
     {
         ArgumentNullException.ThrowIfNull(table);
         RequireSame(table.Topology);
-        var name = Topology.Tell($"look up {table.Store.Name}");
+        var name = Topology.Tell($"look up {table.Store.Name}", Part);
         var joined = new EventStream<TKey, TOut>(Topology, Part, Key, Lineage);
         _next.Add(scope =>
         {
@@ -316,7 +317,7 @@ public sealed class EventStream<TKey, TValue>
         ArgumentNullException.ThrowIfNull(table);
         RequireSame(table.Changes.Topology);
         Part.Unite(table.Changes.Part);
-        var name = Topology.Tell($"{what} {table.Store.Name}");
+        var name = Topology.Tell($"{what} {table.Store.Name}", Part);
         Part.NeedKeysTogether(name);
         var joined = new EventStream<TKey, TOut>(Topology, Part, Key, Lineage);
         _next.Add(scope =>
@@ -333,7 +334,7 @@ public sealed class EventStream<TKey, TValue>
 
     private EventStream<TKey, TOut> Then<TOut>(string what, Action<Step<TKey, TOut>, Event<TKey, TValue>> take)
     {
-        var name = Topology.Tell(what);
+        var name = Topology.Tell(what, Part);
         var made = new EventStream<TKey, TOut>(Topology, Part, Key, Lineage);
         _next.Add(scope =>
         {

@@ -46,7 +46,7 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
     public Topology To(string topic)
     {
         var topology = Changes.Topology;
-        var what = topology.AddSink(topic, Changes.Key.SuffixBytes);
+        var what = topology.AddSink(topic, Changes.Part, Changes.Key.SuffixBytes);
         _followers.Add(scope => (byte[] key, byte[]? _, byte[]? value, in Event<TKey, TValue> e) =>
         {
             scope.Operator = what;
@@ -92,7 +92,7 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
     public GroupedTable<TGroup, TValue> GroupBy<TGroup>(Func<TKey, TValue, TGroup?> group, string? name = null)
     {
         var topology = Changes.Topology;
-        var what = topology.Tell($"group {Store.Name}");
+        var what = topology.Tell($"group {Store.Name}", Changes.Part);
         var moves = new EventStream<TGroup, GroupChange>(topology, Changes.Part, topology.SerdeOf<TGroup>(), Changes.Lineage);
         _followers.Add(scope =>
         {

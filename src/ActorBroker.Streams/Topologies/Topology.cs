@@ -58,6 +58,12 @@ public sealed partial class Topology
     /// <summary>By the names of their stores.</summary>
     internal SortedDictionary<string, IStoreTable> Tables { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>The operators in the order in which they were built, but for those that only read or write a topic.</summary>
+    internal List<(Part Part, string Operator)> Operators { get; } = [];
+
+    /// <summary>Who writes <see cref="Sinks"/>, and the topics for what is late.</summary>
+    internal List<(Part Part, string Topic)> Outlets { get; } = [];
+
     internal KeyPartitioner Partitioner { get; } = new();
 
     internal bool IsExactlyOnce { get; private set; }
@@ -177,10 +183,11 @@ public sealed partial class Topology
 
     /// <param name="suffixBytes">See <see cref="KeyPartitioner.Note"/>.</param>
     /// <returns>What writes it, for messages.</returns>
-    internal string AddSink(string topic, int suffixBytes)
+    internal string AddSink(string topic, Part part, int suffixBytes)
     {
         RequireTopicName(topic);
         Sinks.Add(topic);
+        Outlets.Add((part, topic));
         Partitioner.Note(topic, suffixBytes);
         return Tell($"to {topic}");
     }
@@ -204,7 +211,7 @@ public sealed partial class Topology
         var store = new StoreNode(name, part, $"{Name}-{name}-changelog", IsSource: false, form, IsOrdered: isOrdered) { Origin = origin };
         Stores.Add(store);
         part.NeedKeysTogether(name);
-        Tell($"{what} {name}");
+        Tell($"{what} {name}", part);
         return store;
     }
 
@@ -230,8 +237,10 @@ public sealed partial class Topology
     }
 
     /// <summary>A name for an operator that has none, for messages.</summary>
-    internal string Tell(string what)
+    /// <param name="part">That it works in; null: it only reads or writes a topic.</param>
+    internal string Tell(string what, Part? part = null)
     {
+        if (part is not null) Operators.Add((part, what));
         _text.Append(what).Append('\n');
         return what;
     }

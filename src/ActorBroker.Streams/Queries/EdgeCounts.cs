@@ -1,0 +1,51 @@
+using System.Runtime.CompilerServices;
+using ActorBroker.Streams.Topologies;
+
+namespace ActorBroker.Streams.Queries;
+
+/// <summary>Counts the records that go from topics into the parts of a topology, and from these into topics.</summary>
+/// <remarks>Owner: the worker. Records come in runs of one topic: counting one is a comparison and an addition.</remarks>
+internal sealed class EdgeCounts(Topology topology)
+{
+    private readonly Dictionary<string, StrongBox<long>> _read = [];
+    private readonly Dictionary<(Part Part, string Topic), StrongBox<long>> _written = [];
+    private (string? Topic, StrongBox<long> Count) _lastRead;
+    private (Part? Part, string? Topic, StrongBox<long> Count) _lastWritten;
+
+    /// <summary>A topic is read by one part only.</summary>
+    public void Read(string topic)
+    {
+        if (_lastRead.Topic != topic) _lastRead = (topic, CountOf(_read, topic));
+        _lastRead.Count.Value++;
+    }
+
+    public void Wrote(Part part, string topic)
+    {
+        if (_lastWritten.Part != part || _lastWritten.Topic != topic) _lastWritten = (part, topic, CountOf(_written, (part, topic)));
+        _lastWritten.Count.Value++;
+    }
+
+    /// <summary>The parts, with what was counted since the last call.</summary>
+    /// <param name="seconds">Since then.</param>
+    public PartReport[] Take(double seconds)
+    {
+        return [.. topology.Sources.Select(source => source.Part.Root).Distinct().Select(part => new PartReport(
+            [.. topology.Operators.Where(each => each.Part.Root == part).Select(each => each.Operator)],
+            [.. topology.Sources.Where(source => source.Part.Root == part).Select(source => Edge(source.Topic, CountOf(_read, source.Topic)))],
+            [.. WrittenBy(part).Select(topic => Edge(topic, CountOf(_written, (part, topic))))]))];
+
+        EdgeReport Edge(string topic, StrongBox<long> count)
+        {
+            var edge = new EdgeReport(topic, count.Value / seconds);
+            count.Value = 0;
+            return edge;
+        }
+    }
+
+    private static StrongBox<long> CountOf<TKey>(Dictionary<TKey, StrongBox<long>> counts, TKey key)
+        where TKey : notnull => counts.TryGetValue(key, out var count) ? count : counts[key] = new StrongBox<long>();
+
+    private IEnumerable<string> WrittenBy(Part part) => topology.Sources.Where(source => source.WrittenBy?.Root == part).Select(source => source.Topic)
+        .Concat(topology.Outlets.Where(each => each.Part.Root == part).Select(each => each.Topic))
+        .Append(topology.DeadLetterTopic).OfType<string>().Distinct();
+}
