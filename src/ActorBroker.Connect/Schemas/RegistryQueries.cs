@@ -29,6 +29,12 @@ internal sealed class RegistryQueries(RegistryState state, RegistryRequest reque
     /// <summary>Also after a soft delete: records that were written with it are still read.</summary>
     public SchemaView Schema(string id) => new(TextOf(Holders(id)[0]));
 
+    public PayloadDecoder Decoder(string id)
+    {
+        var text = state.Text(Holders(id)[0].Id);
+        return new(text.Type, Candidate.Parse(state, text));
+    }
+
     public object SubjectsWith(string id) => Page(Holders(id).Where(IsShown).Select(each => each.Subject).Distinct());
 
     public object VersionsWith(string id) => Page(Holders(id).Where(IsShown).Select(each => new { each.Subject, each.Version }));

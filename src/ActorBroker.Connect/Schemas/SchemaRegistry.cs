@@ -41,6 +41,22 @@ public sealed class SchemaRegistry(ActorSystem system, Func<Guid>? newId = null)
         }
     }
 
+    /// <summary>What makes the data of a schema readable.</summary>
+    /// <param name="allows">As <see cref="RegistryRequest.Allows"/>: the caller has to be allowed to describe a subject that has the schema.</param>
+    /// <exception cref="FormatException">There is no such schema, or not for this caller, or the registry cannot be read; the message says which.</exception>
+    public async Task<PayloadDecoder> FindDecoderAsync(int id, Func<Messages.AccessOperation, string?, bool> allows, CancellationToken ct)
+    {
+        var request = new RegistryRequest("GET", [], _ => null, default) { Allows = allows };
+        try
+        {
+            return await _store.ExamineAsync(state => new RegistryQueries(state, request).Decoder($"{id}"), ct).ConfigureAwait(false);
+        }
+        catch (Exception cause) when (cause is RegistryException or BrokerException)
+        {
+            throw new FormatException(cause.Message, cause);
+        }
+    }
+
     private static RegistryAnswer Refusal(RegistryError error, string message) =>
         RegistryJson.Answer(new { error_code = (int)error, message }, (int)error < 1000 ? (int)error : (int)error / 100);
 

@@ -18,7 +18,11 @@ internal sealed class AvroSchema : IParsedSchema
     {
         foreach (var import in imports.DistinctBy(import => import.Schema)) Parse(import.Schema);
         (_schema, Canonical) = Parse(text);
+        Root = JsonTrees.Parse(text) is JsonValue ? ((UnionSchema)_schema)[0] : _schema;
     }
+
+    /// <summary>As data is written by it. A schema that is only a name is parsed as a union of that one, and is none.</summary>
+    public Schema Root { get; }
 
     public string Canonical { get; }
 

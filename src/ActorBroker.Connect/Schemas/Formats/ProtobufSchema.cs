@@ -26,7 +26,7 @@ internal sealed class ProtobufSchema : IParsedSchema
         ThrowAtError();
 
         Serialized = Base64.IsValid(text) ? text : Serialize(Own);
-        foreach (var file in _files.Files) Collect(file.MessageTypes, string.IsNullOrEmpty(file.Package) ? "" : $".{file.Package}", file == Own);
+        foreach (var file in _files.Files) Collect(file.MessageTypes, file.EnumTypes, string.IsNullOrEmpty(file.Package) ? "" : $".{file.Package}", file == Own);
         Canonical = Serialize(Own);
     }
 
@@ -39,6 +39,9 @@ internal sealed class ProtobufSchema : IParsedSchema
 
     /// <summary>By their full names, with those that are imported.</summary>
     public Dictionary<string, (DescriptorProto Message, bool IsOwn)> Messages { get; } = [];
+
+    /// <inheritdoc cref="Messages"/>
+    public Dictionary<string, EnumDescriptorProto> Enums { get; } = [];
 
     public string? FindProblemReading(IParsedSchema writer, Effort effort) => new ProtobufEvolution(this, (ProtobufSchema)writer, effort).FindProblem();
 
@@ -84,8 +87,9 @@ internal sealed class ProtobufSchema : IParsedSchema
     }
 
     /// <summary>Names for JSON that follow from those of the fields are taken out: some compilers write them, and some do not.</summary>
-    private void Collect(List<DescriptorProto> messages, string scope, bool isOwn)
+    private void Collect(List<DescriptorProto> messages, List<EnumDescriptorProto> enums, string scope, bool isOwn)
     {
+        enums.ForEach(each => Enums[$"{scope}.{each.Name}"] = each);
         foreach (var message in messages)
         {
             var name = $"{scope}.{message.Name}";
@@ -93,7 +97,7 @@ internal sealed class ProtobufSchema : IParsedSchema
             if (!Messages.TryAdd(name, (message, isOwn))) throw new FormatException($"message {name[1..]} is there twice. Rename one.");
             if (message.Fields.DistinctBy(field => field.Number).Count() < message.Fields.Count) throw new FormatException($"two fields of {name[1..]} have one number. Change one.");
             foreach (var field in message.Fields.Where(field => field.JsonName == JsonNameOf(field.Name))) field.ResetJsonName();
-            Collect(message.NestedTypes, name, isOwn);
+            Collect(message.NestedTypes, message.EnumTypes, name, isOwn);
         }
 
         static string JsonNameOf(string name) => string.Concat(name.Split('_').Select((word, i) => i == 0 || word.Length == 0 ? word : char.ToUpperInvariant(word[0]) + word[1..]));
