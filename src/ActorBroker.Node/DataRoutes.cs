@@ -27,6 +27,9 @@ internal sealed class DataRoutes(BrokerNode node, OwnClient client) : IAsyncDisp
     private int _requests;
     private bool _isEnding;
 
+    /// <summary>Made at the first call.</summary>
+    public SchemaRegistry Registry => _registry.Value.Registry;
+
     public static bool Has(PathString path) => Roots.Any(root => path.StartsWithSegments(root, StringComparison.Ordinal));
 
     public async Task AnswerAsync(HttpContext context)
@@ -112,7 +115,7 @@ internal sealed class DataRoutes(BrokerNode node, OwnClient client) : IAsyncDisp
     /// <summary>A class of its own, so that the registry's assembly is loaded with it and no sooner.</summary>
     private sealed class RegistryRoute(OwnClient client)
     {
-        private readonly SchemaRegistry _registry = new(client.System);
+        public SchemaRegistry Registry { get; } = new(client.System);
 
         public async Task AnswerAsync(HttpContext context, HttpCaller caller, string[] path, byte[] body, CancellationToken ct)
         {
@@ -123,7 +126,7 @@ internal sealed class DataRoutes(BrokerNode node, OwnClient client) : IAsyncDisp
                 Allows = caller.Allows,
                 Audit = (what, refusal) => caller.Audit("Schemas", what, refusal),
             };
-            var answer = await _registry.AnswerAsync(request, ct);
+            var answer = await Registry.AnswerAsync(request, ct);
             (context.Response.StatusCode, context.Response.ContentType) = (answer.Status, RegistryAnswer.ContentType);
             await context.Response.WriteAsync(answer.Body, context.RequestAborted);
         }

@@ -23,20 +23,23 @@ namespace ActorBroker.Node;
 /// <item><c>/metrics</c>: all metrics for Prometheus.</item>
 /// </list>
 /// Where rights are kept, whoever may not describe the cluster hears of <c>/health</c> no more than how it is. What a page of another site asks is refused,
-/// also by the <see cref="DataRoutes"/>, which share the port.</remarks>
+/// also by the <see cref="DataRoutes"/> and the <see cref="ConsoleRoutes"/>, which share the port.</remarks>
 internal sealed class HealthEndpoint : IAsyncDisposable
 {
     private static readonly TimeSpan RefusalDelay = TimeSpan.FromMilliseconds(100);
     private readonly WebApplication _web;
     private readonly bool _isLocal;
     private readonly bool _keepsRights;
+    private readonly bool _hasConsole;
     private readonly MetricsPage _metrics = new(BrokerNode.MeterName, Connect.ConnectWorker.MeterName, "System.Runtime");
     private BrokerNode? _node;
     private DataRoutes? _data;
+    private ConsoleRoutes? _console;
 
     private HealthEndpoint(BrokerSettings settings)
     {
         _keepsRights = settings.Security.Access.IsOn;
+        _hasConsole = settings.HttpHasConsole;
         _isLocal = HostAddress.IsLocal(settings.HttpHost);
         // Only what is needed: a node starts sooner without routes, settings and logs of ASP.NET's own.
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
@@ -79,6 +82,13 @@ internal sealed class HealthEndpoint : IAsyncDisposable
         set => Volatile.Write(ref _data, value);
     }
 
+    /// <summary>The web console; null: the node starts, or ends.</summary>
+    public ConsoleRoutes? Console
+    {
+        get => Volatile.Read(ref _console);
+        set => Volatile.Write(ref _console, value);
+    }
+
     /// <returns>Null: none is wanted.</returns>
     /// <exception cref="NodeStartException">The port cannot be used.</exception>
     public static async Task<HealthEndpoint?> StartAsync(BrokerSettings settings)
@@ -109,9 +119,14 @@ internal sealed class HealthEndpoint : IAsyncDisposable
         _metrics.Dispose();
     }
 
-    private Task AnswerAsync(HttpContext context) => IsForged(context.Request) ? RefuseAsync(context, StatusCodes.Status403Forbidden)
+    /// <summary>A link on another site may lead to a page of the console: pages hold no data, and cannot be framed.</summary>
+    private Task AnswerAsync(HttpContext context) => _hasConsole && ConsoleRoutes.IsPage(context.Request) ? AnswerForConsoleAsync(context)
+        : IsForged(context.Request) ? RefuseAsync(context, StatusCodes.Status403Forbidden)
+        : _hasConsole && ConsoleRoutes.IsApi(context.Request.Path) ? AnswerForConsoleAsync(context)
         : DataRoutes.Has(context.Request.Path) ? Data?.AnswerAsync(context) ?? HttpRefusal.NotReady().SendAsync(context)
         : HttpMethods.IsGet(context.Request.Method) ? TellAsync(context) : RefuseAsync(context);
+
+    private Task AnswerForConsoleAsync(HttpContext context) => Console?.AnswerAsync(context) ?? HttpRefusal.NotReady().SendAsync(context);
 
     private Task TellAsync(HttpContext context) => context.Request.Path.Value switch
     {

@@ -66,6 +66,6 @@ internal sealed class HttpCaller(ClientRights rights, string address, AuditTrail
     public void Audit(string action, string what, string? refusal) => audit?.Add(rights.User, address, ClientId, action, what, refusal);
 
     /// <summary>Only who could come to the Kafka port without a login comes here without one: a port that was opened for metrics opens no topics.</summary>
-    private static bool IsOpenTo(BrokerNode node, string address) =>
+    public static bool IsOpenTo(BrokerNode node, string address) =>
         node.Settings.Kafka.Listeners[0] is { Mechanisms.Count: 0, Certificates: not ClientCertificates.Required } listener && (!HostAddress.IsLocal(listener.Host) || HostAddress.IsLocal(address));
 }

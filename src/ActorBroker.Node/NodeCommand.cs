@@ -16,7 +16,7 @@ internal static class NodeCommand
         var data = new Option<string?>("--data") { Description = "Folder for all data (broker.data-dir).", HelpName = "DIR" };
         var kafkaPort = new Option<int?>("--kafka-port") { Description = "Port for Kafka clients, 0: any free one (broker.kafka.port).", HelpName = "P" };
         var akkaPort = new Option<int?>("--akka-port") { Description = "Port for Akka systems (akka.remote.dot-netty.tcp.port).", HelpName = "P" };
-        var httpPort = new Option<int?>("--http-port") { Description = "Port that answers /health and /metrics, 0: any free one, -1: none (broker.http.port).", HelpName = "P" };
+        var httpPort = new Option<int?>("--http-port") { Description = "Port of the web console, /health and /metrics, 0: any free one, -1: none (broker.http.port).", HelpName = "P" };
         var seed = new Option<string[]>("--seed")
         {
             Description = "A node of the cluster to join, akka.tcp://ActorBroker@host:port; may be repeated (akka.cluster.seed-nodes). None: a cluster of its own, or the one that the node was in.",

@@ -1,3 +1,5 @@
+using ActorBroker.Sessions.Transport;
+
 namespace ActorBroker.Node;
 
 /// <summary>Runs one node until the process is told to end.</summary>
@@ -40,18 +42,12 @@ internal static class NodeHost
             var wasExpelled = false;
             await using (node.ConfigureAwait(false))
             {
-                await using var client = new OwnClient(node.System.Settings.Config, node.Advertised[0].ToString(), $"node-{node.NodeId}") { Shortcut = node.Bootstrap };
-                await using var worker = new NodeWorker(node, client, connect!);
-                var http = health is null ? "" : $" http={health.Address}";
+                await using var companions = new NodeCompanions(node, health, connect!);
+                var http = health is null ? "" : $" http={health.Address}{ConsoleOf(node.Settings, health.Address)}";
                 var told = string.Join(',', node.Advertised);
                 var advertised = told == node.Bootstrap ? "" : $" advertised={told}";
-                await using var data = new DataRoutes(node, client);
-                health?.Data = data;
-                health?.Node = node;
                 await SayAsync(output, $"ready node={node.NodeId} kafka={node.Bootstrap}{advertised} akka={node.AkkaAddress}{http} data={node.DataFolder}").ConfigureAwait(false);
                 await Task.WhenAny(end.Given, node.Ended).ConfigureAwait(false);
-                health?.Node = null;
-                health?.Data = null;
                 wasExpelled = node.WasExpelled;
             }
 
@@ -65,6 +61,13 @@ internal static class NodeHost
                 await health.DisposeAsync().ConfigureAwait(false);
             }
         }
+    }
+
+    /// <summary>As a browser on this machine takes it, which cannot go to the address that stands for all.</summary>
+    private static string ConsoleOf(BrokerSettings settings, string address)
+    {
+        var place = HostAddress.IsAny(settings.HttpHost) ? $"localhost{address[address.LastIndexOf(':')..]}" : address;
+        return settings.HttpHasConsole ? $" console={(settings.HttpUsesTls ? "https" : "http")}://{place}/console/" : "";
     }
 
     public static async Task SayAsync(TextWriter output, string line)

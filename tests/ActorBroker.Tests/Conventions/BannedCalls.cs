@@ -10,6 +10,7 @@ public static class BannedCalls
     private const string Node = "src/ActorBroker.Node/";
     private const string Cli = "src/ActorBroker.Cli/";
     private const string Connect = "src/ActorBroker.Connect/";
+    private const string WebConsole = "src/ActorBroker.WebConsole/";
     private const string Streams = "src/ActorBroker.Streams/";
 
     /// <param name="Name">What the failure calls it.</param>
@@ -31,6 +32,7 @@ public static class BannedCalls
             new Allowance(Cli, "records are dated"),
             new Allowance("src/Samples/Retries/ConfluentByHand.cs", "shows what it takes where no broker keeps the time"),
             new Allowance(Connect, "records, statuses and signatures are dated"),
+            new Allowance(WebConsole, "dates the points of charts, and compares with the dates of statuses"),
             new Allowance(Broker + "Controller/Replication/", "records of the metadata are dated"),
             new Allowance(Broker + "Replication/ReplicatedLog.cs", "dates records of the group's own"),
             new Allowance(Broker + "Partitions/LeaderRole.cs", "dates records where the topic wants it"),
@@ -59,6 +61,7 @@ public static class BannedCalls
             new Allowance(Broker + "NodeSecurity.cs", "secrets of a node must not be foreseen"),
             new Allowance("src/ActorBroker.Client/Wire/ClientLogin.cs", "what proves that a login is new must not be foreseen"),
             new Allowance("src/ActorBroker.Client/Admin/SecurityAdmin.cs", "makes what is kept of a password"),
+            new Allowance(WebConsole + "Http/Logins.cs", "the token of a session must not be foreseen"),
             new Allowance(Cli, "makes passwords and keys"),
             new Allowance(Broker + "Partitions/ReplicaRandom.cs", "makes the source of one replica, from its name"),
             new Allowance("src/Samples/", "makes up events")),

@@ -20,7 +20,8 @@ public static class ProjectFiles
         ["ActorBroker.Samples.Shop"] = ["ActorBroker.Hosting"],
         ["ActorBroker.Samples.Retries"] = ["ActorBroker.Client"],
         ["ActorBroker.Samples"] = ["ActorBroker.Streams", "ActorBroker.Connect"],
-        ["ActorBroker.Node"] = ["ActorBroker", "ActorBroker.Connect"],
+        ["ActorBroker.WebConsole"] = ["ActorBroker", "ActorBroker.Connect"],
+        ["ActorBroker.Node"] = ["ActorBroker", "ActorBroker.Connect", "ActorBroker.WebConsole"],
         ["ActorBroker.Cli"] = ["ActorBroker.Client", "ActorBroker.Kafka", "ActorBroker.Log"],
     };
 

@@ -32,6 +32,8 @@ internal static class ClientPrograms
     /// <summary>With its promtool.</summary>
     public static ClientProgram Prometheus { get; } = new("Prometheus", "apt-get install -y prometheus", () => SucceedsAsync("promtool", "--version"));
 
+    public static ClientProgram Chromium { get; } = new("chromium", "apt-get install -y chromium", () => SucceedsAsync("chromium", "--version"));
+
     /// <summary>A server that speaks like S3.</summary>
     public static ClientProgram S3rver { get; } = new("s3rver", NpmInstall, () => SucceedsAsync("node", "-e", "require('s3rver')"));
 

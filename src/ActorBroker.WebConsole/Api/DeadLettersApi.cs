@@ -1,0 +1,144 @@
+using System.ComponentModel;
+using ActorBroker.Client;
+using ActorBroker.Messages;
+using ActorBroker.Sessions.Rights;
+using ActorBroker.WebConsole.Http;
+using ActorBroker.WebConsole.Records;
+
+namespace ActorBroker.WebConsole.Api;
+
+internal sealed record LetterView(
+    [property: Description("PARTITION@OFFSET in its topic.")] string Id,
+    [property: Description("With its own headers only.")] RecordView Record,
+    string? Reason,
+    string? Exception,
+    string? Origin,
+    [property: Description("That of the origin, where this is a place in a topic.")] string? SourceTopic,
+    int? Attempts,
+    [property: Description("When it was given up.")] DateTimeOffset? Time,
+    bool IsReplayed);
+
+internal sealed record LettersView(
+    [property: Description("Of those that are not replayed; the most frequent ones.")] DeadLetterReason[] Reasons,
+    [property: Description("Not replayed, and with the reason that was asked for. Counting ends at 100,000.")] int Count,
+    LetterView[] Letters,
+    bool HasMore,
+    [property: Description("The retry topic of their group; missing: they are not a group's.")] string? ReplayTopic,
+    bool MayReplay);
+
+internal sealed record ReplayWish([property: Description("Only those whose reason has this text, in any case.")] string? Reason = null);
+
+internal sealed record LetterEdit(
+    [property: Description("Replaces its value.")] GivenBytes? Value = null, [property: Description("It is replayed without a value.")] bool IsTombstone = false);
+
+internal sealed record Replayed(long Count, [property: Description("False: the time was up. The same request goes on where this one has stopped.")] bool IsDone);
+
+/// <summary>Records that groups, streams and connectors have given up.</summary>
+internal static class DeadLettersApi
+{
+    /// <summary>Behind the name of a topic: where it is noted which of its letters are replayed.</summary>
+    public const string MarksSuffix = ".replayed";
+
+    private const int ShownMax = 50;
+    private const int ReasonsMax = 20;
+    private static readonly TimeSpan ReplayTimeMax = TimeSpan.FromSeconds(20);
+
+    public static readonly Parameter[] Query =
+    [
+        new("reason", "Only those whose reason has this text, in any case."),
+        new("after", "The id of the last letter of the page before."),
+        new("replayed", "Also those that are replayed.", "boolean"),
+    ];
+
+    public static async Task<DeadLetterTopic[]> ListAsync(Call call)
+    {
+        using var turn = call.Services.Searches.Take(call.Caller.BoundUser);
+        return [.. (await call.Admin.ListDeadLetterTopicsAsync(call.Ct)).Where(topic => call.Caller.MayRead(topic.Name))];
+    }
+
+    public static async Task<LettersView> ReadAsync(Call call)
+    {
+        using var turn = call.Services.Searches.Take(call.Caller.BoundUser);
+        var topic = TopicOf(call);
+        var filter = new DeadLetterFilter
+        {
+            Reason = call.Query("reason"),
+            After = call.Query("after") is { } after ? IdOf(after) : null,
+            WithReplayed = call.Query<bool>("replayed") == true,
+        };
+        var (viewer, letters) = (new RecordViewer(call, RecordViewer.ListedBytesMax), new List<LetterView>());
+        await foreach (var letter in call.Admin.ReadDeadLettersAsync(topic, filter, call.Ct).Take(ShownMax + 1))
+        {
+            letters.Add(await ViewOfAsync(letter with { Exception = null }, viewer));
+        }
+
+        var reasons = await call.Admin.DeadLetterReasonsAsync(topic, ct: call.Ct);
+        var count = reasons.Where(each => each.Reason.Contains(filter.Reason ?? "", StringComparison.OrdinalIgnoreCase)).Sum(each => each.Count);
+        return new LettersView(
+            [.. reasons.Take(ReasonsMax)], count, [.. letters.Take(ShownMax)], letters.Count > ShownMax, DeadLetterAdmin.ReplayTopicOf(topic), call.Caller.MayWrite(topic + MarksSuffix));
+    }
+
+    public static async Task<LetterView> ShowAsync(Call call) => await ViewOfAsync(await FindAsync(call), new RecordViewer(call, RecordViewer.WholeBytesMax));
+
+    public static async Task ReplayOneAsync(Call call, LetterEdit edit)
+    {
+        var (letter, target) = (await FindAsync(call), TargetOf(call));
+        call.Details = edit.Value is not null || edit.IsTombstone ? "edited" : "";
+        await call.Admin.ReplayDeadLetterAsync(letter with { Value = edit.IsTombstone ? null : edit.Value?.ToBytes() ?? letter.Value }, target, call.Ct);
+    }
+
+    public static async Task<Replayed> ReplayAllAsync(Call call, ReplayWish wish)
+    {
+        using var turn = call.Services.Searches.Take(call.Caller.BoundUser);
+        var progress = new ReplayProgress(call);
+        try
+        {
+            var filter = new DeadLetterFilter { Reason = wish.Reason };
+            return new Replayed(await call.Admin.ReplayDeadLettersAsync(TopicOf(call), filter, TargetOf(call), progress, call.Ct), IsDone: true);
+        }
+        catch (TimeoutException)
+        {
+            return new Replayed(progress.Count, IsDone: false);
+        }
+    }
+
+    private static string TopicOf(Call call) => DeadLetterAdmin.IsDeadLetterTopic(call.Topic().Name)
+        ? call["topic"]
+        : throw Refusal.NotFound($"Topic {call["topic"]} has no dead letters: such topics are called GROUP.dead-letters, or NAME-dead-letters.");
+
+    private static DeadLetterId IdOf(string text) => DeadLetterId.Parse(text) ?? throw Refusal.BadRequest("The id of a letter is PARTITION@OFFSET, such as 0@17.");
+
+    private static async Task<DeadLetter> FindAsync(Call call) =>
+        await call.Admin.FindDeadLetterAsync(TopicOf(call), IdOf(call["id"]), call.Ct) ?? throw Refusal.NotFound("There is no such letter, or not any more.");
+
+    private static string TargetOf(Call call)
+    {
+        var (target, marks) = (RecordsApi.Writable(call, call.Topic("target")).Name, call["topic"] + MarksSuffix);
+        if (call.Image.Topic(marks) is null) call.Demand(new Need(AccessOperation.Create, ResourceKind.Topic, marks, OrOnCluster: true));
+        return target == call["topic"] ? throw Refusal.BadRequest("Letters are replayed to another topic than their own.") : target;
+    }
+
+    private static async Task<LetterView> ViewOfAsync(DeadLetter letter, RecordViewer viewer)
+    {
+        var record = new StoredRecord(letter.Id.Partition, letter.Id.Offset.Value, letter.TimestampMs, letter.Key, letter.Value, letter.Headers);
+        return new LetterView(
+            letter.Id.ToString(), await viewer.ShowAsync(record), Cut(letter.Reason, 1000), Cut(letter.Exception, 20_000), Cut(letter.Origin, 300),
+            Cut(letter.Source?.TopicPartition.Topic, 300), letter.Attempts, letter.Time, letter.IsReplayed);
+
+        static string? Cut(string? text, int letters) => text is null ? null : RecordViewer.Cut(text, letters);
+    }
+
+    /// <summary>Ends a long replay when all that it has sent is marked, so that the next request sends nothing twice.</summary>
+    private sealed class ReplayProgress(Call call) : IProgress<long>
+    {
+        private readonly long _began = call.Services.Host.Clock.GetTimestamp();
+
+        public long Count { get; private set; }
+
+        public void Report(long value)
+        {
+            (Count, call.Details) = (value, Words.Count(value, "letter"));
+            if (value > 0 && call.Services.Host.Clock.GetElapsedTime(_began) > ReplayTimeMax) throw new TimeoutException();
+        }
+    }
+}

@@ -1,0 +1,55 @@
+using ActorBroker.Client;
+using ActorBroker.Messages;
+using ActorBroker.Sessions.Rights;
+using ActorBroker.WebConsole.Http;
+
+namespace ActorBroker.WebConsole.Api;
+
+internal sealed record EventView(DateTimeOffset Time, string Kind, string Sentence, string Cause, int? Epoch, string? Group, string? Client, string[] Topics, int[] Nodes);
+
+internal sealed record EventsView(EventView[] Events, bool HasOlder, string[] Kinds);
+
+/// <summary>What has happened and why, as far as it is about groups and topics that the caller may describe.</summary>
+internal static class EventsApi
+{
+    private const int EventsMax = 1000;
+    private const int TopicsMax = 5;
+
+    public static readonly Parameter[] Query =
+    [
+        new("topic", "Only what is about this topic."),
+        new("partition", "Of that topic.", "integer"),
+        new("group", "Only what is about this group."),
+        new("client", "A client id, a member id, a user, an address or a transactional id."),
+        new("node", "Only what is about this node.", "integer"),
+        new("kind", $"One of: {string.Join(", ", EventKinds.All)}."),
+        new("since", "At this time or later; ISO 8601."),
+        new("until", "Before this time; ISO 8601."),
+        new("take", $"At most so many: 1 to {EventsMax}; 100 where it is not given.", "integer"),
+    ];
+
+    public static async Task<EventsView> ListAsync(Call call)
+    {
+        var take = call.Query<int>("take") ?? 100;
+        if (take is < 1 or > EventsMax) throw Refusal.BadRequest($"take={take}: use 1 to {EventsMax}.");
+        using var turn = call.Services.Searches.Take(call.Caller.BoundUser);
+        var filter = new EventFilter
+        {
+            Topic = call.Query("topic"),
+            Partition = call.Query<int>("partition"),
+            Group = call.Query("group"),
+            Client = call.Query("client"),
+            Node = call.Query<int>("node"),
+            Kinds = call.Query("kind") is { } kind ? [kind] : [],
+            Since = call.Query<DateTimeOffset>("since"),
+            Until = call.Query<DateTimeOffset>("until"),
+            Limit = take + 1,
+            MayDescribe = (resource, name) => call.Caller.Has(new Need(AccessOperation.Describe, resource, name)),
+        };
+        var events = await call.Admin.ReadEventsAsync(filter, ct: call.Ct);
+        return new EventsView([.. events.Reverse().Take(take).Select(ViewOf)], events.Count > take, [.. EventKinds.All]);
+    }
+
+    private static EventView ViewOf(CausalEvent told) => new(
+        told.Time, told.Kind, told.Sentence, told.Cause, told.Epoch, told.Group, told.Client, [.. told.Partitions.Select(each => each.Topic).Distinct().Take(TopicsMax)], [.. told.Nodes]);
+}

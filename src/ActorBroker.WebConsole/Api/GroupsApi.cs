@@ -1,0 +1,113 @@
+using System.ComponentModel;
+using ActorBroker.Client;
+using ActorBroker.Messages;
+using ActorBroker.WebConsole.Figures;
+using ActorBroker.WebConsole.Http;
+
+namespace ActorBroker.WebConsole.Api;
+
+/// <summary>A number over time.</summary>
+internal sealed record Series([property: Description("Milliseconds since 1970.")] long[] Times, float[] Values);
+
+internal sealed record GroupRow(
+    string Name,
+    [property: Description("As Kafka names it; missing while a node does not answer.")] string? State,
+    [property: Description("In which it has offsets; the first few.")] string[] Topics,
+    int TopicCount,
+    [property: Description("Offsets between what it has committed and the ends of the partitions.")] long Lag)
+{
+    public Series? Trend { get; init; }
+}
+
+internal sealed record MemberView(string Id, string? Instance, string Client, string Host, [property: Description("The first of them.")] string[] Partitions, int PartitionCount);
+
+internal sealed record GroupPartition(string Topic, int Partition, long? Committed, long? End, long? Lag, [property: Description("Its id.")] string? Member, Series Trend);
+
+internal sealed record GroupView(
+    GroupRow Group, string Assignor, int MemberCount, MemberView[] Members, Page<GroupPartition> Partitions, [property: Description("What the caller may do with it.")] AccessOperation[] May);
+
+/// <summary>Consumer groups, without what they do in topics that the caller may not describe.</summary>
+internal static class GroupsApi
+{
+    private const int NamedMax = 100;
+    private const int MembersMax = 500;
+    private const int ListedTrendPoints = 60;
+
+    public static readonly Parameter[] ListQuery = [.. Call.Paging, new("topic", "Only those that read it, and their lag there."), new("sort", "lag, or name.")];
+
+    public static async Task<Page<GroupRow>> ListAsync(Call call)
+    {
+        var (sample, isWanted, topic) = (await call.SampleAsync(), call.Filter(), call.Query("topic"));
+        var byLag = call.Query("sort") is null or "lag";
+        var rows = Rows(call, sample, topic).Where(row => isWanted(row.Name) && (topic is null || row.TopicCount > 0));
+        return call.PageOf(rows.OrderByDescending(row => byLag ? row.Lag : 0).ThenBy(row => row.Name, StringComparer.Ordinal), row => WithTrend(call, sample, row, topic));
+    }
+
+    public static async Task<GroupView> DescribeAsync(Call call)
+    {
+        var (name, sample, isWanted) = (call["group"], await call.SampleAsync(), call.Filter());
+        var group = await FindAsync(call) ?? (sample.Positions.Contains(name) ? new GroupDescription(name, "Empty", "", "", []) : throw Refusal.NotFound("There is no such group."));
+        var members = group.Members.Select(member => member with { Partitions = member.Partitions.RemoveAll(each => !call.Caller.SeesTopic(each.Topic)) }).ToArray();
+        var readers = members.SelectMany(member => member.Partitions, (member, partition) => (partition, member.MemberId)).DistinctBy(each => each.partition).ToDictionary();
+        var positions = PositionsOf(call, sample, name).ToDictionary(each => each.Partition, PositionFigures? (each) => each);
+        var partitions = positions.Keys.Union(readers.Keys).Where(each => isWanted(each.Topic)).OrderBy(each => each.Topic, StringComparer.Ordinal).ThenBy(each => each.Partition);
+        var (window, brief) = (call.Services.Sampler.Lags.Now(), call.Services.Sampler.Lags.Now(ListedTrendPoints));
+        return new GroupView(
+            RowOf(call, sample, name, topic: null) with { State = group.State, Trend = new Series(window.Times, window.Sum(positions.Keys.Select(each => (name, each)))) },
+            group.ProtocolName,
+            members.Length,
+            [.. members.Take(MembersMax).Select(ViewOf)],
+            call.PageOf(partitions, Show),
+            call.Caller.OperationsOn(ResourceKind.Group, name));
+
+        GroupPartition Show(TopicPartition partition)
+        {
+            var position = positions.GetValueOrDefault(partition);
+            var (lag, trend) = (position is { } known ? sample.LagOf(known) : null, new Series(brief.Times, brief.Sum((name, partition))));
+            return new(partition.Topic, partition.Partition, position?.Offset, sample.Led(partition)?.HighWatermark, lag, readers.GetValueOrDefault(partition), trend);
+        }
+    }
+
+    public static Task DeleteAsync(Call call) => call.Admin.DeleteGroupAsync(call["group"], ct: call.Ct);
+
+    /// <summary>The one that the path names; null: there is none.</summary>
+    public static async Task<GroupDescription?> FindAsync(Call call)
+    {
+        try
+        {
+            return await call.Admin.DescribeGroupAsync(call["group"], ct: call.Ct) is { State: not "Dead" } group ? group : null;
+        }
+        catch (GroupException none) when (none.Error == SessionError.GroupNotFound)
+        {
+            return null;
+        }
+    }
+
+    /// <param name="topic">Only what they do there; null: everywhere.</param>
+    public static IEnumerable<GroupRow> Rows(Call call, Sample sample, string? topic = null) =>
+        sample.Groups.Where(call.Caller.SeesGroup).Select(name => RowOf(call, sample, name, topic));
+
+    public static GroupRow WithTrend(Call call, Sample sample, GroupRow row, string? topic = null)
+    {
+        var window = call.Services.Sampler.Lags.Now(ListedTrendPoints);
+        return row with { Trend = new Series(window.Times, window.Sum(PositionsOf(call, sample, row.Name, topic).Select(each => (row.Name, each.Partition)))) };
+    }
+
+    private static IEnumerable<PositionFigures> PositionsOf(Call call, Sample sample, string group, string? topic = null) =>
+        sample.Positions[group].Where(each => (topic is null || each.Partition.Topic == topic) && call.Caller.SeesTopic(each.Partition.Topic));
+
+    private static GroupRow RowOf(Call call, Sample sample, string name, string? topic)
+    {
+        PositionFigures[] positions = [.. PositionsOf(call, sample, name, topic)];
+        string[] topics = [.. positions.Select(each => each.Partition.Topic).Distinct().Order(StringComparer.Ordinal)];
+        return new GroupRow(name, sample.States.GetValueOrDefault(name), [.. topics.Take(NamedMax)], topics.Length, positions.Sum(each => sample.LagOf(each) ?? 0));
+    }
+
+    private static MemberView ViewOf(GroupMember member) => new(
+        member.MemberId,
+        member.InstanceId.Length == 0 ? null : member.InstanceId,
+        member.ClientId,
+        member.ClientHost.TrimStart('/'),
+        [.. member.Partitions.Take(NamedMax).Select(each => each.ToString())],
+        member.Partitions.Length);
+}

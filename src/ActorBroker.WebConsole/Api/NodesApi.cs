@@ -1,0 +1,125 @@
+using System.ComponentModel;
+using ActorBroker.Client;
+using ActorBroker.Cluster;
+using ActorBroker.Messages;
+using ActorBroker.WebConsole.Figures;
+using ActorBroker.WebConsole.Http;
+
+namespace ActorBroker.WebConsole.Api;
+
+internal enum NodeState
+{
+    Online,
+
+    /// <summary>It is to be empty, and is not yet.</summary>
+    Draining,
+
+    /// <summary>It leads nothing, and keeps only replicas that no other node could take.</summary>
+    Drained,
+
+    /// <summary>It ends.</summary>
+    Leaving,
+    Offline,
+}
+
+internal sealed record NodeView(
+    int Id,
+    string Address,
+    string? Rack,
+    NodeState State,
+    [property: Description("Somebody wants it to be empty.")] bool IsToDrain,
+    [property: Description("It leads the metadata.")] bool IsController,
+    int Leaders,
+    int Replicas,
+    [property: Description("Partitions that it has still to hand over, where it is to be empty.")] int Left,
+    int Fenced,
+    long? Bytes,
+    DiskFigures? Disk,
+    int? Connections,
+    Rates? Rates)
+{
+    public static NodeView[] All(Call call, ClusterImage image, Sample sample)
+    {
+        PartitionImage[] partitions = [.. image.Topics.Values.SelectMany(topic => topic.Partitions)];
+        NodeId[] usable = [.. image.Nodes.Values.Where(node => node.Status == NodeStatus.Online).Select(node => node.Id)];
+        return [.. image.Nodes.Values.OrderBy(node => node.Id.Value).Select(Of)];
+
+        NodeView Of(NodeImage node)
+        {
+            var (held, figures) = (Array.FindAll(partitions, each => each.Replicas.Contains(node.Id)), sample.Node(node.Id));
+            var left = !node.IsDrained ? 0 : held.Count(each => each.Leader == node.Id || usable.Any(other => !each.Replicas.Contains(other)));
+            var state = !node.IsOnline ? NodeState.Offline
+                : node.IsDrained ? (left > 0 ? NodeState.Draining : NodeState.Drained)
+                : node.IsLeaving ? NodeState.Leaving : NodeState.Online;
+            var (isController, leaders) = (call.Services.Host.Node.Metadata.Leader == node.Id, held.Count(each => image.LeaderOf(each) == node.Id));
+            return new NodeView(
+                node.Id.Value, $"{node.Host}:{node.Port}", string.IsNullOrEmpty(node.Rack) ? null : node.Rack, state, node.IsDrained, isController, leaders, held.Length, left,
+                figures?.Fenced ?? 0, figures?.Bytes, figures?.Figures.Disk, figures?.Figures.Connections, figures?.Rates);
+        }
+    }
+}
+
+internal sealed record MoveView(
+    string Topic,
+    int Partition,
+    [property: Description("Missing: it gets one replica more.")] int? From,
+    [property: Description("Missing: it gets one replica less.")] int? To,
+    [property: Description("That the leader has.")] long Bytes,
+    long CopiedBytes);
+
+internal sealed record NodesView(NodeView[] Nodes, int MoveCount, [property: Description("The first of them.")] MoveView[] Moves);
+
+internal sealed record Placement(string Topic, int PartitionCount, [property: Description("The first of them.")] PartitionPlace[] Partitions);
+
+internal sealed record DrainWish(bool IsDrained);
+
+internal sealed record MoveWish([property: Description("The preferred leader first.")] int[] Nodes);
+
+/// <summary>Nodes, and where partitions are.</summary>
+internal static class NodesApi
+{
+    private const int MovesMax = 20;
+    private const int PlacesMax = 128;
+
+    public static async Task<NodesView> ListAsync(Call call)
+    {
+        var (sample, image) = (await call.SampleAsync(), call.Image);
+        var moves = image.Topics.Values.SelectMany(topic => topic.Partitions.Where(each => each.Move is not null), (topic, each) => (Topic: topic.Name, Partition: each))
+            .Where(each => call.Caller.SeesTopic(each.Topic)).OrderBy(each => each.Partition.Move!.Number).ToList();
+        return new NodesView(NodeView.All(call, image, sample), moves.Count, [.. moves.Take(MovesMax).Select(each => ViewOf(each.Topic, each.Partition, sample))]);
+    }
+
+    public static Task<Page<Placement>> PlacementAsync(Call call)
+    {
+        var (image, isWanted) = (call.Image, call.Filter());
+        var topics = image.Topics.Values.Where(topic => isWanted(topic.Name) && call.Caller.SeesTopic(topic.Name));
+        return Task.FromResult(call.PageOf(
+            topics.OrderBy(topic => Sample.IsInternal(topic.Name)).ThenBy(topic => topic.Name, StringComparer.Ordinal),
+            topic => new Placement(topic.Name, topic.Partitions.Length, [.. topic.Partitions.Take(PlacesMax).Select(each => PartitionPlace.Of(each, image))])));
+    }
+
+    public static Task DrainAsync(Call call, DrainWish wish)
+    {
+        var node = new NodeId(call.Number<int>("node"));
+        call.Details = wish.IsDrained ? "drain" : "use again";
+        return call.Image.Nodes.ContainsKey(node) ? call.Admin.DrainNodeAsync(node, wish.IsDrained, ct: call.Ct) : throw Refusal.NotFound($"There is no node {node}.");
+    }
+
+    public static Task MoveAsync(Call call, MoveWish wish)
+    {
+        call.Details = $"to {string.Join(", ", wish.Nodes)}";
+        return wish.Nodes.Length == 0 || wish.Nodes.Min() < 0
+            ? throw Refusal.BadRequest("Name the nodes that shall have the partition: one at least.")
+            : call.Admin.MovePartitionsAsync([call.Partition()], [.. wish.Nodes.Select(node => new NodeId(node))], ct: call.Ct);
+    }
+
+    public static Task CancelMoveAsync(Call call) => call.Admin.CancelMovesAsync([call.Partition()], ct: call.Ct);
+
+    private static MoveView ViewOf(string topic, PartitionImage partition, Sample sample)
+    {
+        var (name, move) = (new TopicPartition(topic, partition.Number), partition.Move!);
+        var bytes = sample.Led(name)?.Bytes ?? 0;
+        var copied = move.To == NodeId.None ? bytes : Math.Min(bytes, sample.BytesAt(name, move.To));
+        return new MoveView(topic, partition.Number, PartitionPlace.NumberOf(move.From), PartitionPlace.NumberOf(move.To), bytes, copied);
+    }
+}

@@ -1,0 +1,76 @@
+using System.ComponentModel;
+using ActorBroker.Client;
+using ActorBroker.Log;
+using ActorBroker.Messages;
+using ActorBroker.WebConsole.Http;
+
+namespace ActorBroker.WebConsole.Api;
+
+internal enum ResetTarget
+{
+    Beginning,
+    End,
+    Time,
+    Offset,
+    Shift,
+}
+
+internal sealed record ResetWish(
+    ResetTarget To,
+    [property: Description("For time: the first record from then on.")] DateTimeOffset? Time = null,
+    [property: Description("For offset: which. For shift: so many forward, or back if negative.")] long? Number = null,
+    [property: Description("Missing: all.")] int? Partition = null);
+
+internal sealed record ResetStep(int Partition, [property: Description("Missing: the group has committed nothing there.")] long? From, long To, long End);
+
+internal sealed record ResetPlan(
+    ResetStep[] Steps,
+    [property: Description("They have to stop first.")] int Members,
+    [property: Description("Partitions without a leader, which stay as they are.")] int[] Offline);
+
+/// <summary>The reset of a group's offsets in two steps: a plan, and then exactly the offsets that somebody has seen in it.</summary>
+internal static class OffsetsApi
+{
+    public static async Task<ResetPlan> PlanAsync(Call call, ResetWish wish)
+    {
+        var (topic, image) = (call.Topic(), call.Image);
+        if (wish is { To: ResetTarget.Time, Time: null } || wish.Time < DateTimeOffset.UnixEpoch) throw Refusal.BadRequest("Give a time from 1970 on.");
+        if (wish is { To: ResetTarget.Offset or ResetTarget.Shift, Number: null }) throw Refusal.BadRequest("Give a number.");
+        if (wish.Partition is { } number && topic.Partition(number) is null) throw Refusal.BadRequest($"Topic {topic.Name} has no partition {number}.");
+
+        var isLed = topic.Partitions.Where(each => (wish.Partition ?? each.Number) == each.Number).ToLookup(each => image.LeaderOf(each) != NodeId.None, each => each.Number);
+        TopicPartition[] partitions = [.. isLed[true].Select(each => new TopicPartition(topic.Name, each))];
+        var committed = await call.Admin.GroupOffsetsAsync(call["group"], partitions, ct: call.Ct);
+        var starts = await call.Admin.OffsetsAsync(partitions, OffsetSpec.Earliest, ct: call.Ct);
+        var ends = await call.Admin.OffsetsAsync(partitions, OffsetSpec.Latest, ct: call.Ct);
+        var timed = wish.To == ResetTarget.Time ? await call.Admin.OffsetsAsync(partitions, OffsetSpec.AtTimestamp(wish.Time!.Value), ct: call.Ct) : null;
+        var steps = partitions.Where(each => wish.To != ResetTarget.Shift || committed.ContainsKey(each)).Select(Step);
+        return new ResetPlan([.. steps], (await GroupsApi.FindAsync(call))?.Members.Length ?? 0, [.. isLed[false]]);
+
+        ResetStep Step(TopicPartition partition)
+        {
+            var (from, start, end) = (committed.GetValueOrDefault(partition)?.Offset.Value, starts[partition].Offset.Value, ends[partition].Offset.Value);
+            Int128 wanted = wish.To switch
+            {
+                ResetTarget.Beginning => start,
+                ResetTarget.End => end,
+                ResetTarget.Time => timed![partition].Offset.Value is >= 0 and var found ? found : end,
+                ResetTarget.Offset => wish.Number!.Value,
+                ResetTarget.Shift => (Int128)from!.Value + wish.Number!.Value,
+            };
+            return new ResetStep(partition.Partition, from, (long)Int128.Clamp(wanted, Math.Min(start, end), end), end);
+        }
+    }
+
+    public static Task SetAsync(Call call, Dictionary<int, long> offsets)
+    {
+        var topic = call.Topic();
+        if (offsets.Count == 0 || offsets.Any(each => topic.Partition(each.Key) is null || each.Value < 0))
+        {
+            throw Refusal.BadRequest($"Give offsets from 0 on for partitions from 0 to {topic.Partitions.Length - 1}, such as {{\"0\": 17}}.");
+        }
+
+        call.Details = string.Join(", ", offsets.Select(each => $"{each.Key} to {each.Value}"));
+        return call.Admin.AlterGroupOffsetsAsync(call["group"], offsets.ToDictionary(each => new TopicPartition(topic.Name, each.Key), each => new Offset(each.Value)), ct: call.Ct);
+    }
+}

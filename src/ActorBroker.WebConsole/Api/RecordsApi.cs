@@ -1,0 +1,144 @@
+using System.ComponentModel;
+using System.Text;
+using ActorBroker.Client;
+using ActorBroker.Cluster;
+using ActorBroker.Log;
+using ActorBroker.Messages;
+using ActorBroker.Messages.Delivery;
+using ActorBroker.Security.Access;
+using ActorBroker.Sessions.Rights;
+using ActorBroker.Topics;
+using ActorBroker.WebConsole.Http;
+using ActorBroker.WebConsole.Records;
+using Microsoft.AspNetCore.Http;
+
+namespace ActorBroker.WebConsole.Api;
+
+/// <summary>A line of a search's answer: it has one of its members.</summary>
+internal sealed record SearchLine(RecordView? Record = null, SearchProgress? Progress = null, SearchEnd? End = null);
+
+/// <summary>Bytes, as a person gives them.</summary>
+internal sealed record GivenBytes(string Text, [property: Description("The text is hexadecimal; otherwise it is stored as UTF-8.")] bool IsHex = false)
+{
+    /// <exception cref="Refusal">It is not hexadecimal.</exception>
+    public byte[] ToBytes()
+    {
+        try
+        {
+            return IsHex ? Convert.FromHexString(string.Concat(Text.Where(letter => !char.IsWhiteSpace(letter)))) : Encoding.UTF8.GetBytes(Text);
+        }
+        catch (FormatException)
+        {
+            throw Refusal.BadRequest("Bytes are written as pairs of 0 to 9 and a to f, such as 00 1f ff.");
+        }
+    }
+}
+
+internal sealed record NewHeader(string Name, GivenBytes? Value = null);
+
+internal sealed record NewRecord(
+    GivenBytes? Key = null,
+    [property: Description("Missing: a tombstone.")] GivenBytes? Value = null,
+    NewHeader[]? Headers = null,
+    [property: Description("Missing: by the key.")] int? Partition = null);
+
+internal sealed record RecordPlace(int Partition, [property: Description("-1: it waits until it is due.")] long Offset);
+
+/// <summary>The records of a topic.</summary>
+internal static class RecordsApi
+{
+    private const int ShownMax = 500;
+    private const int CopiedMax = 100_000;
+
+    /// <summary>A copy waits for the acknowledgements of so many records, or bytes, at a time.</summary>
+    private const int UnacknowledgedMax = 2000, UnacknowledgedBytesMax = 8 * ByteSizes.MiB;
+
+    public static async IAsyncEnumerable<SearchLine> SearchAsync(Call call, SearchQuery query)
+    {
+        using var turn = call.Services.Searches.Take(call.Caller.BoundUser);
+        var search = await RecordSearch.BeginAsync(call.Services.Host, call.Topic(), query, ShownMax, call.Ct);
+        var viewer = new RecordViewer(call, RecordViewer.ListedBytesMax);
+        yield return new SearchLine(Progress: search.Progress);
+        await foreach (var record in search.RunAsync(call.Ct))
+        {
+            yield return record is null ? new SearchLine(Progress: search.Progress) : new SearchLine(await viewer.ShowAsync(record));
+        }
+
+        yield return new SearchLine(End: search.End);
+    }
+
+    public static async Task<RecordView> ReadAsync(Call call)
+    {
+        var (partition, offset) = (call.Partition(), call.Number<long>("offset"));
+        return offset >= 0 && await StoredRecord.ReadAsync(call.Admin, partition, offset, call.Ct) is { } record
+            ? await new RecordViewer(call, RecordViewer.WholeBytesMax).ShowAsync(record)
+            : throw Refusal.NotFound($"{partition} has no committed record at offset {offset}, or not any more.");
+    }
+
+    public static async Task<RecordPlace> ProduceAsync(Call call, NewRecord given)
+    {
+        var topic = Writable(call, call.Topic());
+        if (given.Partition is { } number && topic.Partition(number) is null)
+        {
+            throw Refusal.BadRequest($"Topic {topic.Name} has no partition {number}. Use 0 to {topic.Partitions.Length - 1}, or name none.");
+        }
+
+        var record = new ProducerRecord<byte[], byte[]>(topic.Name, given.Key?.ToBytes(), given.Value?.ToBytes())
+        {
+            Partition = given.Partition,
+            Headers = [.. (given.Headers ?? []).Select(header => new RecordHeader(header?.Name ?? throw Refusal.BadRequest("A header is null."), header.Value?.ToBytes()))],
+        };
+        var stored = await call.Services.Producer.SendAsync(record, call.Ct).WaitAsync(call.Ct);
+        call.Details = $"{stored.TopicPartition}@{stored.Offset}";
+        return new RecordPlace(stored.TopicPartition.Partition, stored.Offset.Value);
+    }
+
+    /// <summary>Keys choose the partitions anew. Progress is told when all before it is acknowledged.</summary>
+    public static async IAsyncEnumerable<SearchLine> CopyAsync(Call call, SearchQuery query)
+    {
+        var (source, target) = (call.Topic(), Writable(call, call.Topic("target")));
+        if (source.Name == target.Name) throw Refusal.BadRequest("Records are copied to another topic than their own.");
+        using var turn = call.Services.Searches.Take(call.Caller.BoundUser);
+        var search = await RecordSearch.BeginAsync(call.Services.Host, source, query with { Order = SearchOrder.Oldest }, CopiedMax, call.Ct);
+        var (sent, bytes) = (new List<Task>(), 0L);
+        await foreach (var record in search.RunAsync(call.Ct))
+        {
+            if (record is not null)
+            {
+                sent.Add(call.Services.Producer.SendAsync(record.To(target.Name), call.Ct));
+                bytes += (record.Key?.Length ?? 0) + (record.Value?.Length ?? 0);
+                if (sent.Count < UnacknowledgedMax && bytes < UnacknowledgedBytesMax) continue;
+            }
+
+            await SettleAsync();
+            if (record is null) yield return new SearchLine(Progress: search.Progress);
+        }
+
+        await SettleAsync();
+        yield return new SearchLine(End: search.End);
+
+        async Task SettleAsync()
+        {
+            call.Details = Words.Count(search.Progress.Found, "record");
+            await Task.WhenAll(sent).WaitAsync(call.Ct);
+            (sent, bytes) = ([], 0);
+        }
+    }
+
+    /// <summary>What a broker asks of a producer besides the right to write: it would ask the node's own client, which has it all.</summary>
+    /// <exception cref="Refusal">The caller cannot write there.</exception>
+    public static TopicImage Writable(Call call, TopicImage topic)
+    {
+        if (TopicNames.IsInternal(topic.Name) || ReservedNames.Has(ResourceKind.Topic, topic.Name))
+        {
+            throw new Refusal(StatusCodes.Status409Conflict, $"Topic {topic.Name} is the cluster's own, and takes no records from the console.");
+        }
+
+        if (RetryTopics.GroupOf(topic.Name) is { } group && call.Image.Topic(RetryTopics.DeadLettersOf(group)) is { } letters)
+        {
+            call.Demand(new Need(AccessOperation.Write, ResourceKind.Topic, letters.Name));    // there its records may end
+        }
+
+        return topic;
+    }
+}

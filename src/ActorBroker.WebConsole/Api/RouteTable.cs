@@ -1,0 +1,110 @@
+using System.Buffers.Text;
+using System.Text;
+using ActorBroker.Client.Connectors;
+using ActorBroker.Messages;
+using ActorBroker.WebConsole.Http;
+using ActorBroker.WebConsole.Records;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using static ActorBroker.Messages.AccessOperation;
+
+namespace ActorBroker.WebConsole.Api;
+
+/// <summary>All that the JSON interface does, and the rights that each thing needs: those that the same thing needs at the Kafka port.</summary>
+internal static class RouteTable
+{
+    public const string Root = "/api/v1/";
+    private const string Get = "GET", Post = "POST", Put = "PUT", Patch = "PATCH", Remove = "DELETE";
+
+    public static readonly IReadOnlyList<Route> All =
+    [
+        new Route("OpenApi", Get, "openapi.json", "This description.") { IsPublic = true }.Tells(_ => Task.FromResult(OpenApi.Describe(All!))),
+        new Route("LogIn", Post, "session", "Begins a session of the pages, and sets its cookie.") { IsPublic = true }.Tells<Login, SessionView>(SessionApi.LogInAsync),
+        new Route("LogOut", Remove, "session", "Ends the session of the cookie.") { IsPublic = true }.Does(SessionApi.LogOutAsync),
+        new Route("DescribeSession", Get, "session", "Who the caller is, and which node answers.").Tells(SessionApi.DescribeAsync),
+        new Route("DescribeOverview", Get, "overview", "What is wrong, rates, the worst lags, and nodes.").Tells(OverviewApi.DescribeAsync),
+
+        new Route("ListTopics", Get, "topics", "Topics, with their sizes and rates.") { Query = TopicsApi.ListQuery }.Tells(TopicsApi.ListAsync),
+        new Route("DescribeTopic", Get, "topics/{topic}", "A topic, and its rates over time.", OnTopic(Describe)).Tells(TopicsApi.DescribeAsync),
+        new Route("CreateTopics", Post, "topics/{topic}", "Creates a topic.", OnTopic(Create) with { OrOnCluster = true })
+            .Does<TopicToCreate>(TopicsApi.CreateAsync).AsChange(),
+        new Route("DeleteTopics", Remove, "topics/{topic}", "Deletes a topic and its records.", OnTopic(Delete)).Does(TopicsApi.DeleteAsync).AsChange(),
+        new Route("ListPartitions", Get, "topics/{topic}/partitions", "Partitions, their replicas and offsets.", OnTopic(Describe)) { Query = Call.Paging[1..] }
+            .Tells(TopicsApi.PartitionsAsync),
+        new Route("CreatePartitions", Post, "topics/{topic}/partitions", "Adds partitions. Keys go to other partitions from then on.", OnTopic(Alter))
+            .Does<PartitionCount>(TopicsApi.AddPartitionsAsync).AsChange(),
+        new Route("DescribeConfigs", Get, "topics/{topic}/settings", "Settings, each with where it comes from.", OnTopic(DescribeConfigs)).Tells(TopicsApi.SettingsAsync),
+        new Route("AlterConfigs", Patch, "topics/{topic}/settings", "Changes settings; null gives one its default again.", OnTopic(AlterConfigs))
+            .Does<Dictionary<string, string?>>(TopicsApi.ChangeAsync).AsChange(),
+
+        new Route("SearchRecords", Post, "topics/{topic}/search", "Finds committed records in all partitions, with a limit on work.", OnTopic(Read))
+            .Streams<SearchQuery, SearchLine>(RecordsApi.SearchAsync),
+        new Route("ReadRecord", Get, "topics/{topic}/partitions/{partition}/records/{offset}", "One record, with more of its content.", OnTopic(Read))
+            .Tells(RecordsApi.ReadAsync),
+        new Route("Produce", Post, "topics/{topic}/records", "Writes a record.", OnTopic(Write)).Tells<NewRecord, RecordPlace>(RecordsApi.ProduceAsync).AsChange(),
+        new Route("CopyRecords", Post, "topics/{topic}/copy/{target}", "Writes what a search finds to another topic, the oldest first.", OnTopic(Read), OnTopic(Write, "target"))
+            .Streams<SearchQuery, SearchLine>(RecordsApi.CopyAsync).AsChange(),
+
+        new Route("ListGroups", Get, "groups", "Consumer groups, the worst lag first.") { Query = GroupsApi.ListQuery }.Tells(GroupsApi.ListAsync),
+        new Route("DescribeGroup", Get, "groups/{group}", "A group's members, and its lags over time.", OnGroup(Describe)) { Query = Call.Paging }.Tells(GroupsApi.DescribeAsync),
+        new Route("DeleteGroups", Remove, "groups/{group}", "Deletes a group that has no members.", OnGroup(Delete)).Does(GroupsApi.DeleteAsync).AsChange(),
+        new Route("PlanOffsets", Post, "groups/{group}/offsets/{topic}/plan", "Says what a reset would do, and changes nothing.", OnGroup(Describe), OnTopic(Describe))
+            .Tells<ResetWish, ResetPlan>(OffsetsApi.PlanAsync),
+        new Route("ResetOffsets", Put, "groups/{group}/offsets/{topic}", "Sets offsets, by partition, of a group that has no members.", OnGroup(Read), OnTopic(Read))
+            .Does<Dictionary<int, long>>(OffsetsApi.SetAsync).AsChange(),
+
+        new Route("ListDeadLetterTopics", Get, "dead-letters", "Topics with dead letters.").Tells(DeadLettersApi.ListAsync),
+        new Route("ListDeadLetters", Get, "dead-letters/{topic}", "Letters, and how many there are of each reason.", OnTopic(Read)) { Query = DeadLettersApi.Query }
+            .Tells(DeadLettersApi.ReadAsync),
+        new Route("ReadDeadLetter", Get, "dead-letters/{topic}/letters/{id}", "One letter, with its exception.", OnTopic(Read)).Tells(DeadLettersApi.ShowAsync),
+        new Route("ReplayDeadLetter", Post, "dead-letters/{topic}/letters/{id}/replay/{target}", "Replays a letter, as it is or with another value.", ToReplay())
+            .Does<LetterEdit>(DeadLettersApi.ReplayOneAsync).AsChange(),
+        new Route("ReplayDeadLetters", Post, "dead-letters/{topic}/replay/{target}", "Replays the letters that wait.", ToReplay())
+            .Tells<ReplayWish, Replayed>(DeadLettersApi.ReplayAllAsync).AsChange(),
+
+        new Route("ListStreams", Get, "streams", "Stream topologies.") { Query = Call.Paging }.Tells(StreamsApi.ListAsync),
+        new Route("DescribeStream", Get, "streams/{name}", "A topology's parts, with rates between them.", OnTopic(Read, "name") with { Form = "{0}" + StreamsApi.MembersSuffix })
+            .Tells(StreamsApi.DescribeAsync),
+        new Route("ListConnectors", Get, "connectors", "Connectors of all groups of workers, without their settings.").Tells(ConnectorsApi.ListAsync),
+        new Route("ControlConnector", Post, "connectors/{workers}/{name}", "Pauses, resumes or restarts a connector.", OnConnectors(Read), OnConnectors(Write))
+            .Does<ConnectorOrder>(ConnectorsApi.ControlAsync).AsChange(),
+
+        new Route("ListNodes", Get, "nodes", "Nodes, and the partitions that move between them.", OnCluster(Describe)).Tells(NodesApi.ListAsync),
+        new Route("ListPlacement", Get, "placement", "Where the replicas and leaders of topics are.", OnCluster(Describe)) { Query = Call.Paging }.Tells(NodesApi.PlacementAsync),
+        new Route("DrainNode", Put, "nodes/{node}/drain", "Has a node hand over its partitions, or be used again.", OnCluster(AlterConfigs))
+            .Does<DrainWish>(NodesApi.DrainAsync).AsChange(),
+        new Route("MovePartition", Put, "topics/{topic}/partitions/{partition}/replicas", "Begins to move a partition to these nodes.", OnCluster(Alter))
+            .Does<MoveWish>(NodesApi.MoveAsync).AsChange(),
+        new Route("CancelMove", Remove, "topics/{topic}/partitions/{partition}/replicas", "Ends a move, and leaves the partition to the cluster's own placement.", OnCluster(Alter))
+            .Does(NodesApi.CancelMoveAsync).AsChange(),
+
+        new Route("ListEvents", Get, "events", "What has happened and why, the newest first.") { Query = EventsApi.Query }.Tells(EventsApi.ListAsync),
+    ];
+
+    /// <returns>With what stands in the request's path for the route's names.</returns>
+    /// <exception cref="Refusal">There is none.</exception>
+    public static (Route Route, Dictionary<string, string> Names) Find(HttpContext context)
+    {
+        // Of the target as it came: the name of a group may have escaped slashes.
+        var path = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Split('?')[0];
+        string[] segments = path.StartsWith(Root, StringComparison.Ordinal) ? [.. path[Root.Length..].Split('/').Select(NameOf)] : [];
+        var fitting = All.Select(route => (Route: route, Names: route.Match(segments)!)).Where(each => each.Names is not null).ToList();
+        return fitting.Find(each => each.Route.Method == context.Request.Method) is { Route: not null } found ? found
+            : fitting.Count > 0 ? throw new Refusal(StatusCodes.Status405MethodNotAllowed, $"Use {string.Join(" or ", fitting.Select(each => each.Route.Method))} here.")
+            : throw Refusal.NotFound($"There is no such route. {Root}openapi.json lists them all.");
+    }
+
+    /// <summary>No address can hold the names <c>..</c> and <c>\0</c>, which a group may have: behind a tilde any name stands in base64url.</summary>
+    private static string NameOf(string segment) =>
+        segment is ['~', .. var coded] && Base64Url.IsValid(coded) ? Encoding.UTF8.GetString(Base64Url.DecodeFromChars(coded)) : Uri.UnescapeDataString(segment);
+
+    private static Right OnTopic(AccessOperation operation, string name = "topic") => new(operation, ResourceKind.Topic, name);
+
+    private static Right OnGroup(AccessOperation operation) => new(operation, ResourceKind.Group, "group");
+
+    private static Right OnCluster(AccessOperation operation) => new(operation, ResourceKind.Cluster);
+
+    private static Right[] ToReplay() => [OnTopic(Read), OnTopic(Write, "target"), OnTopic(Write) with { Form = "{0}" + DeadLettersApi.MarksSuffix }];
+
+    private static Right OnConnectors(AccessOperation operation) => OnTopic(operation, "workers") with { Form = ConnectorCatalog.DescriptionsOf("{0}") };
+}

@@ -1,0 +1,111 @@
+using System.ComponentModel;
+using System.Text.Json;
+using ActorBroker.Cluster;
+using ActorBroker.WebConsole.Http;
+using ActorBroker.WebConsole.Records;
+
+namespace ActorBroker.WebConsole.Api;
+
+/// <summary>Between a part of a topology and a topic.</summary>
+internal sealed record StreamEdge(string Topic, [property: Description("Records a second, of all members, as they have told last.")] double Rate)
+{
+    [Description("Of a topic that is read: records that wait.")]
+    public long? Lag { get; init; }
+}
+
+/// <summary>Operators that work on a partition together.</summary>
+internal sealed record StreamPart(string[] Operators, StreamEdge[] Reads, StreamEdge[] Writes);
+
+internal sealed record StreamMember(string Name, string? Address, int Partitions, long Lag, double ReadRate, double WriteRate);
+
+internal sealed record StreamRow(string Name, [property: Description("That have told of themselves lately.")] int Members, long Lag, double ReadRate, double WriteRate);
+
+internal sealed record StreamView(StreamRow Stream, [property: Description("Empty where no member has told them.")] StreamPart[] Parts, StreamMember[] Members);
+
+/// <summary>Stream topologies, by what their members write to the topic NAME-members.</summary>
+internal static class StreamsApi
+{
+    public const string MembersSuffix = "-members";
+    private const int ReportsMax = 400;
+    private const int ReportBytesMax = 256 * ByteSizes.KiB;
+
+    /// <summary>Members speak every ten seconds.</summary>
+    private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(35);
+
+    private static readonly JsonSerializerOptions Reading = new(JsonSerializerDefaults.Web) { RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true };
+
+    /// <summary>A topology's group has its name.</summary>
+    public static async Task<Page<StreamRow>> ListAsync(Call call)
+    {
+        var (sample, isWanted) = (await call.SampleAsync(), call.Filter());
+        var groups = sample.Groups.Where(name => isWanted(name) && call.Image.Topic(name + MembersSuffix) is not null && call.Caller.MayRead(name + MembersSuffix));
+        var page = call.PageOf(groups.Order(StringComparer.Ordinal), name => name);
+        List<StreamRow> rows = [];
+        foreach (var name in page.Items) rows.Add((await DescribeAsync(call, name)).Stream);
+        return new(page.Total, page.Skip, rows);
+    }
+
+    public static Task<StreamView> DescribeAsync(Call call) => DescribeAsync(call, call["name"]);
+
+    private static async Task<StreamView> DescribeAsync(Call call, string name)
+    {
+        var topic = call.Image.Topic(name + MembersSuffix) ?? throw Refusal.NotFound("There is no such topology: none has run in this cluster.");
+        var (newest, alive) = await ReadAsync(call, topic);
+        StreamMember[] members = [.. alive.OrderBy(each => each.Member, StringComparer.Ordinal).Select(each => new StreamMember(
+            each.Member, each.Address, each.Partitions.Length, each.Partitions.Sum(partition => partition.Lag ?? 0), each.ReadRate, each.WriteRate))];
+        var lags = alive.SelectMany(each => each.Partitions).ToLookup(each => each.Topic, each => each.Lag ?? 0);
+        var parts = (newest?.Parts ?? []).Select((part, index) => new StreamPart(
+            part.Operators,
+            [.. part.Reads.Select(edge => new StreamEdge(edge.Topic, RateOf(index, each => each.Reads, edge.Topic)) { Lag = lags[edge.Topic].Sum() })],
+            [.. part.Writes.Select(edge => new StreamEdge(edge.Topic, RateOf(index, each => each.Writes, edge.Topic)))]));
+        var row = new StreamRow(name, members.Length, members.Sum(each => each.Lag), members.Sum(each => each.ReadRate), members.Sum(each => each.WriteRate));
+        return new StreamView(row, [.. parts], members);
+
+        double RateOf(int part, Func<StreamPart, StreamEdge[]> edges, string of) =>
+            alive.Select(each => each.Parts?.ElementAtOrDefault(part)).OfType<StreamPart>().SelectMany(edges).Where(edge => edge.Topic == of).Sum(edge => edge.Rate);
+    }
+
+    /// <returns>The newest report, by which a topology is drawn also when nobody runs it; and the last one of each member that is still there.</returns>
+    private static async Task<(Report? Newest, List<Report> Alive)> ReadAsync(Call call, TopicImage topic)
+    {
+        var host = call.Services.Host;
+        var sinceMs = (host.Clock.GetUtcNow() - SilenceMax).ToUnixTimeMilliseconds();
+        var search = await RecordSearch.BeginAsync(host, topic, new SearchQuery { Limit = ReportsMax }, ReportsMax, call.Ct);
+        var (newest, alive, heard) = (default(Report), new List<Report>(), new HashSet<string>());
+        await foreach (var record in search.RunAsync(call.Ct))
+        {
+            if (record is null) continue;
+            if (record.TimestampMs < sinceMs && newest is not null) break;
+            var isLast = heard.Add(Convert.ToBase64String(record.Key ?? []));
+            if ((isLast || newest is null) && Parse(record.Value) is { } report)
+            {
+                newest ??= report;
+                if (isLast && record.TimestampMs >= sinceMs) alive.Add(report);
+            }
+        }
+
+        return (newest, alive);
+    }
+
+    /// <returns>Null: the member has gone, or it is no report. Anybody may have written it.</returns>
+    private static Report? Parse(byte[]? json)
+    {
+        try
+        {
+            return json is { Length: > 0 and <= ReportBytesMax } && JsonSerializer.Deserialize<Report>(json, Reading) is { IsWhole: true } report ? report : null;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+
+    private sealed record Report(string Member, ReportedPartition[] Partitions, double ReadRate, double WriteRate, string? Address = null, StreamPart[]? Parts = null)
+    {
+        /// <summary>Items of lists may be null, whatever their type says.</summary>
+        public bool IsWhole => !Partitions.Contains(null)
+            && Array.TrueForAll(Parts ?? [], part => part is not null && !part.Operators.Contains(null) && !part.Reads.Concat(part.Writes).Contains(null));
+    }
+
+    private sealed record ReportedPartition(string Topic, long? Lag = null);
+}

@@ -1,0 +1,74 @@
+using System.ComponentModel;
+using ActorBroker.Client;
+using ActorBroker.Cluster;
+using ActorBroker.Messages;
+using ActorBroker.WebConsole.Figures;
+using ActorBroker.WebConsole.Http;
+
+namespace ActorBroker.WebConsole.Api;
+
+internal sealed record TopicRow(
+    string Name,
+    int Partitions,
+    int Replicas,
+    [property: Description("Of one replica of each partition.")] long Bytes,
+    [property: Description("A second.")] Rates Rates,
+    [property: Description("Partitions without a leader.")] int Offline,
+    [property: Description("Partitions with a leader, and replicas that are away or behind.")] int UnderReplicated)
+{
+    public static TopicRow Of(TopicImage topic, ClusterImage image, Sample sample)
+    {
+        var (offline, behind) = (0, 0);
+        foreach (var partition in topic.Partitions)
+        {
+            if (image.LeaderOf(partition) == NodeId.None) offline++;
+            else if (partition.Replicas.Any(replica => !image.IsInSync(partition, replica))) behind++;
+        }
+
+        return new(topic.Name, topic.Partitions.Length, topic.Partitions[0].Replicas.Length, sample.BytesOf(topic.Name), sample.RatesOf(topic.Name), offline, behind);
+    }
+}
+
+/// <summary>Records and bytes a second, over time.</summary>
+internal sealed record RateHistory(
+    [property: Description("Milliseconds since 1970; the other lists have a value for each.")] long[] Times, float[] RecordsIn, float[] BytesIn, float[] RecordsOut, float[] BytesOut)
+{
+    /// <summary>Of these topics together.</summary>
+    public static RateHistory Of(Call call, string[] topics)
+    {
+        var window = call.Services.Sampler.Rates.Now();
+        return new(window.Times, Sum(Measure.RecordsIn), Sum(Measure.BytesIn), Sum(Measure.RecordsOut), Sum(Measure.BytesOut));
+
+        float[] Sum(Measure measure) => window.Sum(topics.Select(topic => (topic, measure)));
+    }
+}
+
+internal sealed record TopicView(TopicRow Topic, RateHistory Rates, [property: Description("What the caller may do with it.")] AccessOperation[] May);
+
+internal sealed record PartitionPlace(
+    int Number,
+    [property: Description("Missing: it is offline.")] int? Leader,
+    [property: Description("The preferred leader first.")] int[] Replicas,
+    int[] InSync,
+    [property: Description("The node that is getting a replica.")] int? MovingTo)
+{
+    public static PartitionPlace Of(PartitionImage partition, ClusterImage image) => new(
+        partition.Number,
+        NumberOf(image.LeaderOf(partition)),
+        [.. partition.Replicas.Select(node => node.Value)],
+        [.. partition.Replicas.Where(node => image.IsInSync(partition, node)).Select(node => node.Value)],
+        NumberOf(partition.Move?.To));
+
+    public static int? NumberOf(NodeId? node) => node == NodeId.None ? null : node?.Value;
+}
+
+internal sealed record PartitionView(PartitionPlace Place, int Epoch, long? Start, long? End, long? Bytes);
+
+internal sealed record SettingView(string Name, string? Value, ConfigSource Source);
+
+internal sealed record TopicToCreate(
+    [property: Description("Missing: the cluster's default.")] int? Partitions = null,
+    [property: Description("Missing: the cluster's default.")] short? Replicas = null,
+    Dictionary<string, string>? Settings = null);
+
+internal sealed record PartitionCount([property: Description("More than there are.")] int Total);

@@ -1,0 +1,51 @@
+using ActorBroker.Client;
+using ActorBroker.Cluster;
+using ActorBroker.WebConsole.Figures;
+using ActorBroker.WebConsole.Http;
+
+namespace ActorBroker.WebConsole;
+
+/// <summary>What all requests share. Nothing in it connects or runs before somebody who is let in needs it.</summary>
+/// <remarks>Any thread.</remarks>
+internal sealed class ConsoleServices : IAsyncDisposable
+{
+    private readonly CancellationTokenSource _end = new();
+    private readonly Lazy<Producer<byte[], byte[]>> _producer;
+
+    public ConsoleServices(ConsoleHost host)
+    {
+        (Host, End) = (host, _end.Token);
+        Logins = new Logins(host);
+        Sampler = new Sampler(host, End);
+        _producer = new(() => host.Client().CreateProducer<byte[], byte[]>(new()
+        {
+            Acks = ProducerAcks.All,
+            MaxBlock = TimeSpan.FromSeconds(10),
+            DeliveryTimeout = TimeSpan.FromSeconds(15),
+        }));
+    }
+
+    public ConsoleHost Host { get; }
+
+    public Logins Logins { get; }
+
+    public Sampler Sampler { get; }
+
+    /// <summary>Each takes a core while it runs, and clients come first.</summary>
+    public Turns Searches { get; } = new("searches", max: 6, userMax: 3);
+
+    public ClusterImage Image => Host.Node.Metadata.Current;
+
+    /// <summary>Ends with the node's client.</summary>
+    public Producer<byte[], byte[]> Producer => _producer.Value;
+
+    /// <summary>The node ends.</summary>
+    public CancellationToken End { get; }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _end.CancelAsync();
+        await Sampler.Ended;
+        _end.Dispose();
+    }
+}

@@ -1,0 +1,149 @@
+using System.Threading.Channels;
+using ActorBroker.Client;
+using ActorBroker.Messages;
+
+namespace ActorBroker.WebConsole.Figures;
+
+internal enum Measure
+{
+    RecordsIn,
+    BytesIn,
+    RecordsOut,
+    BytesOut,
+}
+
+/// <summary>Asks all nodes for their numbers, once for however many people look, and remembers rates and lags for the charts.</summary>
+/// <remarks>Any thread. It begins with the first look, is slower when nobody has looked for a while, and rests after an hour of that.</remarks>
+internal sealed class Sampler
+{
+    /// <summary>Stands in <see cref="Rates"/> for all topics together, but for the cluster's own.</summary>
+    public const string AllTopics = "";
+
+    /// <summary>Each takes 750 bytes.</summary>
+    private const int SeriesMax = 20_000;
+
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan UnwatchedInterval = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan RestAfter = TimeSpan.FromHours(1);
+    private static readonly TimeSpan NodePatience = TimeSpan.FromSeconds(4);
+
+    /// <summary>Rates over less time are mostly chance.</summary>
+    private static readonly TimeSpan RatesOverMin = TimeSpan.FromSeconds(1);
+
+    private readonly ConsoleHost _host;
+    private readonly Channel<bool> _wanted = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+    private TaskCompletionSource<Sample> _next = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private Taken? _latest;
+    private long _lookedAt;
+    private long _expiredAt;
+
+    /// <summary>What rates are differences to. Owner: the loop.</summary>
+    private Taken? _base;
+
+    public Sampler(ConsoleHost host, CancellationToken end)
+    {
+        _host = host;
+        Ended = RunAsync(end);
+    }
+
+    public History<(string Topic, Measure Measure)> Rates { get; } = new(SeriesMax);
+
+    public History<(string Group, TopicPartition Partition)> Lags { get; } = new(SeriesMax);
+
+    public Task Ended { get; }
+
+    private TimeProvider Clock => _host.Clock;
+
+    /// <summary>At once while somebody watches; the first to look waits for a new one.</summary>
+    public Task<Sample> LatestAsync(CancellationToken ct)
+    {
+        var wasWatched = Clock.GetElapsedTime(Interlocked.Exchange(ref _lookedAt, Clock.GetTimestamp())) < UnwatchedInterval;
+        if (wasWatched && Volatile.Read(ref _latest) is { } latest && latest.At > Volatile.Read(ref _expiredAt))
+        {
+            return Task.FromResult(latest.Sample);
+        }
+
+        var next = Volatile.Read(ref _next).Task;
+        _wanted.Writer.TryWrite(true);
+        return next.WaitAsync(ct);
+    }
+
+    /// <summary>Something was changed: who looks next sees it.</summary>
+    public void Expire() => Volatile.Write(ref _expiredAt, Clock.GetTimestamp());
+
+    private async Task RunAsync(CancellationToken end)
+    {
+        for (var pause = Timeout.InfiniteTimeSpan; await PauseAsync(pause, end);)
+        {
+            var waiting = Interlocked.Exchange(ref _next, new(TaskCreationOptions.RunContinuationsAsynchronously));
+            try
+            {
+                waiting.SetResult(await TakeAsync(end));
+            }
+            catch (Exception cause)
+            {
+                Volatile.Write(ref _latest, null);    // who looks next waits for another attempt, and hears how it went
+                waiting.SetException(cause);
+            }
+
+            var unwatched = Clock.GetElapsedTime(Volatile.Read(ref _lookedAt));
+            pause = unwatched < UnwatchedInterval ? Interval : unwatched < RestAfter ? UnwatchedInterval : Timeout.InfiniteTimeSpan;
+        }
+    }
+
+    /// <returns>False: the node ends.</returns>
+    private async Task<bool> PauseAsync(TimeSpan pause, CancellationToken end)
+    {
+        using var time = new CancellationTokenSource(pause, Clock);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(time.Token, end);
+        await ((Task)_wanted.Reader.ReadAsync(either.Token).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+        return !end.IsCancellationRequested;
+    }
+
+    private async Task<Sample> TakeAsync(CancellationToken end)
+    {
+        var (admin, began) = (_host.Client().Admin, Clock.GetTimestamp());
+        var asked = _host.Node.Metadata.Current.OnlineNodes.ToDictionary(node => node.Id, node => admin.DescribeFiguresAsync(node.Id, NodePatience, end));
+        var listing = admin.ListGroupsAsync(NodePatience, end);
+        await Task.WhenAll([.. asked.Values, listing]).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+        end.ThrowIfCancellationRequested();
+
+        var nodes = asked.Where(each => each.Value is { IsCompletedSuccessfully: true, Result: not null }).ToDictionary(each => each.Key, each => each.Value.Result!);
+        var states = listing.IsCompletedSuccessfully ? listing.Result.ToDictionary(group => group.GroupId, group => group.State) : null;
+        var since = _base is null ? TimeSpan.Zero : Clock.GetElapsedTime(_base.At, began);
+        var sample = new Sample(nodes, states, since < 2 * UnwatchedInterval ? _base?.Sample : null, since)
+        {
+            Trouble = asked.Where(each => !nodes.ContainsKey(each.Key))
+                .Select(each => each.Value.Exception?.InnerException?.Message ?? $"Node {each.Key} is of a version that tells no figures.").FirstOrDefault(),
+        };
+        var taken = new Taken(sample, began);
+        if (_base is null || since >= RatesOverMin)
+        {
+            Remember(sample, hasRates: _base is not null);
+            _base = taken;
+        }
+
+        Volatile.Write(ref _latest, taken);
+        return sample;
+    }
+
+    private void Remember(Sample sample, bool hasRates)
+    {
+        var now = Clock.GetUtcNow();
+        Lags.Add(now, sample.Positions.SelectMany(group => group).Select(each => ((each.GroupId, each.Partition), (double)(sample.LagOf(each) ?? 0))));
+        if (!hasRates) return;
+
+        var all = sample.TopicRates.Where(topic => !Sample.IsInternal(topic.Key)).Aggregate(default(Rates), (sum, topic) => sum + topic.Value);
+        var busy = sample.TopicRates.Where(topic => topic.Value != default).Prepend(KeyValuePair.Create(AllTopics, all));
+        Rates.Add(now, busy.SelectMany(topic => new[]
+        {
+            ((topic.Key, Measure.RecordsIn), topic.Value.RecordsIn),
+            ((topic.Key, Measure.BytesIn), topic.Value.BytesIn),
+            ((topic.Key, Measure.RecordsOut), topic.Value.RecordsOut),
+            ((topic.Key, Measure.BytesOut), topic.Value.BytesOut),
+        }));
+    }
+
+    /// <param name="At">When the nodes were asked, as a timestamp of the clock.</param>
+    private sealed record Taken(Sample Sample, long At);
+}

@@ -1,0 +1,30 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+using Microsoft.AspNetCore.Http;
+
+namespace ActorBroker.WebConsole.Http;
+
+/// <summary>How the interface writes and reads JSON. What is null is left out; what is unknown or missing in a request is refused.</summary>
+internal static class ApiJson
+{
+    /// <summary>Of answers that come piece by piece: one object in each line.</summary>
+    public const string LinesType = "application/x-ndjson";
+
+    public static readonly JsonSerializerOptions Options = new()
+    {
+        PropertyNamingPolicy = JsonNamingPolicy.CamelCase,
+        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
+        UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
+        RespectNullableAnnotations = true,
+        RespectRequiredConstructorParameters = true,
+        TypeInfoResolver = new DefaultJsonTypeInfoResolver(),
+        Converters = { new JsonStringEnumConverter(JsonNamingPolicy.KebabCaseLower, allowIntegerValues: false) },
+    };
+
+    public static async Task WriteLineAsync<T>(HttpContext context, T line)
+    {
+        byte[] bytes = [.. JsonSerializer.SerializeToUtf8Bytes(line, Options), (byte)'\n'];
+        await context.Response.Body.WriteAsync(bytes, context.RequestAborted);
+    }
+}

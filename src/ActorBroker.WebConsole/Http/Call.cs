@@ -1,0 +1,149 @@
+using System.Globalization;
+using System.Text.Json;
+using ActorBroker.Client;
+using ActorBroker.Cluster;
+using ActorBroker.Messages;
+using ActorBroker.Sessions.Rights;
+using ActorBroker.Topics;
+using ActorBroker.WebConsole.Figures;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace ActorBroker.WebConsole.Http;
+
+/// <summary>One request that has the rights of its route: what it says, who has sent it, and what is needed to answer it.</summary>
+/// <remarks>One thread at a time. What cannot be read is a <see cref="Refusal"/>.</remarks>
+/// <param name="names">What stands in the path for those of the route.</param>
+/// <param name="action">The route's name.</param>
+internal sealed class Call(HttpContext context, IReadOnlyDictionary<string, string> names, Caller caller, ConsoleServices services, string action, CancellationToken ct)
+{
+    private const int BodyBytesMax = 2 * ByteSizes.MiB;
+    private const int PageSizeMax = 1000;
+
+    /// <summary>Of routes that answer with <see cref="Page{T}"/>.</summary>
+    public static readonly Parameter[] Paging =
+    [
+        new("filter", "A part of the name, in any case."),
+        new("skip", "So many are left out at the beginning.", "integer"),
+        new("take", $"At most so many: 1 to {PageSizeMax}; 50 where it is not given.", "integer"),
+    ];
+
+    public HttpContext Context => context;
+
+    public Caller Caller => caller;
+
+    public ConsoleServices Services => services;
+
+    /// <summary>The cluster as this node knows it now.</summary>
+    public ClusterImage Image => services.Image;
+
+    /// <summary>With the rights of the node, not the caller's.</summary>
+    public BrokerClient Client => services.Host.Client();
+
+    /// <inheritdoc cref="Client"/>
+    public BrokerAdmin Admin => Client.Admin;
+
+    /// <summary>The time is up, or the node ends; or the caller is gone, unless the call changes something.</summary>
+    public CancellationToken Ct => ct;
+
+    /// <summary>What the audit log says of a change, besides the names in its path. Never the content of a record.</summary>
+    public string Details { get; set; } = "";
+
+    public string this[string name] => names[name];
+
+    public Task<Sample> SampleAsync() => services.Sampler.LatestAsync(ct);
+
+    /// <summary>The one that the path names.</summary>
+    public TopicImage Topic(string name = "topic") => Image.Topic(names[name]) ?? throw Refusal.NotFound($"There is no topic {TopicNames.Shorten(names[name])}.");
+
+    /// <summary>The one that the path names.</summary>
+    public TopicPartition Partition()
+    {
+        var (topic, number) = (Topic(), Number<int>("partition"));
+        return topic.Partition(number) is null
+            ? throw Refusal.NotFound($"Topic {topic.Name} has no partition {number}. Use 0 to {topic.Partitions.Length - 1}.")
+            : new TopicPartition(topic.Name, number);
+    }
+
+    /// <summary>Of the path.</summary>
+    public T Number<T>(string name)
+        where T : struct, IParsable<T> => Parse<T>(name, names[name]);
+
+    /// <returns>Null: it is not given, or empty.</returns>
+    public string? Query(string name) => context.Request.Query[name] is [{ Length: > 0 } text, ..] ? text : null;
+
+    /// <inheritdoc cref="Query(string)"/>
+    public T? Query<T>(string name)
+        where T : struct, IParsable<T> => Query(name) is { } text ? Parse<T>(name, text) : null;
+
+    /// <summary>Whether a name is one that the parameter <c>filter</c> asks for.</summary>
+    public Func<string, bool> Filter() => Query("filter") is { } part ? name => name.Contains(part, StringComparison.OrdinalIgnoreCase) : _ => true;
+
+    /// <summary>The part of a list that the parameters <c>skip</c> and <c>take</c> ask for.</summary>
+    public Page<TOut> PageOf<T, TOut>(IEnumerable<T> sorted, Func<T, TOut> show)
+    {
+        var (skip, take, all) = (Query<int>("skip") ?? 0, Query<int>("take") ?? 50, sorted.ToList());
+        return skip < 0 || take is < 1 or > PageSizeMax
+            ? throw Refusal.BadRequest($"skip={skip} and take={take}: use 0 or more, and 1 to {PageSizeMax}.")
+            : new Page<TOut>(all.Count, skip, [.. all.Skip(skip).Take(take).Select(show)]);
+    }
+
+    /// <summary>For what the route's own rights cannot know before: a topic that a record names.</summary>
+    public void Demand(Need need)
+    {
+        if (caller.Has(need)) return;
+        var why = $"{caller.User} is not allowed to: {need}";
+        Audit(why);
+        throw new Refusal(StatusCodes.Status403Forbidden, $"{why}. An administrator allows it: actorbroker access allow.");
+    }
+
+    /// <param name="refusal">Null: it is done.</param>
+    public void Audit(string? refusal) => services.Host.Node.Clients.Audit?.Add(
+        caller.User, caller.Address, Logins.ClientId, action, string.Join(", ", names.Select(each => $"{each.Key} {each.Value}").Append(Details).Where(part => part.Length > 0)), refusal);
+
+    public async Task<T> BodyAsync<T>()
+    {
+        // No form of another site can send this type.
+        if (!context.Request.HasJsonContentType())
+        {
+            throw new Refusal(StatusCodes.Status415UnsupportedMediaType, "Send the body with Content-Type: application/json (curl --json).");
+        }
+
+        context.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = BodyBytesMax;
+        try
+        {
+            return await JsonSerializer.DeserializeAsync<T>(context.Request.Body, ApiJson.Options, ct) ?? throw new JsonException("It is null.");
+        }
+        catch (JsonException cause)
+        {
+            throw Refusal.BadRequest($"The body cannot be read: {TopicNames.Shorten(cause.Message)} /api/v1/openapi.json says how it has to be.");
+        }
+    }
+
+    public Task SendAsync<T>(T answer) => context.Response.WriteAsJsonAsync(answer, ApiJson.Options, context.RequestAborted);
+
+    public async Task SendLinesAsync<T>(IAsyncEnumerable<T> lines)
+    {
+        context.Response.ContentType = ApiJson.LinesType;
+        using var stalled = ct.Register(() => AbortIfStarted(context));
+        await foreach (var line in lines)
+        {
+            await ApiJson.WriteLineAsync(context, line);
+        }
+
+        // Who does not read keeps no turn for longer than a request may take.
+        static void AbortIfStarted(HttpContext context)
+        {
+            if (context.Response.HasStarted) context.Abort();
+        }
+    }
+
+    private static T Parse<T>(string name, string text)
+        where T : struct, IParsable<T> => T.TryParse(text, CultureInfo.InvariantCulture, out var value)
+            ? value
+            : throw Refusal.BadRequest($"{name}={TopicNames.Shorten(text)} is no {typeof(T).Name}.");
+}
+
+/// <summary>A part of a list.</summary>
+/// <param name="Total">So many there are in all parts.</param>
+internal sealed record Page<T>(int Total, int Skip, IReadOnlyList<T> Items);

@@ -1,0 +1,164 @@
+// The frame around the pages: who is logged in, which page an address means, and the way from one to another.
+import { get, href, nameOf, queryOf, send } from './api.js';
+import { connectorsPage } from './connectors.js';
+import { deadLettersPage, deadLetterTopicsPage } from './dead-letters.js';
+import { h, replace } from './dom.js';
+import { field, input, valuesOf } from './forms.js';
+import { groupPage, groupsPage } from './groups.js';
+import { icon } from './icons.js';
+import { nodesPage } from './nodes.js';
+import { overviewPage } from './overview.js';
+import { streamPage, streamsPage } from './streams.js';
+import { topicPage } from './topic.js';
+import { topicsPage } from './topics.js';
+import { whyPage } from './why.js';
+import { button, empty, heading, notice } from './widgets.js';
+
+// The first part of an address; the page for it alone; and the page for it with a name behind it.
+const sections = [
+  { part: '', title: 'Overview', list: overviewPage },
+  { part: 'topics', title: 'Topics', list: topicsPage, one: topicPage },
+  { part: 'groups', title: 'Groups', list: groupsPage, one: groupPage },
+  { part: 'dead-letters', title: 'Dead letters', list: deadLetterTopicsPage, one: deadLettersPage },
+  { part: 'streams', title: 'Streams', list: streamsPage, one: streamPage },
+  { part: 'connectors', title: 'Connectors', list: connectorsPage },
+  { part: 'nodes', title: 'Nodes', list: nodesPage },
+  { part: 'why', title: 'Why', list: whyPage },
+];
+
+const brand = () => [h('img', { src: '/console/files/icon.svg', alt: '', width: 28, height: 28 }), 'ActorBroker'];
+let session = null;
+let leaving = new AbortController();
+
+/** What a page knows of its place. All that it begins ends with its signal. */
+function viewOf(signal) {
+  const listeners = [];
+  const view = {
+    session,
+    signal,
+    go,
+    query: Object.fromEntries(new URLSearchParams(location.search)),
+    setTitle: title => { document.title = `${title} · ActorBroker`; },
+    onChange: listener => listeners.push(listener),
+
+    /** Puts parameters into the address, so that it can be sent to somebody. */
+    note(parameters) {
+      if (signal.aborted) return;
+      Object.assign(view.query, parameters);
+      history.replaceState(null, '', location.pathname + queryOf(view.query));
+    },
+
+    /** As note, and the page shows what is now. */
+    change(parameters) {
+      view.note(parameters);
+      if (!signal.aborted) listeners.forEach(listener => listener());
+    },
+  };
+  return view;
+}
+
+function namesOfAddress() {
+  try {
+    return location.pathname.split('/').slice(2).filter(Boolean).map(nameOf);
+  } catch {
+    return ['unreadable'];
+  }
+}
+
+const missingPage = view => [heading(view, 'No such page'), empty('This address leads nowhere.', h('a', { href: href('') }, 'Go to the overview'))];
+
+function show(isFirst) {
+  leaving.abort();
+  leaving = new AbortController();
+  const [part = '', ...names] = namesOfAddress();
+  const section = sections.find(each => each.part === part);
+  const page = (names.length ? section?.one : section?.list) ?? missingPage;
+  document.querySelectorAll('.sections a').forEach((link, i) => { link.ariaCurrent = sections[i] === section ? 'page' : null; });
+  replace(document.querySelector('main'), page(viewOf(leaving.signal), ...names));
+  if (!isFirst) document.querySelector('h1').focus({ preventScroll: true });
+}
+
+function go(address) {
+  history.pushState(null, '', address);
+  scrollTo(0, 0);
+  show();
+}
+
+function switchTheme() {
+  const root = document.documentElement;
+  const system = matchMedia('(prefers-color-scheme: dark)').matches ? 'dark' : 'light';
+  const theme = (root.dataset.theme || system) === 'dark' ? 'light' : 'dark';
+
+  // Who comes back to the system's theme follows it again.
+  localStorage.theme = root.dataset.theme = theme === system ? '' : theme;
+}
+
+function showFrame() {
+  const logOut = () => send('DELETE', 'session').finally(start);
+  const toContent = () => document.querySelector('h1').focus();
+  replace(document.body,
+    h('header.side',
+      button('Skip to the content', toContent, 'skip'),
+      h('a.brand', { href: href('') }, brand()),
+      h('nav.sections', { 'aria-label': 'Pages' }, sections.map(({ part, title }) => h('a', { href: href(part) }, icon(part || 'overview'), title))),
+      h('div.session',
+        h('div.who', h('span', session.user ?? `Node ${session.node}`), h('small', session.user && `Node ${session.node} · `, session.version)),
+        button(icon('theme'), switchTheme, 'plain', 'Switch between light and dark'),
+        session.user && button(icon('leave'), logOut, 'plain', 'Log out'))),
+    h('main.stack'),
+    h('div.toasts', { role: 'status' }));
+  show(true);
+}
+
+function showDoor(title, ...content) {
+  document.title = `${title} · ActorBroker`;
+  replace(document.body, h('main.door', h('div.card.stack', h('p.brand', brand()), h('h1', title), content)));
+}
+
+function showLogin(why) {
+  const trouble = h('div');
+  const onsubmit = async event => {
+    event.preventDefault();
+    try {
+      session = await send('POST', 'session', valuesOf(event.target));
+      showFrame();
+    } catch (failure) {
+      replace(trouble, notice('error', failure.message));
+    }
+  };
+  showDoor('Log in', h('p.about', why), h('form.stack', { onsubmit },
+    field('User', input('user', { required: true, autocomplete: 'username' })),
+    field('Password', input('password', { required: true, type: 'password', autocomplete: 'current-password' })),
+    trouble,
+    h('button.primary', 'Log in')));
+  document.querySelector('input').focus();
+}
+
+async function start() {
+  leaving.abort();
+  session = null;
+  try {
+    session = await get('session');
+  } catch (failure) {
+    return failure.status === 401 ? showLogin(failure.message) : showDoor('No answer', notice('error', failure.message), button('Try again', start));
+  }
+  showFrame();
+}
+
+addEventListener('login-needed', () => session && start());
+addEventListener('popstate', () => session && show());
+addEventListener('click', event => {
+  const address = event.target.closest('a')?.getAttribute('href');
+  if (!address?.startsWith('/console/') || event.defaultPrevented || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;
+  event.preventDefault();
+  go(address);
+});
+addEventListener('keydown', event => {
+  const finder = document.querySelector('[data-find]');
+  if (event.key !== '/' || !finder || event.target.matches('input, textarea, select')) return;
+  event.preventDefault();
+  finder.focus();
+});
+
+document.documentElement.dataset.theme = localStorage.theme ?? '';
+start();

@@ -1,0 +1,46 @@
+import { get, href, path, send } from './api.js';
+import { h } from './dom.js';
+import { compact, none, number, shorten, size } from './format.js';
+import { ask } from './forms.js';
+import { badge, button, card, empty, facts, heading, live, muted, notice } from './widgets.js';
+
+const tones = { running: 'ok', starting: 'accent', stalled: 'warning', paused: null, failing: 'error' };
+
+const stateOf = ({ goal, status }) => goal === 'delete' ? badge('deleting')
+  : status ? badge(status.state, tones[status.state])
+  : badge('waits for a worker', 'warning');
+
+const lagOf = lag => !lag ? none : lag.unit === 'bytes' ? size(lag.amount) : `${compact(lag.amount)} ${lag.unit}`;
+
+export const connectorsPage = view => [
+  heading(view, 'Connectors'),
+  live(view, () => get('connectors', {}, view.signal), connectors => connectors.length
+    ? h('div.cards', connectors.map(connector => connectorCard(view, connector)))
+    : card(null, empty('No connectors yet.', 'Databases, files and other clusters come in and go out by ', h('code', 'actorbroker connect'), '.'))),
+];
+
+function connectorCard(view, connector) {
+  const { name, status, goal } = connector;
+  const deadLetters = status?.deadLetters > 0 ? h('a', { href: href(path`dead-letters/${`${name}-dead-letters`}`) }, number(status.deadLetters)) : number(status?.deadLetters);
+  const order = (verb, what) => button(verb, () => control(view, connector, verb, what), 'small', `${verb} ${name}`);
+  return h('section.card.node.connector',
+    h('div.card-bar', h('h2', name), stateOf(connector)),
+    h('div.stack.inset',
+      muted([connector.kind, status && `on ${status.worker}`, connector.workers !== 'main' && `of group ${connector.workers}`].filter(Boolean).join(' · ')),
+      facts(['Lag', lagOf(status?.lag)], ['Records', number(status?.records)], ['Dead letters', deadLetters], ['Failures', number(status?.failures)]),
+      status?.error && notice('error', shorten(status.error, 1000)),
+      status?.lag?.alarm && status.lag.alarm !== status.error && notice('warning', shorten(status.lag.alarm, 1000)),
+      connector.mayControl && goal !== 'delete' && h('div.chips', goal === 'pause'
+        ? order('Resume', 'It goes on where it has stopped.')
+        : [order('Pause', 'It stops, and keeps its position.'), order('Restart', 'It stops, and goes on at once where it was.')])));
+}
+
+const control = (view, { workers, name }, verb, what) => ask(view, {
+  title: `${verb} ${name}`,
+  verb,
+  content: h('p', what),
+  async act() {
+    await send('POST', path`connectors/${workers}/${name}`, { action: verb.toLowerCase() });
+    return `The worker of ${name} is told.`;
+  },
+});

@@ -1,0 +1,51 @@
+// Numbers and times as people read them.
+
+const whole = new Intl.NumberFormat('en');
+const short = new Intl.NumberFormat('en', { notation: 'compact', maximumFractionDigits: 1 });
+const padded = (value, digits = 2) => String(value).padStart(digits, '0');
+
+export const none = '–';
+export const number = value => value == null ? none : whole.format(value);
+export const compact = value => value == null ? none : short.format(value >= 100 ? Math.round(value) : value);
+export const count = (value, what) => `${number(value)} ${what}${value === 1 ? '' : 's'}`;
+export const rate = value => value == null ? none : `${compact(value)}/s`;
+export const byteRate = value => `${size(value)}/s`;
+
+export function size(bytes) {
+  if (bytes == null) return none;
+  const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
+  const unit = Math.min(units.length - 1, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
+  const value = bytes / 1024 ** unit;
+  return `${unit === 0 || value >= 100 ? Math.round(value) : value.toFixed(1)} ${units[unit]}`;
+}
+
+export function duration(ms) {
+  const [unit, length] = [['day', 86_400_000], ['hour', 3_600_000], ['minute', 60_000]].find(([, each]) => ms >= each) ?? ['second', 1000];
+  return count(Math.round(10 * ms / length) / 10, unit);
+}
+
+/** Times are those of the browser's zone. They take milliseconds since 1970, or ISO 8601. */
+export function clock(time) {
+  const at = new Date(time);
+  return `${padded(at.getHours())}:${padded(at.getMinutes())}:${padded(at.getSeconds())}`;
+}
+
+export function day(time) {
+  const at = new Date(time);
+  return `${padded(at.getFullYear(), 4)}-${padded(at.getMonth() + 1)}-${padded(at.getDate())}`;
+}
+
+export function moment(time, withMs = false) {
+  const at = new Date(time);
+  if (time == null || time < 0 || isNaN(at)) return none;
+  return `${day(at)} ${clock(at)}${withMs ? `.${padded(at.getMilliseconds(), 3)}` : ''}`;
+}
+
+/** Addresses hold times in UTC, so that they mean the same to a colleague elsewhere; fields hold those of the browser's zone. */
+export const toField = time => time && !isNaN(new Date(time)) ? `${day(time)}T${clock(time)}` : '';
+export const fromField = text => text ? new Date(text).toISOString() : null;
+
+export const shorten = (text, letters) => text.length <= letters ? text : `${text.slice(0, letters - 1).toWellFormed()}…`;
+
+/** Of a field that may be empty. */
+export const numberOrNull = text => text == null || text === '' ? null : Number(text);

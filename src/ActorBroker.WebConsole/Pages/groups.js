@@ -1,0 +1,84 @@
+import { get, href, path, send } from './api.js';
+import { chart, spark } from './charts.js';
+import { h, update } from './dom.js';
+import { count, none, number, shorten } from './format.js';
+import { ask } from './forms.js';
+import { resetOffsets } from './reset.js';
+import { badge, button, card, empty, facts, filterField, groupLink, heading, listed, live, muted, pager, table, topicLink } from './widgets.js';
+
+const stateOf = ({ state }) => state === 'Stable' ? badge('stable', 'ok')
+  : state === 'Empty' ? badge('no members')
+  : state ? badge('rebalancing', 'warning')
+  : badge('unknown');
+
+export const groupsPage = view => [
+  heading(view, 'Groups'),
+  h('div.toolbar', filterField(view, 'Filter groups')),
+  live(view, () => get('groups', view.query, view.signal), page => card(null,
+    page.total ? groupTable(view, page) : empty(view.query.filter ? 'No group has that in its name.' : 'No consumer groups yet.'),
+    pager(view, page))),
+];
+
+const topicsOf = group => [listed(group.topics.slice(0, 3).map(topicLink)), group.topicCount > 3 && muted(` and ${number(group.topicCount - 3)} more`)];
+
+export const groupTable = (view, page) => table('Groups', [
+  { title: 'Group', sort: 'name', look: 'third', cell: group => groupLink(group.name) },
+  { title: 'State', cell: stateOf },
+  { title: 'Topics', look: 'third wide', cell: topicsOf },
+  { title: 'Trend', look: 'wide', cell: group => spark(group.trend, number) },
+  { title: 'Lag', sort: 'lag', look: 'number', cell: group => number(group.lag) },
+], page.items, { by: view.query.sort ?? 'lag', change: sort => view.change({ sort, skip: null }) });
+
+export function groupPage(view, name) {
+  const actions = h('div.actions');
+  return [
+    heading(view, name || '(no name)', { crumb: ['Groups', 'groups'], actions }),
+    live(view, () => get(path`groups/${name}`, view.query, view.signal), told => {
+      const { group, may } = told;
+      update(actions,
+        h('a.button', { href: href('why', { group: name }) }, 'History'),
+        may.includes('delete') && button('Delete', () => remove(view, name)),
+        may.includes('read') && button('Reset offsets', () => resetOffsets(view, group), 'primary'));
+      return [
+        facts(['State', stateOf(group)], ['Members', number(told.memberCount)], ['Topics', number(group.topicCount)], ['Assignor', shorten(told.assignor, 40) || none]),
+        chart('Lag', group.trend, number, { now: group.lag, tone: 'tall' }),
+        partitions(view, told),
+        members(told),
+      ];
+    }),
+  ];
+}
+
+function partitions(view, told) {
+  const readerOf = ({ member }) => {
+    const known = told.members.find(each => each.id === member);
+    return member == null ? muted('nobody') : shorten(known?.instance ?? known?.client ?? member, 60);
+  };
+  const waiting = each => href(path`topics/${each.topic}`, { partition: each.partition, offset: each.committed, order: 'oldest' });
+  return card('Partitions', !told.partitions.total ? empty('It has no partitions, and no offsets.') : table('Partitions', [
+    { title: 'Partition', look: 'grow', cell: each => h('a', { href: waiting(each), title: 'The records that it reads next' }, `${each.topic}-${each.partition}`) },
+    { title: 'Read by', look: 'wide whole', cell: readerOf },
+    { title: 'Committed', look: 'number wide', cell: each => number(each.committed) },
+    { title: 'End', look: 'number wide', cell: each => number(each.end) },
+    { title: 'Trend', cell: each => spark(each.trend, number) },
+    { title: 'Lag', look: 'number', cell: each => number(each.lag) },
+  ], told.partitions.items), pager(view, told.partitions));
+}
+
+const members = told => card('Members', !told.memberCount ? empty('No consumer is in this group now.') : table('Members', [
+  { title: 'Client', look: 'third', cell: member => [shorten(member.instance ?? member.client, 100), h('small.below', shorten(member.id, 100))] },
+  { title: 'Address', look: 'wide whole', cell: member => member.host },
+  { title: 'Partitions', look: 'grow', cell: member => member.partitionCount > 12 ? count(member.partitionCount, 'partition') : member.partitions.join(', ') || none },
+], told.members));
+
+const remove = (view, name) => ask(view, {
+  title: 'Delete the group',
+  verb: 'Delete for good',
+  isDangerous: true,
+  content: h('p', 'Its offsets are gone then: consumers that come again begin as those of a new group do.'),
+  async act() {
+    await send('DELETE', path`groups/${name}`);
+    view.go(href('groups'));
+    return 'The group is deleted.';
+  },
+});

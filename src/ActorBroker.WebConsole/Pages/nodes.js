@@ -1,0 +1,124 @@
+import { get, path, send } from './api.js';
+import { h } from './dom.js';
+import { byteRate, count, none, number, size } from './format.js';
+import { ask, check, field, select } from './forms.js';
+import { badge, bar, button, card, empty, facts, filterField, heading, live, muted, pager, table, topicLink } from './widgets.js';
+
+const tones = { online: 'ok', draining: 'warning', drained: null, leaving: 'warning', offline: 'error' };
+
+export const stateOf = node => badge(node.state, tones[node.state]);
+
+export function diskOf({ disk, id }) {
+  if (!disk) return muted(none);
+  const tone = disk.isFull ? 'error' : disk.freeBytes < disk.bytes / 10 ? 'warning' : null;
+  return h('div.gauge', bar(`Disk of node ${id}`, disk.bytes - disk.freeBytes, disk.bytes, tone), h('small', `${size(disk.freeBytes)} left of ${size(disk.bytes)}`));
+}
+
+/** What a node is to a partition: the look of its chip, and the words for it. */
+function roleOf(place, node) {
+  if (place.leader === node) return ['leader', 'leader'];
+  if (!place.replicas.includes(node)) return ['coming', 'being copied'];
+  return place.leader == null ? ['lost', 'offline'] : place.inSync.includes(node) ? ['follower', 'in sync'] : ['behind', 'behind or away'];
+}
+
+const nodesOf = place => place.movingTo == null || place.replicas.includes(place.movingTo) ? place.replicas : [...place.replicas, place.movingTo];
+
+export const replicasOf = place => h('div.chips', nodesOf(place).map(node => {
+  const [look, words] = roleOf(place, node);
+  return h('span.chip', { class: look, title: words }, `Node ${node}`, h('span.unseen', ` (${words})`));
+}));
+
+export function nodesPage(view) {
+  const load = () => Promise.all([get('nodes', {}, view.signal), get('placement', view.query, view.signal)]);
+  if (!view.session.may.includes('describe')) return [heading(view, 'Nodes'), empty('You may not describe the cluster.')];
+  return [
+    heading(view, 'Nodes'),
+    live(view, () => get('nodes', {}, view.signal), told => [h('div.cards', told.nodes.map(node => nodeCard(view, node))), told.moveCount > 0 && moves(view, told)]),
+    h('div.toolbar', h('h2', 'Partitions and leaders'), filterField(view, 'Filter topics')),
+    live(view, load, ([{ nodes }, page]) => map(view, nodes, page)),
+  ];
+}
+
+const nodeCard = (view, node) => h('section.card.node',
+  h('div.card-bar', h('h2', `Node ${node.id}`), h('div.chips', node.isController && badge('controller', 'accent'), stateOf(node))),
+  h('div.stack.inset',
+    h('code.muted', node.address, node.rack && ` · rack ${node.rack}`),
+    facts(['Leads', number(node.leaders)], ['Replicas', number(node.replicas)], ['Data', size(node.bytes)],
+      ['In', node.rates ? byteRate(node.rates.bytesIn) : none], ['Out', node.rates ? byteRate(node.rates.bytesOut) : none], ['Connections', number(node.connections)]),
+    diskOf(node),
+    node.state === 'draining' && h('p.strong', `${count(node.left, 'partition')} left to hand over`),
+    view.session.may.includes('alter-configs') && h('div', node.isToDrain
+      ? button('Use again', () => drain(view, node, false), 'small', `Use again node ${node.id}`)
+      : button('Drain', () => drain(view, node, true), 'small', `Drain node ${node.id}`))));
+
+const wayOf = ({ from, to }) => from == null ? `a new replica on node ${to}` : to == null ? `off node ${from}` : `node ${from} → node ${to}`;
+
+const moves = (view, told) => card(`${count(told.moveCount, 'move')} under way`, table('Moves', [
+  { title: 'Partition', look: 'third', cell: each => `${each.topic}-${each.partition}` },
+  { title: 'Way', look: 'wide whole', cell: wayOf },
+  { title: 'Copied', look: 'third', cell: each => h('div.gauge', bar(`Move of ${each.topic}-${each.partition}`, each.copiedBytes, each.bytes), h('small', `${size(each.copiedBytes)} of ${size(each.bytes)}`)) },
+  view.session.may.includes('alter') && { look: 'number', cell: each => button('Cancel', () => cancel(view, each), 'small', `Cancel the move of ${each.topic}-${each.partition}`) },
+], told.moves));
+
+function map(view, nodes, page) {
+  if (!page.total) return card(null, empty(view.query.filter ? 'No topic has that in its name.' : 'No topics yet.'));
+  const mayMove = view.session.may.includes('alter');
+  const chip = (topic, place, node) => {
+    const [look, words] = roleOf(place, node);
+    const title = `${topic}-${place.number} on node ${node}: ${words}`;
+    return mayMove
+      ? h('button.chip', { type: 'button', class: look, title, 'aria-label': title, onclick: () => move(view, topic, place) }, place.number)
+      : h('span.chip', { class: look, title }, place.number, h('span.unseen', ` (${words})`));
+  };
+  const legend = [['leader', 'leader'], ['follower', 'in sync'], ['behind', 'behind or away'], ['coming', 'being copied'], ['lost', 'offline']];
+  return h('section.card.map',
+    h('div.card-bar', h('div.chips', legend.map(([look, words]) => h('span.chip', { class: look }, words))), mayMove && muted('Choose a partition to move it.')),
+    table('Partitions and leaders', [
+      { title: 'Topic', cell: each => [topicLink(each.topic), each.partitionCount > each.partitions.length && h('small.below', `the first of ${number(each.partitionCount)}`)] },
+      ...nodes.map(({ id }) => ({
+        title: `Node ${id}`,
+        cell: each => h('div.chips', each.partitions.filter(place => nodesOf(place).includes(id)).map(place => chip(each.topic, place, id))),
+      })),
+    ], page.items),
+    pager(view, page));
+}
+
+const drain = (view, node, isDrained) => ask(view, {
+  title: isDrained ? `Drain node ${node.id}` : `Use node ${node.id} again`,
+  verb: isDrained ? 'Drain' : 'Use again',
+  content: h('p', isDrained
+    ? `It leads ${count(node.leaders, 'partition')} and has ${count(node.replicas, 'replica')}. It hands over all that other nodes can take, and gets no new ones. Clients go on meanwhile.`
+    : 'It gets its share of partitions again.'),
+  async act() {
+    await send('PUT', path`nodes/${node.id}/drain`, { isDrained });
+    return isDrained ? `Node ${node.id} is being drained.` : `Node ${node.id} is used again.`;
+  },
+});
+
+const cancel = (view, { topic, partition }) => ask(view, {
+  title: `Cancel the move of ${topic}-${partition}`,
+  verb: 'Cancel the move',
+  content: h('p', 'The cluster places the partition by itself again.'),
+  async act() {
+    await send('DELETE', path`topics/${topic}/partitions/${partition}/replicas`);
+    return 'The move is cancelled.';
+  },
+});
+
+export async function move(view, topic, place) {
+  const known = await get('nodes', {}, view.signal).then(told => told.nodes, () => place.replicas.map(id => ({ id, state: 'unknown' })));
+  ask(view, {
+    title: `Move ${topic}-${place.number}`,
+    verb: 'Move',
+    content: [
+      h('fieldset', h('legend', 'Nodes that shall have it'), known.map(node => check(
+        [`Node ${node.id}`, node.state !== 'online' && stateOf(node)], { name: 'nodes', value: node.id, checked: place.replicas.includes(node.id) }))),
+      field('Preferred leader', select('leader', known.map(node => [node.id, `Node ${node.id}`]), place.replicas[0]), 'Where that node is not chosen above, the first one that is.'),
+    ],
+    async act({ leader }, form) {
+      const nodes = new FormData(form).getAll('nodes').sort((a, b) => (b === leader) - (a === leader)).map(Number);
+      await send('PUT', path`topics/${topic}/partitions/${place.number}/replicas`, { nodes });
+      return `${topic}-${place.number} moves to ${nodes.length === 1 ? 'node' : 'nodes'} ${nodes.join(', ')}.`;
+    },
+  });
+}

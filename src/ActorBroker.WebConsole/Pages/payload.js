@@ -1,0 +1,59 @@
+// Keys and values, as the node has made them readable.
+import { h } from './dom.js';
+import { shorten, size } from './format.js';
+import { badge, button, muted, toast } from './widgets.js';
+
+const names = { json: 'JSON', text: 'text', bytes: 'bytes', avro: 'Avro', protobuf: 'Protobuf', 'json-schema': 'JSON Schema' };
+const tokens = /("(?:[^"\\]|\\.)*"?)(\s*:)?|[{}[\],]|[^\s{}[\],"]+/gs;
+const colouredLettersMax = 50_000;
+const indentMax = 20;
+
+/** JSON with indents and colours. It is not parsed: long numbers stay as they are, and what is cut is shown as far as it goes. */
+function pretty(json) {
+  const parts = [];
+  let depth = 0, before = '';
+  const newLine = () => parts.push(`\n${'  '.repeat(Math.max(0, Math.min(depth, indentMax)))}`);
+  for (const [token, text, colon] of json.matchAll(tokens)) {
+    const [closes, wasOpened] = ['}]'.includes(token), before === '{' || before === '['];
+    depth -= closes;
+    if (closes ? !wasOpened : wasOpened || before === ',') newLine();
+    depth += '{['.includes(token);
+    parts.push(colon ? [h('span.name', text), ': '] : text ? h('span.text', text) : '{}[],'.includes(token) ? token : h('span.literal', token));
+    before = token;
+  }
+  return parts;
+}
+
+function dump(hex) {
+  const letter = pair => /^[2-7]/.test(pair) && pair !== '7f' ? String.fromCharCode(parseInt(pair, 16)) : '.';
+  return (hex.match(/.{1,32}/g) ?? []).map((line, i) => {
+    const pairs = line.match(/../g);
+    return `${(16 * i).toString(16).padStart(5, '0')}  ${pairs.join(' ').padEnd(47)}  ${pairs.map(letter).join('')}`;
+  }).join('\n');
+}
+
+const contentOf = ({ format, text }) => format === 'bytes' ? dump(text) : format === 'text' || text.length > colouredLettersMax ? text : pretty(text);
+
+/** In one line. */
+export function preview(payload, missing, letters = 300) {
+  if (!payload) return muted(missing);
+  const text = payload.format === 'bytes' ? payload.text.slice(0, letters).replace(/../g, '$& ') : payload.text;
+  return [payload.format !== 'json' && payload.format !== 'text' && [badge(names[payload.format]), ' '], h('code', shorten(text, letters))];
+}
+
+/** As a whole, with what it is. */
+export function payloadView(title, payload, missing) {
+  if (!payload) return h('div.payload', h('div.payload-head', h('h3', title), muted(missing)));
+  const copy = () => navigator.clipboard.writeText(payload.text).then(() => toast(`${title} is in the clipboard.`));
+  return h('div.payload',
+    h('div.payload-head',
+      h('h3', title),
+      badge(names[payload.format]),
+      muted(size(payload.bytes), payload.schemaId && ` · schema ${payload.schemaId}`, payload.isCut && ' · only the beginning is shown'),
+      navigator.clipboard && button('Copy', copy, 'small', `Copy the ${title.toLowerCase()}`)),
+    payload.problem && h('small', `Not shown by a schema: ${payload.problem}`),
+    h('pre', { tabindex: 0, role: 'group', 'aria-label': title, class: payload.format }, contentOf(payload)));
+}
+
+/** Whether a form can hold it, and give the same bytes back: fields change the ends of lines. */
+export const isEditable = payload => !payload || (!payload.isCut && !payload.schemaId && !payload.text.includes('\r'));

@@ -1,0 +1,70 @@
+// The reset of a group's offsets: first what it would do, then exactly that.
+import { path, send } from './api.js';
+import { h, replace } from './dom.js';
+import { count, fromField, number, numberOrNull } from './format.js';
+import { ask, field, input, row, select } from './forms.js';
+import { empty, notice, table } from './widgets.js';
+
+const targets = [['beginning', 'The beginning'], ['end', 'The end'], ['time', 'A time'], ['offset', 'An offset'], ['shift', 'So many forward or back']];
+
+const effectOf = ({ from, to }) => from == null ? 'begins there'
+  : to < from ? `reads ${number(from - to)} again`
+  : to > from ? `skips ${number(to - from)}`
+  : 'stays';
+
+const planView = plan => [
+  !plan.steps.length ? empty('Nothing would change.') : table('What the reset would do', [
+    { title: 'Partition', cell: step => step.partition },
+    { title: 'Now', look: 'number', cell: step => number(step.from) },
+    { title: 'Then', look: 'number', cell: step => h('span.strong', number(step.to)) },
+    { title: 'Lag then', look: 'number wide', cell: step => number(step.end - step.to) },
+    { title: 'The group', look: 'whole', cell: effectOf },
+  ], plan.steps),
+  plan.offline.length > 0 && notice('warning', `These have no leader, and stay as they are: partitions ${plan.offline.join(', ')}.`),
+  plan.members > 0 && notice('warning', `The group has ${count(plan.members, 'member')}. Offsets can be reset only when it has none: stop its consumers first.`),
+];
+
+export function resetOffsets(view, group) {
+  const shown = h('div.stack', { 'aria-live': 'polite' });
+  const time = field('Time', input('time', { type: 'datetime-local', step: 1 }));
+  const amount = field('Number', input('number', { type: 'number' }));
+  let plan = null, edits = 0;
+
+  const { form, submit } = ask(view, {
+    title: 'Reset offsets',
+    verb: 'Preview',
+    look: 'large',
+    content: [
+      row(
+        field('Topic', group.topics.length ? select('topic', group.topics.map(topic => [topic, topic])) : input('topic', { required: true })),
+        field('Partition', input('partition', { type: 'number', min: 0, placeholder: 'all' }))),
+      row(field('Go on at', select('to', targets)), time, amount),
+      shown,
+    ],
+    async act(values) {
+      const route = path`groups/${group.name}/offsets/${values.topic}`;
+      if (plan) {
+        await send('PUT', route, Object.fromEntries(plan.steps.map(step => [step.partition, step.to])));
+        return `Offsets of ${count(plan.steps.length, 'partition')} are reset.`;
+      }
+
+      const before = edits;
+      const wish = { to: values.to, time: fromField(values.time), number: numberOrNull(values.number), partition: numberOrNull(values.partition) };
+      const planned = await send('POST', `${route}/plan`, wish);
+      if (before === edits) show(planned);
+    },
+  });
+
+  /** A plan holds only for the fields as they were. */
+  function show(planned) {
+    plan = planned?.steps.length && !planned.members ? planned : null;
+    replace(shown, planned && planView(planned));
+    replace(submit, plan ? 'Reset offsets' : 'Preview');
+    submit.className = plan ? 'danger' : 'primary';
+    time.hidden = form.elements.to.value !== 'time';
+    amount.hidden = !['offset', 'shift'].includes(form.elements.to.value);
+  }
+
+  form.addEventListener('input', () => { edits++; show(null); });
+  show(null);
+}

@@ -1,0 +1,236 @@
+// The records of a topic. The node searches; this shows what it finds while it does.
+import { href, lines, path } from './api.js';
+import { h, replace, update } from './dom.js';
+import { count, fromField, moment, number, numberOrNull, size, toField } from './format.js';
+import { ask, check, field, input, select, valuesOf } from './forms.js';
+import { preview } from './payload.js';
+import { showRecord } from './record.js';
+import { bar, button, empty, muted, notice, table } from './widgets.js';
+
+const shownMax = 1000;
+const followMs = 2000;
+
+const queryOf = ({ text, key, header, since, until, partition, offset, order }) => ({
+  text: text || null,
+  key: key || null,
+  header: header || null,
+  since: since || null,
+  until: until || null,
+  partition: numberOrNull(partition),
+  offset: numberOrNull(offset),
+  order: order || 'newest',
+});
+
+export function recordsTab(view, topic) {
+  if (!topic.may('read')) return empty('You may not read the records of this topic.');
+  const results = new Results(view, topic);
+  const follow = check('Follow', { checked: view.query.follow !== 'off', onchange: event => view.note({ follow: event.target.checked ? null : 'off' }) });
+  const onsubmit = event => {
+    event.preventDefault();
+    const values = valuesOf(event.target);
+    view.note({ ...values, since: fromField(values.since), until: fromField(values.until), order: values.order === 'newest' ? null : values.order });
+    results.search(queryOf(view.query));
+  };
+
+  results.search(queryOf(view.query));
+  if (view.query.record) showRecord(view, topic, view.query.record);
+  return [
+    searchForm(view.query, topic, onsubmit),
+    h('section.card',
+      h('div.card-bar', results.status, h('div.actions', follow, button('Copy to topic', () => copy(view, topic), 'small'))),
+      results.element),
+  ];
+}
+
+function searchForm(query, topic, onsubmit) {
+  const hasMore = ['key', 'header', 'since', 'until', 'partition', 'offset'].some(name => query[name]);
+  return h('form.stack.search', { role: 'search', onsubmit },
+    h('div.toolbar',
+      input('text', { type: 'search', class: 'filter', value: query.text, placeholder: 'Text in key or value', 'aria-label': 'Text in key or value', 'data-find': true }),
+      select('order', [['newest', 'Newest first'], ['oldest', 'Oldest first']], query.order, { 'aria-label': 'Order', onchange: event => event.target.form.requestSubmit() }),
+      h('button.primary', 'Search')),
+    h('details', { open: hasMore },
+      h('summary', 'By key, header, time or offset'),
+      h('div.fields',
+        field('Key', input('key', { value: query.key, placeholder: 'the whole key' })),
+        field('Header', input('header', { value: query.header, placeholder: 'name, or name=text' })),
+        field('Partition', input('partition', { type: 'number', min: 0, max: topic.partitions - 1, value: query.partition, placeholder: 'all' })),
+        field('Since', input('since', { type: 'datetime-local', step: 1, value: toField(query.since) })),
+        field('Until', input('until', { type: 'datetime-local', step: 1, value: toField(query.until) })),
+        field('Begin at offset', input('offset', { type: 'number', min: 0, value: query.offset })))));
+}
+
+/** What one search and its continuations have found, and what has come since. */
+class Results {
+  status = h('div.status');
+  element = h('div.results');
+  #view; #topic; #query; #timer; #running; #end; #ends; #progress; #failure; #before;
+  #records = [];
+  #stop = new AbortController();
+
+  constructor(view, topic) {
+    this.#view = view;
+    this.#topic = topic;
+    view.signal.addEventListener('abort', () => this.#halt());
+  }
+
+  search(query) {
+    this.#query = query;
+    this.#records = [];
+    this.#ends = this.#end = null;
+    this.#before = { records: 0, bytes: 0 };
+    this.#run(query);
+  }
+
+  #halt() {
+    clearTimeout(this.#timer);
+    this.#stop.abort();
+    this.#stop = new AbortController();
+    this.#running = false;
+  }
+
+  #lines = query => lines(path`topics/${this.#topic.name}/search`, query, this.#stop.signal);
+
+  async #run(query) {
+    this.#halt();
+    const { signal } = this.#stop;
+    [this.#running, this.#failure, this.#progress, this.#end] = [true, null, null, null];
+    this.#show();
+    try {
+      for await (const { record, progress, end } of this.#lines(query)) {
+        if (record) this.#records.push(record);
+        if (progress) { this.#progress = progress; this.#show(); }
+        if (end) this.#ended(end);
+      }
+    } catch (failure) {
+      this.#failure = signal.aborted ? this.#failure : failure;
+    }
+    if (signal.aborted) return;
+    this.#running = false;
+    this.#show();
+    this.#followLater();
+  }
+
+  #ended(end) {
+    this.#end = end;
+    this.#ends ??= end.ends;
+    this.#before = { records: this.#before.records + end.progress.records, bytes: this.#before.bytes + end.progress.bytes };
+  }
+
+  #followLater() {
+    if (this.#ends && this.#query.order === 'newest' && this.#query.offset == null) this.#timer = setTimeout(() => this.#follow(), followMs);
+  }
+
+  /** Rows do not move away under somebody who is about to choose one. */
+  #isHeld = () => this.#view.query.follow === 'off' || document.hidden || this.#view.query.record || this.element.matches(':has(tbody:hover, a:focus-visible)');
+
+  async #follow() {
+    if (this.#isHeld()) return this.#followLater();
+    const { signal } = this.#stop;
+    const found = [];
+    try {
+      for await (const { record, end } of this.#lines({ ...this.#query, from: this.#ends })) {
+        if (record) found.push(record);
+        if (end) this.#add(found, end);
+      }
+      this.#failure = null;
+    } catch (failure) {
+      if (!signal.aborted) this.#failure = failure;
+    }
+    if (signal.aborted) return;
+    this.#show();
+    this.#followLater();
+  }
+
+  /** Where more has come than is shown, the list begins anew: it never has a gap. */
+  #add(found, end) {
+    this.#ends = { ...this.#ends, ...end.ends };
+    this.#before.records += end.progress.records;
+    this.#before.bytes += end.progress.bytes;
+    if (end.next) {
+      this.#records = found;
+      this.#end = { ...end, next: { ...end.next, from: null } };
+    } else if (found.length) {
+      this.#records.unshift(...found);
+      if (this.#records.length > shownMax) this.search(this.#query);
+    }
+  }
+
+  #show() {
+    const [records, end] = [this.#records, this.#end];
+    update(this.status, this.#running ? this.#working() : this.#done());
+    update(this.element,
+      h('div', this.#failure && notice('error', this.#failure.message)),
+      h('div', end?.offline.length > 0 && notice('warning', `Left out, as they have no leader: partitions ${end.offline.join(', ')}.`)),
+      records.length > 0 ? this.#table() : end?.stop === 'end' && empty(this.#before.records ? 'No record fits.' : 'No records here.'),
+      end?.next && h('div.pager',
+        end.stop === 'work' && muted('The search has had its share of the node.'),
+        button(end.stop === 'work' ? 'Search on' : 'More', () => this.#more(end.next))));
+  }
+
+  #more(next) {
+    if (this.#records.length >= shownMax) this.#records = [];
+    this.#run(next);
+  }
+
+  #working() {
+    const { records = 0, total = 0 } = this.#progress ?? {};
+    const stop = () => { this.#halt(); this.#show(); };
+    return [bar('Progress of the search', records, total), muted(`${number(records)} of ${count(total, 'record')}`), button('Stop', stop, 'small')];
+  }
+
+  #done = () => h('span', h('span.strong', `${number(this.#records.length)} found`), this.#end && muted(` · ${count(this.#before.records, 'record')} looked at, ${size(this.#before.bytes)}`));
+
+  #table() {
+    const link = ({ partition, offset }) => {
+      const record = `${partition}@${offset}`;
+      const onclick = event => {
+        if (event.ctrlKey || event.metaKey) return;
+        event.preventDefault();
+        showRecord(this.#view, this.#topic, record);
+      };
+      return h('a', { href: href(path`topics/${this.#topic.name}`, { record }), onclick }, record);
+    };
+    return h('div.records', table('Records', [
+      { title: 'Offset', look: 'whole', cell: link },
+      { title: 'Time', look: 'whole', cell: record => muted(moment(record.time, true)) },
+      { title: 'Key', look: 'line key', cell: record => preview(record.key, 'none', 100) },
+      { title: 'Value', look: 'line grow', cell: record => preview(record.value, 'tombstone') },
+    ], this.#records));
+  }
+}
+
+/** Copies all that fits the search, a share of the node's work after the other, until it is done or the dialog is closed. */
+function copy(view, topic) {
+  const progress = h('div.status');
+  const closed = new AbortController();
+  const signal = AbortSignal.any([closed.signal, view.signal]);
+  const { element } = ask(view, {
+    title: 'Copy records to another topic',
+    verb: 'Copy',
+    content: [
+      h('p', 'All records that fit the search are copied, the oldest first, with their keys, headers and times.'),
+      field('To topic', input('target', { required: true }), 'It has to exist.'),
+      progress,
+    ],
+    async act({ target }) {
+      const wanted = queryOf(view.query);
+
+      // Backward, the offset of a search is its last one.
+      const to = wanted.order === 'newest' && wanted.offset != null ? Object.fromEntries(Array.from({ length: topic.partitions }, (_, i) => [i, wanted.offset + 1])) : null;
+      let query = { ...wanted, to, offset: to ? null : wanted.offset, limit: 100_000 }, copied = 0, offline = [];
+      while (query) {
+        const asked = query;
+        query = null;
+        for await (const line of lines(path`topics/${topic.name}/copy/${target}`, asked, signal)) {
+          const { records, total, found } = line.progress ?? line.end.progress;
+          replace(progress, bar('Progress of the copy', records, total), muted(`${number(copied + found)} copied`));
+          if (line.end) [query, copied, offline] = [line.end.next, copied + found, [...offline, ...line.end.offline]];
+        }
+      }
+      if (offline.length) throw new Error(`Copied, but for partitions without a leader: ${[...new Set(offline)].join(', ')}.`);
+      return `${count(copied, 'record')} copied to ${target}.`;
+    },
+  });
+  element.addEventListener('close', () => closed.abort());
+}

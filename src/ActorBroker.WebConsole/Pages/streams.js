@@ -1,0 +1,38 @@
+import { get, href, path } from './api.js';
+import { h } from './dom.js';
+import { count, none, number, rate, shorten } from './format.js';
+import { graphOf } from './graph.js';
+import { badge, card, empty, facts, heading, live, pager, table } from './widgets.js';
+
+const stateOf = stream => stream.members ? badge(count(stream.members, 'member'), 'ok') : badge('not running');
+
+const figures = [
+  { title: 'Reads', look: 'number wide', cell: each => rate(each.readRate) },
+  { title: 'Writes', look: 'number wide', cell: each => rate(each.writeRate) },
+  { title: 'Lag', look: 'number', cell: each => number(each.lag) },
+];
+
+export const streamsPage = view => [
+  heading(view, 'Streams'),
+  live(view, () => get('streams', view.query, view.signal), page => card(null, !page.total
+    ? empty('No stream topologies yet.', 'One is here as soon as an application runs it with ActorBroker.Streams.')
+    : table('Streams', [
+      { title: 'Topology', look: 'grow', cell: stream => h('a', { href: href(path`streams/${stream.name}`) }, stream.name) },
+      { title: 'State', cell: stateOf },
+      ...figures,
+    ], page.items), pager(view, page))),
+];
+
+export const streamPage = (view, name) => [
+  heading(view, name, { crumb: ['Streams', 'streams'], actions: h('a.button', { href: href(path`groups/${name}`) }, 'Its group') }),
+  live(view, () => get(path`streams/${name}`, {}, view.signal), ({ stream, parts, members }) => [
+    facts(['State', stateOf(stream)], ['Reads', rate(stream.readRate)], ['Writes', rate(stream.writeRate)], ['Lag', number(stream.lag)]),
+    card('Topology', parts.length ? graphOf(parts) : empty('No member has told how it is built.')),
+    members.length > 0 && card('Members', table('Members', [
+      { title: 'Member', look: 'grow', cell: member => shorten(member.name, 200) },
+      { title: 'Stores at', look: 'wide whole', cell: member => shorten(member.address ?? none, 100) },
+      { title: 'Partitions', look: 'number', cell: member => number(member.partitions) },
+      ...figures,
+    ], members)),
+  ]),
+];

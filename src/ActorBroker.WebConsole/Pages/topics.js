@@ -1,0 +1,49 @@
+import { get, href, path, send } from './api.js';
+import { h } from './dom.js';
+import { number, numberOrNull, rate, size } from './format.js';
+import { area, ask, check, field, input, pairs, row } from './forms.js';
+import { badge, button, card, empty, filterField, heading, live, pager, table, topicLink } from './widgets.js';
+
+export function topicsPage(view) {
+  const onchange = event => view.change({ internal: event.target.checked, skip: null });
+  return [
+    heading(view, 'Topics', { actions: view.session.mayCreateTopics && button('Create topic', () => create(view), 'primary') }),
+    h('div.toolbar', filterField(view, 'Filter topics'), check('Internal topics', { checked: !!view.query.internal, onchange })),
+    live(view, () => get('topics', view.query, view.signal), page => card(null, page.total ? list(view, page) : nothing(view), pager(view, page))),
+  ];
+}
+
+export const healthOf = topic => topic.offline ? badge(`${number(topic.offline)} offline`, 'error')
+  : topic.underReplicated ? badge(`${number(topic.underReplicated)} under-replicated`, 'warning')
+  : null;
+
+const nothing = view => view.query.filter
+  ? empty('No topic has that in its name.')
+  : empty('No topics yet.', 'Create one here, or let a producer write to it.');
+
+const list = (view, page) => table('Topics', [
+  { title: 'Topic', sort: 'name', look: 'grow', cell: topic => [topicLink(topic.name), ' ', healthOf(topic)] },
+  { title: 'Partitions', sort: 'partitions', look: 'number wide', cell: topic => number(topic.partitions) },
+  { title: 'Replicas', look: 'number wide', cell: topic => topic.replicas },
+  { title: 'Size', sort: 'size', look: 'number', cell: topic => size(topic.bytes) },
+  { title: 'In', sort: 'in', look: 'number', cell: topic => rate(topic.rates.recordsIn) },
+  { title: 'Out', sort: 'out', look: 'number wide', cell: topic => rate(topic.rates.recordsOut) },
+], page.items, { by: view.query.sort ?? 'name', change: sort => view.change({ sort, skip: null }) });
+
+const create = view => ask(view, {
+  title: 'Create a topic',
+  verb: 'Create',
+  content: [
+    field('Name', input('name', { required: true, maxlength: 249 }), 'Letters, digits, dots, hyphens and underscores.'),
+    row(
+      field('Partitions', input('partitions', { type: 'number', min: 1, placeholder: 'default' })),
+      field('Replicas', input('replicas', { type: 'number', min: 1, max: 99, placeholder: 'default' }))),
+    field('Settings', area('settings', { placeholder: 'cleanup.policy=compact' }), 'NAME=VALUE, one in each line.'),
+  ],
+  async act({ name, partitions, replicas, settings }) {
+    const topic = { partitions: numberOrNull(partitions), replicas: numberOrNull(replicas), settings: Object.fromEntries(pairs(settings)) };
+    await send('POST', path`topics/${name}`, topic);
+    view.go(href(path`topics/${name}`));
+    return `Topic ${name} is created.`;
+  },
+});

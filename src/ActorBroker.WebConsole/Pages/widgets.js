@@ -1,0 +1,102 @@
+// What all pages are made of.
+import { href, path } from './api.js';
+import { h, update } from './dom.js';
+import { number, shorten } from './format.js';
+import { icon } from './icons.js';
+
+export const pageSize = 50;
+
+/** The top of a page. crumb: [text, page] of the list that it belongs to. */
+export function heading(view, title, { crumb, about, actions } = {}) {
+  view.setTitle(title);
+  return h('header.heading',
+    h('div.titles',
+      crumb && h('a.crumb', { href: href(crumb[1]) }, crumb[0]),
+      h('h1', { tabindex: -1 }, shorten(title, 300)),
+      about && h('p.about', about)),
+    actions && h('div.actions', actions));
+}
+
+export const card = (title, ...content) => h('section.card', title && h('h2', title), content);
+export const badge = (text, tone) => h('span.badge', { class: tone }, text);
+export const button = (text, onclick, look, label) => h('button', { type: 'button', onclick, class: look, 'aria-label': label }, text);
+export const empty = (title, ...more) => h('div.empty', h('p.strong', title), more.length > 0 && h('p', more));
+export const notice = (tone, ...content) => h('div.notice', { class: tone, role: tone === 'error' ? 'alert' : null }, icon(tone), h('div', content));
+export const muted = (...content) => h('span.muted', content);
+export const topicLink = name => h('a', { href: href(path`topics/${name}`) }, name);
+export const groupLink = name => h('a', { href: href(path`groups/${name}`) }, shorten(name, 200) || '(no name)');
+export const listed = items => items.flatMap((item, i) => i ? [', ', item] : [item]);
+
+/** Figures side by side: [name, value], or nothing. */
+export const facts = (...pairs) => h('dl.facts', pairs.filter(Boolean).map(([name, value]) => h('div', h('dt', name), h('dd', value))));
+
+export const bar = (label, value, max, tone) => h('progress', { value, max: max || 1, 'aria-label': label, class: tone });
+
+/**
+ * columns: { title, cell(row), look, sort }. Looks: number (to the right), wide (left out on a phone), grow (takes the rest of the width).
+ * sorting: { by, change(name) }, where columns have a sort.
+ */
+export function table(label, columns, rows, sorting) {
+  columns = columns.filter(Boolean);
+  const head = ({ title, look, sort }) => h('th',
+    { scope: 'col', class: look, 'aria-sort': sort && sort === sorting.by && (sort === 'name' ? 'ascending' : 'descending') },
+    sort ? button(title, () => sorting.change(sort), 'sort') : title || h('span.unseen', 'Actions'));
+  return h('div.table', { role: 'group', 'aria-label': label, tabindex: 0 }, h('table',
+    h('thead', h('tr', columns.map(head))),
+    h('tbody', rows.map(row => h('tr', columns.map(column => h('td', { class: column.look }, column.cell(row))))))));
+}
+
+/** Below a part of a list: where it is in the whole, and the way to the others. */
+export function pager(view, page) {
+  if (page.skip === 0 && page.total <= page.items.length) return null;
+  const step = (text, skip, isThere) => h('button', { type: 'button', disabled: !isThere, onclick: () => view.change({ skip: skip || null }) }, text);
+  return h('div.pager',
+    muted(`${number(Math.min(page.skip + 1, page.total))} to ${number(page.skip + page.items.length)} of ${number(page.total)}`),
+    step('Previous', Math.max(0, page.skip - pageSize), page.skip > 0),
+    step('Next', page.skip + pageSize, page.skip + page.items.length < page.total));
+}
+
+/** A field that narrows a list while one types. The key / leads to it. */
+export function filterField(view, label) {
+  let timer;
+  const oninput = event => {
+    clearTimeout(timer);
+    timer = setTimeout(() => view.change({ filter: event.target.value, skip: null }), 120);
+  };
+  return h('input.filter', { type: 'search', value: view.query.filter, placeholder: label, 'aria-label': label, 'data-find': true, oninput });
+}
+
+/** Shows what load() gives, again and again while the page is looked at, and at once when its address changes or something was done. */
+export function live(view, load, render, everyMs = 2000) {
+  const trouble = h('div');
+  const content = h('div.stack', h('p.loading', 'Loading …'));
+  let timer, round = 0, hasContent = false;
+
+  async function refresh() {
+    clearTimeout(timer);
+    const own = ++round;
+    const [data, failure] = await load().then(data => [data], failure => [null, failure]);
+    if (own !== round || view.signal.aborted) return;
+
+    // What was shown stays while the node is away, and goes when it says that there is no such thing, or not for this user.
+    const isFinal = [400, 403, 404].includes(failure?.status);
+    if (!failure) update(content, render(data));
+    else if (isFinal || !hasContent) update(content);
+    hasContent = !failure || (hasContent && !isFinal);
+    update(trouble, failure && notice('error', failure.message, hasContent && ' What is shown is from before.'));
+    if (failure?.status !== 403) timer = setTimeout(() => document.hidden || refresh(), everyMs);
+  }
+
+  view.onChange(refresh);
+  document.addEventListener('visibilitychange', () => document.hidden || refresh(), { signal: view.signal });
+  view.signal.addEventListener('abort', () => clearTimeout(timer));
+  refresh();
+  return h('div.stack', trouble, content);
+}
+
+/** Says that something is done, also to those who listen to the page. */
+export function toast(text) {
+  const note = h('div.toast', icon('ok'), text);
+  document.querySelector('.toasts').replaceChildren(note);
+  setTimeout(() => { note.hidden = true; }, 5000);
+}

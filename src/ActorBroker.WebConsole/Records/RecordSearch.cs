@@ -1,0 +1,136 @@
+using System.Runtime.CompilerServices;
+using ActorBroker.Client;
+using ActorBroker.Cluster;
+using ActorBroker.Messages;
+using ActorBroker.WebConsole.Http;
+
+namespace ActorBroker.WebConsole.Records;
+
+/// <summary>Finds records in all partitions of a topic, in the order of their times: the partition that may have the next one is read on, and no other.
+/// It sees what a consumer does that takes committed records only, and ends when it has had its share of the node.</summary>
+/// <remarks>One thread at a time.</remarks>
+internal sealed class RecordSearch
+{
+    private static readonly TimeSpan WorkTimeMax = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ProgressInterval = TimeSpan.FromMilliseconds(100);
+    private readonly BrokerAdmin _admin;
+    private readonly TimeProvider _clock;
+    private readonly string _topic;
+    private readonly SearchQuery _query;
+    private readonly SearchWork _work;
+    private readonly List<PartitionScan> _scans = [];
+    private readonly Dictionary<int, long> _ends = [];
+    private readonly List<int> _offline = [];
+    private long _total;
+    private int _found;
+
+    private RecordSearch(BrokerAdmin admin, TimeProvider clock, string topic, SearchQuery query) =>
+        (_admin, _clock, _topic, _query, _work) = (admin, clock, topic, query, new SearchWork(query));
+
+    public SearchProgress Progress => new(_work.Records, _total, _work.Bytes, _found);
+
+    /// <summary>When <see cref="RunAsync"/> has ended.</summary>
+    public SearchEnd End
+    {
+        get
+        {
+            var stop = _scans.TrueForAll(scan => scan.IsDone) ? SearchStop.End : _found == _query.Limit ? SearchStop.Limit : SearchStop.Work;
+            var next = stop == SearchStop.End ? null : _query with
+            {
+                From = _scans.ToDictionary(scan => scan.Partition, scan => scan.Rest.From),
+                To = _scans.ToDictionary(scan => scan.Partition, scan => scan.Rest.To),
+            };
+            return new SearchEnd(stop, Progress, next, _ends, _offline);
+        }
+    }
+
+    /// <summary>Finds out which offsets there are to look at. What is written afterwards is not found.</summary>
+    /// <param name="limitMax">Of the query's limit.</param>
+    /// <exception cref="Refusal">The query cannot be used.</exception>
+    public static async Task<RecordSearch> BeginAsync(ConsoleHost host, TopicImage topic, SearchQuery query, int limitMax, CancellationToken ct)
+    {
+        if (query.Limit < 1 || query.Limit > limitMax) throw Refusal.BadRequest($"limit = {query.Limit}: use 1 to {limitMax}.");
+        if (query.WorkBytes is < 1 or > SearchQuery.WorkBytesMax) throw Refusal.BadRequest($"workBytes = {query.WorkBytes}: use 1 to {SearchQuery.WorkBytesMax}.");
+        if (new[] { query.Key, query.Text, query.Header }.Max(text => text?.Length) is > RecordFilter.LettersMax and var letters)
+        {
+            throw Refusal.BadRequest($"What is looked for has {letters} letters, and the limit is {RecordFilter.LettersMax}. Look for a part of it.");
+        }
+
+        if (query.Partition is { } number && topic.Partition(number) is null)
+        {
+            throw Refusal.BadRequest($"Topic {topic.Name} has no partition {number}. Use 0 to {topic.Partitions.Length - 1}, or name none.");
+        }
+
+        var (search, image) = (new RecordSearch(host.Client().Admin, host.Clock, topic.Name, query), host.Node.Metadata.Current);
+        var isLed = topic.Partitions.Where(each => (query.Partition ?? each.Number) == each.Number).ToLookup(each => image.LeaderOf(each) != NodeId.None, each => each.Number);
+        search._offline.AddRange(isLed[false]);
+        await search.BoundAsync([.. isLed[true].Select(each => new TopicPartition(topic.Name, each))], ct);
+        return search;
+    }
+
+    /// <returns>The records as they are found; and null now and then, when there is more to say about <see cref="Progress"/>.</returns>
+    public async IAsyncEnumerable<StoredRecord?> RunAsync([EnumeratorCancellation] CancellationToken ct)
+    {
+        var began = _clock.GetTimestamp();
+        var toldAt = began;
+        var waiting = new PriorityQueue<PartitionScan, (long, int)>(_scans.Where(scan => !scan.IsDone).Select(scan => (scan, (scan.Rank, scan.Partition))));
+        while (_found < _query.Limit && waiting.TryDequeue(out var scan, out _))
+        {
+            var isLate = _clock.GetElapsedTime(began) > WorkTimeMax;
+            if (scan.HasFound && !(isLate && _found > 0))
+            {
+                if (await CopyOfAsync(scan.Partition, scan.Take(), ct) is { } record)
+                {
+                    _found++;
+                    yield return record;
+                }
+            }
+            else if (isLate || _work.Bytes >= _query.WorkBytes)
+            {
+                continue;    // what the others have found is still handed out
+            }
+            else
+            {
+                await scan.StepAsync(ct);
+            }
+
+            if (!scan.IsDone) waiting.Enqueue(scan, (scan.Rank, scan.Partition));
+            if (_clock.GetElapsedTime(toldAt) >= ProgressInterval)
+            {
+                toldAt = _clock.GetTimestamp();
+                yield return null;
+            }
+        }
+    }
+
+    private async ValueTask<StoredRecord?> CopyOfAsync(int partition, Found found, CancellationToken ct) =>
+        found.Copy ?? await StoredRecord.ReadAsync(_admin, new TopicPartition(_topic, partition), found.Offset, ct);
+
+    private async Task BoundAsync(TopicPartition[] partitions, CancellationToken ct)
+    {
+        var (starts, ends) = (await OffsetsAsync(OffsetSpec.Earliest), await OffsetsAsync(OffsetSpec.Latest));
+        var since = _query.Since is { } first ? await OffsetsAsync(At(first)) : null;
+        var until = _query.Until is { } last ? await OffsetsAsync(At(last)) : null;
+        foreach (var partition in partitions)
+        {
+            var (number, end) = (partition.Partition, ends[partition].Offset.Value);
+            long?[] lower = [starts[partition].Offset.Value, OrEnd(since), Given(_query.From), _work.IsBackward ? null : _query.Offset];
+            long?[] upper = [end, OrEnd(until), Given(_query.To), _work.IsBackward && _query.Offset < end ? _query.Offset + 1 : null];
+            var to = Math.Max(0, upper.Min()!.Value);
+            var from = Math.Min(lower.Max()!.Value, to);
+            _scans.Add(new PartitionScan(_admin, partition, from, to, _work));
+            _ends[number] = end;
+            _total += to - from;
+
+            long? Given(IReadOnlyDictionary<int, long>? offsets) => offsets is not null && offsets.TryGetValue(number, out var offset) ? offset : null;
+
+            long? OrEnd(IReadOnlyDictionary<TopicPartition, FoundOffset>? found) => found?[partition].Offset.Value is < 0 ? end : found?[partition].Offset.Value;
+        }
+
+        // Times before 1970 mean other things to a broker.
+        static OffsetSpec At(DateTimeOffset time) => OffsetSpec.AtTimestamp(time < DateTimeOffset.UnixEpoch ? DateTimeOffset.UnixEpoch : time);
+
+        Task<IReadOnlyDictionary<TopicPartition, FoundOffset>> OffsetsAsync(OffsetSpec spec) =>
+            _admin.OffsetsAsync(partitions, spec with { IsolationLevel = IsolationLevel.ReadCommitted }, WorkTimeMax, ct);
+    }
+}

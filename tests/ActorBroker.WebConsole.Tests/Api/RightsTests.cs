@@ -1,0 +1,198 @@
+using System.Net;
+using System.Text.Json.Nodes;
+using ActorBroker.Client;
+using ActorBroker.Client.Connectors;
+using ActorBroker.Log;
+using ActorBroker.Messages;
+using ActorBroker.WebConsole.Api;
+using ActorBroker.WebConsole.Http;
+using static ActorBroker.WebConsole.Tests.Support.TestCluster;
+
+namespace ActorBroker.WebConsole.Tests.Api;
+
+[Collection(Stage.Name)]
+public sealed class RightsTests(Stage stage)
+{
+    private const string Letters = "w-dead-letters";
+    private const string Connectors = "Read Topic __connect.main.descriptions, Write Topic __connect.main.descriptions, Alter Cluster";
+    private const string Replay = $"Read Topic {Letters}, Write Topic w2, Write Topic {Letters}.replayed";
+
+    /// <summary>Each route with a request that it can do, and the rights that this is to take: said here a second time, on purpose.</summary>
+    private static readonly (string Route, string Path, string? Body, string Rights)[] Walk =
+    [
+        ("CreateTopics", "topics/w", "{}", "Create Topic w"),
+        ("DescribeTopic", "topics/w", null, "Describe Topic w"),
+        ("ListPartitions", "topics/w/partitions", null, "Describe Topic w"),
+        ("CreatePartitions", "topics/w/partitions", """{"total": 2}""", "Alter Topic w"),
+        ("DescribeConfigs", "topics/w/settings", null, "DescribeConfigs Topic w"),
+        ("AlterConfigs", "topics/w/settings", """{"retention.ms": "86400000"}""", "AlterConfigs Topic w"),
+        ("Produce", "topics/w/records", """{"value": {"text": "secret"}, "partition": 0}""", "Write Topic w"),
+        ("SearchRecords", "topics/w/search", "{}", "Read Topic w"),
+        ("ReadRecord", "topics/w/partitions/0/records/0", null, "Read Topic w"),
+        ("CopyRecords", "topics/w/copy/w2", "{}", "Read Topic w, Write Topic w2"),
+        ("PlanOffsets", "groups/g/offsets/w/plan", """{"to": "end"}""", "Describe Group g, Describe Topic w"),
+        ("ResetOffsets", "groups/g/offsets/w", """{"0": 1}""", "Read Group g, Read Topic w"),
+        ("DescribeGroup", "groups/g", null, "Describe Group g"),
+        ("DeleteGroups", "groups/g", null, "Delete Group g"),
+        ("ListDeadLetters", $"dead-letters/{Letters}", null, $"Read Topic {Letters}"),
+        ("ReadDeadLetter", $"dead-letters/{Letters}/letters/0@0", null, $"Read Topic {Letters}"),
+        ("ReplayDeadLetter", $"dead-letters/{Letters}/letters/0@0/replay/w2", "{}", Replay),
+        ("ReplayDeadLetters", $"dead-letters/{Letters}/replay/w2", "{}", Replay),
+        ("DescribeStream", "streams/w", null, "Read Topic w-members"),
+        ("ControlConnector", "connectors/main/w", """{"action": "pause"}""", Connectors),
+        ("ListNodes", "nodes", null, "Describe Cluster"),
+        ("ListPlacement", "placement", null, "Describe Cluster"),
+        ("DrainNode", "nodes/1/drain", """{"isDrained": false}""", "AlterConfigs Cluster"),
+        ("MovePartition", "topics/w/partitions/0/replicas", """{"nodes": [1]}""", "Alter Cluster"),
+        ("CancelMove", "topics/w/partitions/0/replicas", null, "Alter Cluster"),
+        ("DeleteTopics", "topics/w", null, "Delete Topic w"),
+    ];
+
+    /// <summary>They need no right, and show only what the caller may see.</summary>
+    private static readonly string[] Lists = ["session", "overview", "topics", "groups", "dead-letters", "streams", "connectors", "events"];
+
+    [Fact]
+    public void No_route_is_left_out_here()
+    {
+        var others = RouteTable.All.Where(route => !Walk.Any(step => step.Route == route.Name)).ToLookup(route => route.IsPublic);
+
+        Assert.Equal(["OpenApi", "LogIn", "LogOut"], others[true].Select(route => route.Name));
+        Assert.Equal(Lists.Select(path => ("GET", path)), others[false].Select(route => (route.Method, route.Path)));
+    }
+
+    [Fact]
+    public async Task Each_route_refuses_who_has_no_rights_or_the_wrong_ones_serves_who_has_its_own_and_changes_are_audited()
+    {
+        var cluster = await stage.ClosedAsync();
+        foreach (var topic in new[] { "w2", "w-members", Letters, $"{Letters}.replayed" }) await cluster.CreateAsync(topic);
+        await cluster.SendAsync(Record(Letters, "k", "v"));
+        await new ConnectorCatalog(cluster.Client).PutAsync(new("w", "files", new Dictionary<string, string>()) { Goal = ConnectorGoal.Pause });
+        using var walker = await UserAsync(cluster, "walker");
+        using var stranger = new ConsoleClient(cluster.Address);
+        var routes = RouteTable.All.ToDictionary(route => route.Name);
+        var strangers = await Task.WhenAll(Walk.Select(step => stranger.TryAsync(routes[step.Route].Method, step.Path, step.Body)));
+        Assert.All(strangers, answer => Assert.Equal(HttpStatusCode.Unauthorized, answer.Status));
+
+        foreach (var (name, path, body, rights) in Walk)
+        {
+            var needed = rights.Split(", ").Select(right => Rule("walker", right)).ToArray();
+            await ExpectAsync(isServed: false, []);
+            foreach (var lacking in needed) await ExpectAsync(isServed: false, [.. needed.Except([lacking]), .. WrongFor(lacking).Except(needed)]);
+            await ExpectAsync(isServed: true, needed);
+
+            async Task ExpectAsync(bool isServed, AccessRule[] rules)
+            {
+                if (rules.Length > 0) await cluster.Admin.AddAccessAsync(rules);
+                var (status, text) = await walker.TryAsync(routes[name].Method, path, body);
+                Assert.True(isServed ? (int)status < 300 : status == HttpStatusCode.Forbidden, $"{name} with [{string.Join("; ", rules.AsEnumerable())}]: {status} {text}");
+                if (rules.Length > 0) await cluster.Admin.RemoveAccessAsync(rules);
+            }
+        }
+
+        var audit = await Eventually.GetAsync(() => AuditOfAsync(cluster, "walker"), entries => entries.Any(entry => entry is ("DeleteTopics", true, _)));
+        string[] reading = ["SearchRecords", "PlanOffsets"];
+        Assert.Equal(Walk.Select(step => step.Route).Where(name => routes[name].Method != "GET").Except(reading), audit.Where(entry => entry.IsAllowed).Select(entry => entry.Action));
+        Assert.Equal(Walk.Select(step => step.Route), audit.Where(entry => !entry.IsAllowed).Select(entry => entry.Action).Distinct());
+        Assert.Contains(("AlterConfigs", true, "topic w, retention.ms=86400000"), audit);
+        Assert.DoesNotContain(audit, entry => entry.What.Contains("secret", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Lists_have_only_what_the_caller_may_see()
+    {
+        var cluster = await stage.ClosedAsync();
+        foreach (var topic in new[] { "shown", "hidden", "hidden-members", "hidden-dead-letters" }) await cluster.CreateAsync(topic);
+        await cluster.SendAsync(Record("shown", null, "a"), Record("hidden", null, "b"));
+        Dictionary<TopicPartition, Offset> offsets = new() { [new("shown", 0)] = Offset.Zero, [new("hidden", 0)] = Offset.Zero };
+        await cluster.Admin.AlterGroupOffsetsAsync("shown", offsets);
+        await cluster.Admin.AlterGroupOffsetsAsync("hidden", offsets);
+        await new ConnectorCatalog(cluster.Client, "others").PutAsync(new("hidden", "files", new Dictionary<string, string>()));
+        await using var consumer = cluster.Client.CreateConsumer<string, string>(new() { GroupId = "hidden-reader" });
+        consumer.Subscribe("hidden");
+        using var administrator = new ConsoleClient(cluster.Address, Administrator);
+        using var user = await UserAsync(cluster, "narrow", "Describe Topic shown", "Describe Group shown", "Describe Cluster");
+
+        foreach (var list in Lists.Except(["session"]).Concat(["placement", "groups/shown", "groups?topic=shown"]))
+        {
+            await Eventually.GetAsync(async () => (await administrator.GetAsync(list)).ToJsonString(), text => text.Contains("hidden", StringComparison.Ordinal), what: list);
+            Assert.DoesNotContain("hidden", (await user.GetAsync(list)).ToJsonString(), StringComparison.Ordinal);
+        }
+
+        Assert.Equal(1, (int)(await user.GetAsync("groups/shown"))["group"]!["lag"]!);
+        Assert.Equal(0, (int)(await user.GetAsync("groups?topic=hidden"))["total"]!);
+    }
+
+    [Fact]
+    public async Task Who_may_write_everywhere_gets_no_more_than_at_the_Kafka_port()
+    {
+        var cluster = await stage.ClosedAsync();
+        foreach (var topic in new[] { "payer.retry", "payer.dead-letters" }) await cluster.CreateAsync(topic);
+        using var writer = await UserAsync(cluster, "writer", "Write Topic *");
+        await cluster.Admin.AddAccessAsync([Rule("writer", "Write Topic payer.dead-letters") with { IsAllowed = false }]);
+
+        foreach (var topic in new[] { "audit", "__schemas", "__connect.main.descriptions", "payer.retry" })
+        {
+            Assert.Equal(HttpStatusCode.Forbidden, (await writer.TryAsync("POST", $"topics/{topic}/records", "{}")).Status);
+        }
+    }
+
+    [Fact]
+    public async Task A_session_counts_only_from_the_pages_and_ends_with_a_logout_a_new_password_or_its_user()
+    {
+        var cluster = await stage.ClosedAsync();
+        (await UserAsync(cluster, "visitor")).Dispose();
+        using var browser = new ConsoleClient(cluster.Address);
+        var login = new { user = "visitor", password = Password };
+        Assert.Equal(HttpStatusCode.Unauthorized, (await browser.TryAsync("POST", "session", login with { password = "wrong" })).Status);
+
+        await browser.SendAsync("POST", "session", login);
+        Assert.Equal(HttpStatusCode.Unauthorized, (await browser.TryAsync("GET", "topics")).Status);
+        browser.Http.DefaultRequestHeaders.Add(Logins.PageHeader, "1");
+
+        Func<Task>[] endings =
+        [
+            () => browser.SendAsync("DELETE", "session"),
+            () => cluster.Admin.SetPasswordAsync("visitor", Password),
+            () => cluster.Admin.RemoveUserAsync("visitor"),
+        ];
+        foreach (var end in endings)
+        {
+            await browser.SendAsync("POST", "session", login);
+            Assert.Equal("visitor", $"{(await browser.GetAsync("session"))["user"]}");
+            await end();
+            Assert.Equal(HttpStatusCode.Unauthorized, (await browser.TryAsync("GET", "topics")).Status);
+        }
+    }
+
+    /// <param name="rights">Such as <c>Read Topic orders</c>.</param>
+    internal static async Task<ConsoleClient> UserAsync(TestCluster cluster, string user, params string[] rights)
+    {
+        await cluster.Admin.SetPasswordAsync(user, Password);
+        if (rights.Length > 0) await cluster.Admin.AddAccessAsync([.. rights.Select(right => Rule(user, right))]);
+        return new ConsoleClient(cluster.Address, user);
+    }
+
+    private static AccessRule Rule(string user, string right)
+    {
+        var words = right.Split(' ');
+        var name = words.ElementAtOrDefault(2) ?? AccessRule.ClusterName;
+        return new(Enum.Parse<ResourceKind>(words[1]), name, IsPrefix: false, $"User:{user}", "*", Enum.Parse<AccessOperation>(words[0]), IsAllowed: true);
+    }
+
+    /// <summary>Everything with another resource, and with this one all that does not bring the right along.</summary>
+    private static IEnumerable<AccessRule> WrongFor(AccessRule right) => AccessRule.OperationsOn(right.Resource)
+        .Where(other => other != right.Operation && right.Operation switch
+        {
+            AccessOperation.Describe => other is not (AccessOperation.Read or AccessOperation.Write or AccessOperation.Delete or AccessOperation.Alter),
+            AccessOperation.DescribeConfigs => other != AccessOperation.AlterConfigs,
+            _ => true,
+        })
+        .Select(other => right with { Operation = other })
+        .Append(right with { Resource = right.Resource == ResourceKind.Cluster ? ResourceKind.Topic : right.Resource, Name = "another", Operation = AccessOperation.All });
+
+    private static async Task<(string Action, bool IsAllowed, string What)[]> AuditOfAsync(TestCluster cluster, string user) =>
+    [
+        .. (cluster.Nodes[0].Topics.ContainsKey("audit") ? await cluster.ValuesAsync("audit") : []).Select(line => JsonNode.Parse(line)!)
+            .Where(entry => $"{entry["user"]}" == user).Select(entry => ($"{entry["action"]}", (bool)entry["allowed"]!, $"{entry["what"]}")),
+    ];
+}

@@ -1,0 +1,94 @@
+using System.Net;
+using ActorBroker.Node.Tests;
+using ActorBroker.WebConsole.Api;
+using ActorBroker.WebConsole.Figures;
+using ActorBroker.WebConsole.Http;
+using Microsoft.AspNetCore.Http;
+using Microsoft.OpenApi;
+
+namespace ActorBroker.WebConsole.Tests.Api;
+
+[Collection(Stage.Name)]
+public sealed class SiteTests(Stage stage)
+{
+    [SkippableFact]
+    public async Task The_start_line_names_the_console_and_nothing_of_it_is_loaded_before_its_first_page()
+    {
+        const string Assembly = "ActorBroker.WebConsole.dll";
+        Skip.IfNot(OperatingSystem.IsLinux(), "Only Linux tells what a process has loaded.");
+        using var node = NodeProcess.Start("--data", "{folder}/data", "--kafka-port", "0", "--akka-port", "0", "--http-port", "0");
+        var console = new Uri((await node.ReadyAsync())["console"]);
+        using var client = new ConsoleClient(console.GetLeftPart(UriPartial.Authority));
+
+        await client.GetAsync("/health");
+        Assert.False(node.HasLoaded(Assembly));
+        using var page = await client.Http.GetAsync(console);
+
+        Assert.Contains("<title>ActorBroker</title>", await page.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        Assert.StartsWith("default-src 'none'; script-src 'self';", page.Headers.GetValues("Content-Security-Policy").Single(), StringComparison.Ordinal);
+        Assert.True(node.HasLoaded(Assembly));
+    }
+
+    [Fact]
+    public async Task Another_site_may_link_to_a_page_and_can_ask_for_nothing()
+    {
+        using var forger = new ConsoleClient((await stage.OpenAsync()).Address);
+        using var form = new StringContent("{}");
+        using var asForm = await forger.Http.PostAsync("topics/forged", form);
+        forger.Http.DefaultRequestHeaders.Add("Sec-Fetch-Site", "cross-site");
+
+        Assert.Equal(HttpStatusCode.UnsupportedMediaType, asForm.StatusCode);
+        Assert.Equal(HttpStatusCode.OK, (await forger.TryAsync("GET", "/console/topics/orders")).Status);
+        Assert.Equal(HttpStatusCode.Forbidden, (await forger.TryAsync("GET", "topics")).Status);
+        Assert.Equal(HttpStatusCode.Forbidden, (await forger.TryAsync("POST", "topics/forged", "{}")).Status);
+    }
+
+    [Fact]
+    public async Task An_open_node_shows_nothing_to_another_machine_without_a_login()
+    {
+        var node = (await stage.OpenAsync()).Nodes[0];
+        var logins = new Logins(new ConsoleHost(node, null!, null!, _ => new Visitor("10.0.0.7", null, "", MayBeStranger: true)));
+
+        var refusal = Assert.Throws<Refusal>(() => logins.Admit(new DefaultHttpContext()));
+
+        Assert.Contains("console-for-strangers", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_description_is_valid_OpenAPI_and_has_every_route()
+    {
+        var text = (await (await stage.OpenAsync()).Api.GetAsync("openapi.json")).ToJsonString();
+
+        var (document, diagnostic) = OpenApiDocument.Parse(text, "json");
+
+        Assert.Empty(diagnostic!.Errors);
+        Assert.Equal(RouteTable.All.Select(route => route.Name).Order(), document!.Paths.Values.SelectMany(path => path.Operations!.Values).Select(each => each.OperationId).Order());
+        Assert.Contains("whole key", document.Components!.Schemas!["SearchQuery"].Properties!["key"].Description, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void One_user_gets_a_share_of_the_turns_and_all_together_no_more_than_there_are()
+    {
+        var turns = new Turns("searches", max: 2, userMax: 1);
+
+        var first = turns.Take("ada");
+        Assert.Throws<Refusal>(() => turns.Take("ada"));
+        using var second = turns.Take("bob");
+        Assert.Throws<Refusal>(() => turns.Take(null));
+        first.Dispose();
+        turns.Take("ada").Dispose();
+    }
+
+    [Fact]
+    public void A_history_keeps_its_newest_points_and_makes_room_when_a_series_has_ended()
+    {
+        var history = new History<string>(seriesMax: 1);
+        history.Add(DateTimeOffset.UnixEpoch, [("early", 5), ("late", 7)]);
+        Assert.Equal([5], history.Now().Sum("early", "late"));
+
+        for (var i = 1; i <= 200; i++) history.Add(DateTimeOffset.UnixEpoch.AddMilliseconds(i), [("late", i)]);
+
+        Assert.Equal([199, 200], history.Now(2).Sum("early", "late"));
+        Assert.Equal(Enumerable.Range(21, 180).Select(i => (long)i), history.Now().Times);
+    }
+}

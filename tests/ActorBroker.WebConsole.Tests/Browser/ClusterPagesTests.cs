@@ -1,0 +1,189 @@
+using System.Text.RegularExpressions;
+using ActorBroker.Client;
+using ActorBroker.Messages;
+using static ActorBroker.WebConsole.Tests.Support.TestCluster;
+using static Microsoft.Playwright.Assertions;
+
+namespace ActorBroker.WebConsole.Tests.Browser;
+
+[Collection(Stage.Name)]
+public sealed partial class ClusterPagesTests(Stage stage)
+{
+    /// <summary>One story, as its cluster takes most of the time, and is not whole at its end.</summary>
+    [SkippableFact]
+    public async Task A_cluster_at_work_is_watched_steered_and_loses_a_node()
+    {
+        var browser = await stage.BrowserAsync();
+        await using var shop = new Shop(await StartAsync(nodes: 3));
+        await shop.OpenAsync();
+        await using var tab = await browser.OpenAsync(shop.Cluster, "");
+
+        await WatchAsync(tab, shop);
+        await LookAtGroupsAsync(tab, shop.Cluster);
+        await SteerConnectorsAsync(tab, shop.Cluster);
+        await shop.CloseAsync();
+        await MoveAndDrainAsync(tab, shop.Cluster);
+        await LoseANodeAsync(tab, shop.Cluster);
+    }
+
+    [SkippableFact]
+    public async Task Dead_letters_are_shown_by_reason_and_replayed_edited_or_all_at_once()
+    {
+        var (browser, cluster) = (await stage.BrowserAsync(), await stage.OpenAsync());
+        await cluster.CreateAsync("prices");
+        await cluster.CreateAsync("pricing-dead-letters");
+        (string Value, string Reason)[] failed = [("""{"price":"1,50"}""", "The price is no number"), ("tea", "The database is away"), ("figs", "The database is away")];
+        await cluster.SendAsync(failed.Select((letter, i) => Record("pricing-dead-letters", $"item-{i}", letter.Value) with
+        {
+            Headers = DeadLetter.HeadersFor([], letter.Reason, $"prices-0@{i}", DateTimeOffset.UtcNow, new FormatException(letter.Reason)),
+        }));
+        await using var tab = await browser.OpenAsync(cluster, "dead-letters");
+        await tab.SeeAsync("pricing-dead-letters");
+        await tab.InspectAsync("dead-letter-topics");
+        await tab.FollowAsync("pricing-dead-letters");
+        await tab.SeeRowsAsync("By reason", "The database is away", "The price is no number");
+        await tab.InspectAsync("dead-letters");
+
+        await tab.FollowAsync("The database is away");
+        await tab.SeeRowsAsync("Letters", "tea", "figs");
+        await tab.PressAsync("Replay these 2");
+        await tab.PressAsync("Replay");
+        await tab.SeeAsync("2 letters replayed to prices.");
+        await tab.FollowAsync("All reasons");
+        await tab.SeeRowsAsync("Letters", "1,50");
+        await tab.FollowAsync("0@0");
+        await tab.SeeAsync("System.FormatException");
+        await tab.InspectAsync("dead-letter");
+        await tab.PressAsync("Edit and replay");
+        await tab.FillAsync("Value", """{"price":1.5}""");
+        await tab.PressAsync("Replay");
+
+        await tab.SeeAsync("No letter waits here.");
+        Assert.Equal(["tea", "figs", """{"price":1.5}"""], await cluster.ValuesAsync("prices"));
+    }
+
+    private static async Task WatchAsync(Tab tab, Shop shop)
+    {
+        // Pictures need charts with something in them.
+        var points = Tab.Screenshots is null ? 1 : 20;
+        await shop.SellUntilAsync(() => shop.Cluster.Api.GetAsync("overview"), overview => overview["rates"]!["recordsIn"]!.AsArray().Count(rate => (double)rate! > 0) >= points);
+        await tab.SeeAsync("All is well");
+        await Expect(tab.Rows("Worst lags").First).ToContainTextAsync("billing");
+        await Expect(tab.Rows("Nodes")).ToContainTextAsync([DiskLeft(), DiskLeft(), DiskLeft()]);
+        await shop.SellUntilAsync(() => tab.Page.Locator(".figure .value").First.TextContentAsync(), rate => rate != "0/s");
+        await tab.InspectAsync("overview");
+
+        await tab.FollowAsync("Streams");
+        await tab.SeeRowsAsync("Streams", "best-sellers");
+        await tab.InspectAsync("streams");
+        await tab.FollowAsync("best-sellers");
+        await shop.SellUntilAsync(tab.Page.Locator(".graph .flowing").CountAsync, edges => edges == 4);
+        await Expect(tab.Page.Locator(".graph .part text")).ToContainTextAsync(["where", "key by", "sold"]);
+        await tab.InspectAsync("stream");
+
+        await tab.FollowAsync("Topics");
+        await tab.SeeAsync("page-views");
+        await tab.InspectAsync("topics");
+        await tab.FillAsync("Filter topics", "ORD");
+        await tab.SeeRowsAsync("Topics", "orders");
+        await tab.FollowAsync("orders");
+        await tab.SeeAsync("50 found");
+        await tab.InspectAsync("topic");
+        await tab.PressAsync("More");
+        await tab.SeeAsync("100 found");
+        await tab.FollowAsync("Partitions");
+        await Expect(tab.Rows("Partitions")).ToHaveCountAsync(6);
+        await tab.InspectAsync("partitions");
+    }
+
+    private static async Task LookAtGroupsAsync(Tab tab, TestCluster cluster)
+    {
+        await tab.FollowAsync("Groups");
+        await tab.SeeAsync("fraud-check");
+        await tab.InspectAsync("groups");
+        await tab.FollowAsync("shipping");
+        await tab.SeeRowsAsync("Members", "orders-", "orders-");
+        await tab.InspectAsync("group");
+        await tab.PressAsync("Reset offsets");
+        await tab.PressAsync("Preview");
+        await tab.SeeAsync("The group has 2 members.");
+        await Expect(tab.Button("Reset offsets")).ToHaveCountAsync(0);
+
+        await tab.Page.GotoAsync("groups/billing");
+        await tab.PressAsync("Reset offsets");
+        await tab.Field("Go on at").SelectOptionAsync("shift");
+        await tab.FillAsync("Number", "5");
+        await tab.PressAsync("Preview");
+        await tab.SeeRowsAsync("What the reset would do", [.. Enumerable.Repeat("skips 5", 6)]);
+        await tab.InspectAsync("reset");
+        Assert.All((await cluster.Admin.GroupOffsetsAsync("billing")).Values, each => Assert.Equal(0, each.Offset.Value));
+        await tab.PressAsync("Reset offsets");
+        await tab.SeeAsync("Offsets of 6 partitions are reset.");
+        Assert.All((await cluster.Admin.GroupOffsetsAsync("billing")).Values, each => Assert.Equal(5, each.Offset.Value));
+    }
+
+    private static async Task SteerConnectorsAsync(Tab tab, TestCluster cluster)
+    {
+        await tab.FollowAsync("Connectors");
+        var (good, bad) = (tab.Page.Locator(".node").First, tab.Page.Locator(".node").Last);
+        await Expect(good).ToContainTextAsync("running");
+        await Expect(bad.Locator("[role=alert]")).ToContainTextAsync("from");
+        await tab.InspectAsync("connectors");
+        foreach (var (verb, state) in new[] { ("Pause", "paused"), ("Resume", "running"), ("Restart", "running") })
+        {
+            var revision = await RevisionAsync();
+            await tab.PressAsync($"{verb} customers");
+            await tab.PressAsync(verb);
+            await Eventually.GetAsync(RevisionAsync, now => now.Length > 0 && now != revision);
+            await Expect(good).ToContainTextAsync(state);
+        }
+
+        async Task<string> RevisionAsync() => $"{(await cluster.Api.GetAsync("connectors"))[0]!["status"]?["revision"]}";
+    }
+
+    private static async Task MoveAndDrainAsync(Tab tab, TestCluster cluster)
+    {
+        await cluster.CreateAsync("alone", replicas: 1);
+        await cluster.Admin.MovePartitionsAsync([new TopicPartition("alone", 0)], [new NodeId(2)]);
+        await tab.FollowAsync("Nodes");
+        await tab.PressAsync("alone-0 on node 2: leader");
+        await tab.Field("Node 2").UncheckAsync();
+        await tab.Field("Node 3").CheckAsync();
+        await tab.PressAsync("Move");
+        await Expect(tab.Button("alone-0 on node 3: leader")).ToBeVisibleAsync();
+        await tab.InspectAsync("nodes");
+
+        await tab.PressAsync("Drain node 2");
+        await tab.PressAsync("Drain");
+        await Expect(tab.Page.Locator(".node").Nth(1)).ToContainTextAsync(Drained());
+        await tab.PressAsync("Use again node 2");
+        await tab.PressAsync("Use again");
+        await Expect(tab.Page.Locator(".node").Nth(1)).ToContainTextAsync("online");
+    }
+
+    private static async Task LoseANodeAsync(Tab tab, TestCluster cluster)
+    {
+        await tab.FollowAsync("Overview");
+        await cluster.Nodes[2].StopAsync();
+        await tab.SeeAsync("Node 3 is offline.");
+        await tab.SeeAsync("1 partition is offline: no leader serves producers and consumers. alone");
+        await tab.SeeAsync("are under-replicated");
+        await tab.InspectAsync("overview-trouble");
+
+        await tab.FollowAsync("See why");
+        await Expect(tab.Page.Locator(".events li").First).ToBeVisibleAsync();
+        await tab.InspectAsync("why");
+        await tab.FillAsync("Group", "shipping");
+        await tab.Field("Kind").SelectOptionAsync(EventKinds.MemberLeft);
+        await Expect(tab.Page.Locator(".events li")).ToHaveTextAsync([LeftShipping(), LeftShipping()]);
+    }
+
+    [GeneratedRegex("iB left of")]
+    private static partial Regex DiskLeft();
+
+    [GeneratedRegex("drained.*Leads0")]
+    private static partial Regex Drained();
+
+    [GeneratedRegex("member left.*shipping")]
+    private static partial Regex LeftShipping();
+}

@@ -1,0 +1,137 @@
+using ActorBroker.Client;
+using ActorBroker.Log;
+using ActorBroker.Messages;
+using ActorBroker.WebConsole.Tests.Api;
+using static ActorBroker.WebConsole.Tests.Support.TestCluster;
+using static Microsoft.Playwright.Assertions;
+
+namespace ActorBroker.WebConsole.Tests.Browser;
+
+[Collection(Stage.Name)]
+public sealed class TopicPagesTests(Stage stage)
+{
+    [SkippableFact]
+    public async Task A_topic_is_created_written_searched_copied_changed_and_deleted()
+    {
+        var (browser, cluster) = (await stage.BrowserAsync(), await stage.OpenAsync());
+        await cluster.CreateAsync("archive");
+        await using var tab = await browser.OpenAsync(cluster, "topics");
+        await tab.PressAsync("Create topic");
+        await tab.FillAsync("Name", "parcels");
+        await tab.FillAsync("Settings", "retention.ms=86400000");
+        await tab.InspectAsync("create");
+        await tab.PressAsync("Create");
+        await tab.SeeAsync("No records here.");
+
+        await tab.PressAsync("Produce");
+        await tab.FillAsync("Key", "alice");
+        await tab.FillAsync("Value", """{"id":9007199254740993,"items":["tea","milk"],"paid":true}""");
+        await tab.FillAsync("Headers", "from=shop");
+        await tab.PressAsync("Produce");
+        await tab.SeeAsync("Stored in partition 0 at offset 0.");
+        await tab.Page.Mouse.MoveAsync(0, 0);
+        await cluster.SendAsync(Record("parcels", "bob", "figs"));
+        await tab.SeeRowsAsync("Records", "figs", "tea");    // without a reload
+
+        await tab.FillAsync("Text in key or value", "TEA");
+        await tab.PressAsync("Search");
+        await tab.SeeRowsAsync("Records", "tea");
+        await tab.FollowAsync("0@0");
+        await tab.Page.ReloadAsync();    // as a colleague who gets the address
+        await tab.SeeAsync("\"id\": 9007199254740993");
+        await tab.SeeRowsAsync("Headers", "shop");
+        await tab.InspectAsync("record");
+        await tab.Page.Keyboard.PressAsync("Escape");
+
+        await tab.PressAsync("Copy to topic");
+        await tab.FillAsync("To topic", "archive");
+        await tab.PressAsync("Copy");
+        await tab.SeeAsync("1 record copied to archive.");
+        Assert.Contains("milk", Assert.Single(await cluster.ValuesAsync("archive")), StringComparison.Ordinal);
+
+        await ChangeAndDeleteAsync(tab, cluster);
+    }
+
+    [SkippableFact]
+    public async Task Markup_control_characters_and_gigantic_values_are_only_text()
+    {
+        const string Markup = "<img src=x onerror=alert(1)><script>alert(2)</script>";
+        const string Group = $"../{Markup}\0\u202e?#";
+        var (browser, cluster) = (await stage.BrowserAsync(), await stage.OpenAsync());
+        await cluster.CreateAsync("hostile");
+        await cluster.SendAsync(
+            Record("hostile", new string('k', 100_000), new string('[', 400_000)),
+            Record("hostile", Markup, $"{Markup}\u001b[2J\u202egnp.exe") with { Headers = [Header(Markup + new string('h', 50_000), Markup)] });
+        await cluster.Admin.AlterGroupOffsetsAsync(Group, new Dictionary<TopicPartition, Offset> { [new("hostile", 0)] = Offset.Zero });
+
+        await using var tab = await browser.OpenAsync(cluster, "topics/hostile?record=0@1");
+        await tab.SeeAsync($"{Markup}\\u001b[2J\\u202egnp.exe");
+        await tab.InspectAsync("hostile");
+        await Expect(tab.Page.Locator("main img, dialog img, body script")).ToHaveCountAsync(0);
+        await tab.PressAsync("Close");
+        await tab.FollowAsync("0@0");
+        await tab.SeeAsync("only the beginning is shown");
+
+        await tab.Page.GotoAsync("topics/hostile/groups");
+        await tab.Rows("Groups").Locator("a").First.ClickAsync();
+        await Expect(tab.Page.Locator("h1")).ToHaveTextAsync($"../{Markup}\\u0000\\u202e?#");
+        await tab.SeeRowsAsync("Partitions", "hostile-0");
+    }
+
+    [SkippableFact]
+    public async Task In_a_closed_cluster_one_logs_in_by_keyboard_and_is_offered_what_one_may_do()
+    {
+        var (browser, cluster) = (await stage.BrowserAsync(), await stage.ClosedAsync());
+        await cluster.CreateAsync("invoices");
+        await cluster.CreateAsync("invoices-of-others");
+        (await RightsTests.UserAsync(cluster, "ada", "Read Topic invoices")).Dispose();
+        await using var tab = await browser.OpenAsync(cluster, "topics");
+        var keyboard = tab.Page.Keyboard;
+        await Expect(tab.Field("User")).ToBeFocusedAsync();
+        await keyboard.TypeAsync("ada");
+        await keyboard.PressAsync("Tab");
+        await keyboard.TypeAsync("wrong\n");
+        await tab.SeeAsync("Wrong user or password.");
+        await tab.InspectAsync("login");
+        await keyboard.PressAsync("Control+A");
+        await keyboard.TypeAsync($"{Password}\n");
+
+        await tab.SeeRowsAsync("Topics", "invoices");
+        await keyboard.PressAsync("/");
+        await Expect(tab.Field("Filter topics")).ToBeFocusedAsync();
+        await tab.Rows("Topics").Locator("a").PressAsync("Enter");
+        await Expect(tab.Page.Locator("h1")).ToBeFocusedAsync();
+        await tab.SeeAsync("No records here.");
+        await Expect(tab.Button("Produce")).ToHaveCountAsync(0);
+        Assert.Equal("", await tab.Page.EvaluateAsync<string>("document.cookie"));
+
+        await tab.PressAsync("Log out");
+        await Expect(tab.Field("Password")).ToBeVisibleAsync();
+    }
+
+    private static async Task ChangeAndDeleteAsync(Tab tab, TestCluster cluster)
+    {
+        await tab.FollowAsync("Settings");
+        await Expect(tab.Rows("Settings").First).ToContainTextAsync("retention.ms86400000 · 1 daythis topic");
+        await tab.InspectAsync("settings");
+        await tab.PressAsync("Change retention.ms");
+        await tab.FillAsync("Value", "soon");
+        await tab.PressAsync("Save");
+        await Expect(tab.Page.Locator("dialog [role=alert]")).ToContainTextAsync("soon");
+        await tab.FillAsync("Value", "7200000");
+        await tab.PressAsync("Save");
+        await tab.SeeAsync("2 hours");
+        Assert.Contains(new ConfigEntry("retention.ms", "7200000", ConfigSource.Topic), await cluster.Admin.DescribeConfigsAsync("parcels"));
+
+        await tab.FollowAsync("Partitions");
+        await tab.PressAsync("Add partitions");
+        await tab.PressAsync("Add");
+        await tab.SeeRowsAsync("Partitions", "#0", "#1");
+
+        await tab.PressAsync("Delete");
+        await tab.FillAsync("Type its name", "parcels");
+        await tab.PressAsync("Delete for good");
+        await tab.SeeAsync("Topic parcels is deleted.");
+        Assert.Null(await cluster.Admin.FindTopicAsync("parcels"));
+    }
+}

@@ -1,0 +1,124 @@
+using System.Collections.Concurrent;
+using Deque.AxeCore.Commons;
+using Microsoft.Playwright;
+
+namespace ActorBroker.WebConsole.Tests.Support;
+
+/// <summary>The Chromium that is on the path, driven by Playwright.</summary>
+internal sealed class Chromium(IPlaywright playwright, IBrowser browser) : IAsyncDisposable
+{
+    private const int PatienceMs = 60_000;
+
+    public static async Task<Chromium> StartAsync()
+    {
+        var program = Environment.GetEnvironmentVariable("PATH")!.Split(Path.PathSeparator).Select(folder => Path.Combine(folder, "chromium")).First(File.Exists);
+        var playwright = await Playwright.CreateAsync();
+        Assertions.SetDefaultExpectTimeout(PatienceMs);
+        return new Chromium(playwright, await playwright.Chromium.LaunchAsync(new()
+        {
+            ExecutablePath = program,
+            Args = ["--disable-background-networking", "--disable-gpu", "--no-proxy-server", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"],
+        }));
+    }
+
+    /// <param name="page">Behind <c>/console/</c>.</param>
+    public async Task<Tab> OpenAsync(TestCluster cluster, string page)
+    {
+        var context = await browser.NewContextAsync(new() { BaseURL = $"{cluster.Address}/console/", ViewportSize = Tab.Desktop, ReducedMotion = ReducedMotion.Reduce });
+        context.SetDefaultTimeout(PatienceMs);
+        var tab = new Tab(await context.NewPageAsync());
+        await tab.Page.GotoAsync(page);
+        return tab;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await browser.DisposeAsync();
+        playwright.Dispose();
+    }
+}
+
+/// <summary>A person at the console, who finds things by what they are called. Errors of scripts and breaches of the content security policy fail the test at its end.</summary>
+internal sealed class Tab : IAsyncDisposable
+{
+    public static readonly ViewportSize Desktop = new() { Width = 1280, Height = 800 };
+
+    /// <summary>A folder: <see cref="InspectAsync"/> puts pictures there.</summary>
+    public static readonly string? Screenshots = Environment.GetEnvironmentVariable("ACTORBROKER_SCREENSHOTS");
+
+    /// <summary>By axe, in the page itself: its binding for Playwright opens another page and loads it twice for each look.</summary>
+    private const string Violations = """
+        async () => (await axe.run({ resultTypes: ['violations'], preload: false })).violations
+          .map(({ help, nodes: [first] }) => `${help}: ${first.html} ${first.failureSummary}`)
+        """;
+
+    private static readonly ViewportSize Phone = new() { Width = 390, Height = 800 };
+    private readonly ConcurrentQueue<string> _errors = new();
+
+    public Tab(IPage page)
+    {
+        Page = page;
+        page.PageError += (_, error) => _errors.Enqueue(error);
+        page.Console += (_, message) =>
+        {
+            // Refusals of the node are answers.
+            if (message.Type == "error" && !message.Text.StartsWith("Failed to load resource", StringComparison.Ordinal)) _errors.Enqueue(message.Text);
+        };
+    }
+
+    public IPage Page { get; }
+
+    /// <summary>The dialog that is open, or else the page.</summary>
+    private ILocator Front => Page.Locator("dialog[open], body:not(:has(dialog[open]))");
+
+    public ILocator Field(string label) => Front.GetByLabel(label, new() { Exact = true }).And(Page.Locator("input, select, textarea"));
+
+    public ILocator Button(string name) => Front.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });
+
+    public Task FollowAsync(string link) => Front.GetByRole(AriaRole.Link, new() { Name = link, Exact = true }).First.ClickAsync();
+
+    public Task PressAsync(string button) => Button(button).ClickAsync();
+
+    public Task FillAsync(string label, string text) => Field(label).FillAsync(text);
+
+    public Task SeeAsync(string text) => Assertions.Expect(Page.Locator("body")).ToContainTextAsync(text);
+
+    public ILocator Rows(string table) => Front.GetByRole(AriaRole.Group, new() { Name = table, Exact = true }).Locator("tbody tr");
+
+    /// <summary>The table has just so many rows, and each has its text.</summary>
+    public async Task SeeRowsAsync(string table, params string[] rows)
+    {
+        await Assertions.Expect(Rows(table)).ToHaveCountAsync(rows.Length);
+        if (rows.Length > 0) await Assertions.Expect(Rows(table)).ToContainTextAsync(rows);
+    }
+
+    /// <summary>What is shown now breaks no rule of accessibility, in light at a desk and in dark on a phone, where it is not wider than the screen.</summary>
+    public async Task InspectAsync(string name)
+    {
+        if (await Page.EvaluateAsync<bool>("typeof axe === 'undefined'")) await Page.EvaluateAsync(new BundledAxeScriptProvider().GetScript());
+        await LookAsync("light", ColorScheme.Light, Desktop);
+        if (Screenshots is not null) await LookAsync("dark", ColorScheme.Dark, Desktop);
+        await LookAsync("phone", ColorScheme.Dark, Phone);
+        await ShowAsync(ColorScheme.Light, Desktop);
+
+        async Task LookAsync(string look, ColorScheme scheme, ViewportSize size)
+        {
+            await ShowAsync(scheme, size);
+            if (Screenshots is not null) await Page.ScreenshotAsync(new() { Path = Path.Combine(Screenshots, $"{name}-{look}.png") });
+            foreach (var violation in await Page.EvaluateAsync<string[]>(Violations)) _errors.Enqueue($"{name}, {look}: {violation}");
+            if (await Page.EvaluateAsync<int>("document.documentElement.scrollWidth") > size.Width) _errors.Enqueue($"{name}, {look}: wider than the screen");
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Page.Context.DisposeAsync();
+        Assert.True(_errors.IsEmpty, string.Join('\n', _errors));
+    }
+
+    private async Task ShowAsync(ColorScheme scheme, ViewportSize size)
+    {
+        await Page.EmulateMediaAsync(new() { ColorScheme = scheme });
+        await Page.SetViewportSizeAsync(size.Width, size.Height);
+    }
+}

@@ -1,0 +1,65 @@
+using System.Net;
+using System.Net.Http.Headers;
+using System.Net.Http.Json;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+
+namespace ActorBroker.WebConsole.Tests.Support;
+
+/// <summary>A script that uses the JSON interface.</summary>
+internal sealed class ConsoleClient : IDisposable
+{
+    /// <param name="user">Null: it does not log in.</param>
+    public ConsoleClient(string address, string? user = null, string password = TestCluster.Password)
+    {
+        Http = new HttpClient(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false }) { BaseAddress = new Uri($"{address}/api/v1/") };
+        if (user is null) return;
+        Http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{password}")));
+    }
+
+    public HttpClient Http { get; }
+
+    /// <param name="body">A text is JSON already.</param>
+    public async Task<(HttpStatusCode Status, string Text)> TryAsync(string method, string route, object? body = null)
+    {
+        using var request = new HttpRequestMessage(new HttpMethod(method), route)
+        {
+            Content = body is null ? null : body is string json ? new StringContent(json, Encoding.UTF8, "application/json") : JsonContent.Create(body, options: JsonSerializerOptions.Web),
+        };
+        using var answer = await Http.SendAsync(request);
+        return (answer.StatusCode, await answer.Content.ReadAsStringAsync());
+    }
+
+    /// <summary>The lines of an answer that has to be a good one.</summary>
+    public async Task<JsonNode[]> SendAsync(string method, string route, object? body = null)
+    {
+        var (status, text) = await TryAsync(method, route, body);
+        Assert.True((int)status < 300, $"{method} {route}: {status} {text}");
+        return [.. text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => JsonNode.Parse(line)!)];
+    }
+
+    public async Task<JsonNode> GetAsync(string route) => (await SendAsync("GET", route))[0];
+
+    public async Task<(JsonNode[] Records, JsonNode End)> SearchAsync(string topic, object query)
+    {
+        var lines = await SendAsync("POST", $"topics/{topic}/search", query);
+        return ([.. lines.Select(line => line["record"]).OfType<JsonNode>()], lines[^1]["end"] ?? throw new InvalidOperationException($"It has ended with {lines[^1]}"));
+    }
+
+    /// <summary>The values that a search finds, with all its continuations.</summary>
+    public async Task<(List<string> Values, int Searches)> FindAllAsync(string topic, object query)
+    {
+        var (values, searches) = (new List<string>(), 0);
+        for (var next = query; next is not null; searches++)
+        {
+            var (records, end) = await SearchAsync(topic, next);
+            values.AddRange(records.Select(record => $"{record["value"]?["text"]}"));
+            next = end["next"];
+        }
+
+        return (values, searches);
+    }
+
+    public void Dispose() => Http.Dispose();
+}

@@ -1,0 +1,95 @@
+using System.Text;
+using ActorBroker.Client;
+using ActorBroker.Kafka.Sasl;
+using ActorBroker.Log;
+using ActorBroker.Node;
+using Akka.Actor;
+
+namespace ActorBroker.WebConsole.Tests.Support;
+
+/// <summary>Nodes in this process. The first has the HTTP port, and all that the node program runs beside a broker.</summary>
+internal sealed class TestCluster : IAsyncDisposable
+{
+    public const string Administrator = "admin";
+    public const string Password = "pencil";
+
+    private const string Login = $$"""actorbroker.client.security { protocol = sasl_plaintext, user = {{Administrator}}, password = {{Password}} }""";
+    private readonly TemporaryFolder _files = new();
+    private readonly List<BrokerNode> _nodes = [];
+    private HealthEndpoint _health = null!;
+    private NodeCompanions _companions = null!;
+
+    public IReadOnlyList<BrokerNode> Nodes => _nodes;
+
+    /// <summary>Of an application, which may do everything.</summary>
+    public ActorSystem System { get; private set; } = null!;
+
+    public BrokerClient Client => BrokerClient.Get(System);
+
+    public BrokerAdmin Admin => Client.Admin;
+
+    public Producer<byte[], byte[]> Producer { get; private set; } = null!;
+
+    public string Address => $"http://{_health.Address}";
+
+    /// <summary>Without a login.</summary>
+    public ConsoleClient Api { get; private set; } = null!;
+
+    /// <summary>That connectors reach.</summary>
+    public string Files => _files.Path;
+
+    /// <param name="isClosed">Clients log in, rights are kept, and there is an audit log.</param>
+    public static async Task<TestCluster> StartAsync(int nodes = 1, bool isClosed = false)
+    {
+        var cluster = new TestCluster();
+        var config = "akka.loglevel = ERROR\nbroker { events.enabled = on, topics.auto-create = off }\n" + (!isClosed ? "" : $$"""
+            broker.kafka.protocol = sasl_plaintext
+            broker.security { authorization = on, audit = on, administrators.{{Administrator}} = "{{Scram.Keep(ScramMechanism.Sha256, Password, [1, 2, 3, 4])}}" }
+            {{Login}}
+            """);
+        var first = await BrokerNode.StartAsync(new()
+        {
+            Config = config,
+            HttpPort = 0,
+            Prepare = async settings => cluster._health = (await HealthEndpoint.StartAsync(settings))!,
+        });
+        cluster._nodes.Add(first);
+        cluster._companions = new NodeCompanions(first, cluster._health, new ConnectSettings(Folders: [cluster.Files]));
+        for (var id = 2; id <= nodes; id++)
+        {
+            cluster._nodes.Add(await BrokerNode.StartAsync(new() { Config = config, NodeId = id, Seeds = [first.AkkaAddress] }));
+        }
+
+        cluster.System = ActorSystem.Create("application", $"akka.loglevel = ERROR\n{OwnClient.ContactPoints(first.Bootstrap)}\n{(isClosed ? Login : "")}");
+        cluster.Producer = cluster.Client.CreateProducer<byte[], byte[]>();
+        cluster.Api = new ConsoleClient(cluster.Address);
+        return cluster;
+    }
+
+    public static RecordHeader Header(string name, string value) => new(name, Encoding.UTF8.GetBytes(value));
+
+    public static ProducerRecord<byte[], byte[]> Record(string topic, string? key, string? value) =>
+        new(topic, key is null ? null : Encoding.UTF8.GetBytes(key), value is null ? null : Encoding.UTF8.GetBytes(value));
+
+    /// <summary>Ends when the console's node knows it.</summary>
+    public async Task CreateAsync(string topic, int partitions = 1, int replicas = -1)
+    {
+        await Admin.CreateTopicAsync(new NewTopic(topic, partitions, replicas));
+        await _nodes[0].AwaitTopicAsync(topic, CancellationToken.None);
+    }
+
+    public Task SendAsync(params IEnumerable<ProducerRecord<byte[], byte[]>> records) => Task.WhenAll(records.Select(record => Producer.SendAsync(record)).ToArray());
+
+    /// <summary>The values of a topic that the first node has, as text.</summary>
+    public async Task<string[]> ValuesAsync(string topic) => [.. (await _nodes[0].ReadAsync(topic)).Select(record => Encoding.UTF8.GetString(record.Value.GetValueOrDefault().Span))];
+
+    public async ValueTask DisposeAsync()
+    {
+        Api.Dispose();
+        await System.Terminate();
+        await _companions.DisposeAsync();
+        await Task.WhenAll(_nodes.Select(node => node.StopAsync()));
+        await _health.DisposeAsync();
+        _files.Dispose();
+    }
+}
