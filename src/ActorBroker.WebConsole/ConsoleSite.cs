@@ -4,6 +4,7 @@ using ActorBroker.WebConsole.Http;
 using Akka.Configuration;
 using Akka.Event;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace ActorBroker.WebConsole;
 
@@ -12,6 +13,7 @@ namespace ActorBroker.WebConsole;
 /// <remarks>Any thread.</remarks>
 internal sealed class ConsoleSite(ConsoleHost host) : IAsyncDisposable
 {
+    private const int BodyBytesMax = 2 * ByteSizes.MiB;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan WrongPasswordDelay = TimeSpan.FromMilliseconds(100);
     private readonly StaticPages _pages = new();
@@ -25,6 +27,9 @@ internal sealed class ConsoleSite(ConsoleHost host) : IAsyncDisposable
     {
         context.Response.Headers.XContentTypeOptions = "nosniff";
         context.Response.Headers.CacheControl = "no-store";
+
+        // Before any refusal: the server passes over a body that nobody has read, but cuts the connection at one above its limit.
+        context.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = BodyBytesMax;
         try
         {
             await ServeAsync(context);

@@ -7,7 +7,6 @@ using ActorBroker.Sessions.Rights;
 using ActorBroker.Topics;
 using ActorBroker.WebConsole.Figures;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 
 namespace ActorBroker.WebConsole.Http;
 
@@ -17,7 +16,6 @@ namespace ActorBroker.WebConsole.Http;
 /// <param name="action">The route's name.</param>
 internal sealed class Call(HttpContext context, IReadOnlyDictionary<string, string> names, Caller caller, ConsoleServices services, string action, CancellationToken ct)
 {
-    private const int BodyBytesMax = 2 * ByteSizes.MiB;
     private const int PageSizeMax = 1000;
 
     /// <summary>Of routes that answer with <see cref="Page{T}"/>.</summary>
@@ -109,7 +107,6 @@ internal sealed class Call(HttpContext context, IReadOnlyDictionary<string, stri
             throw new Refusal(StatusCodes.Status415UnsupportedMediaType, "Send the body with Content-Type: application/json (curl --json).");
         }
 
-        context.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = BodyBytesMax;
         try
         {
             return await JsonSerializer.DeserializeAsync<T>(context.Request.Body, ApiJson.Options, ct) ?? throw new JsonException("It is null.");
