@@ -147,11 +147,20 @@ public sealed class WhyClientTests(WhyNode fixture) : IClassFixture<WhyNode>
     }
 
     [Fact]
-    public async Task An_idle_connection_is_closed()
+    public async Task An_idle_connection_is_closed_and_the_topic_for_telling_it_is_not_made_on_a_full_disk()
     {
-        await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { Set = ["broker.events.enabled=on", "broker.kafka.idle-timeout=1s"] });
+        var files = new FailingFiles { Room = (100L << 30, 1 << 20) };
+        await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions
+        {
+            Files = files,
+            Set = ["broker.events.enabled=on", "broker.kafka.idle-timeout=1s", "broker.storage.free-bytes-min=0", "broker.storage.free-percent-min=0"],
+        });
         await using var client = await KafkaClient.ConnectAsync(node);
         await client.ExpectClosedAsync();
+        var measures = files.Measures;
+        await Eventually.TrueAsync(() => files.Measures >= measures + 2);
+        Assert.Equal(0, node.Health().Topics);
+        files.Room = null;
 
         await node.ExpectAsync("node 1", "node 1 closed the connection of a client at 127.0.0.1: it was idle for 1 s (broker.kafka.idle-timeout)");
     }

@@ -76,6 +76,9 @@ internal sealed class Life(int seed, int nodeCount, TimeSpan length, Lie lie, Tr
         _world.IsOver = true;
     }
 
+    /// <summary>No lie is about the history.</summary>
+    private string Events => $"broker.events.enabled = {(lie == Lie.None ? "on" : "off")}";
+
     private async Task ServeAsync()
     {
         if (lie != Lie.None)
@@ -87,9 +90,8 @@ internal sealed class Life(int seed, int nodeCount, TimeSpan length, Lie lie, Tr
         var isFlushed = _world.Random.Next(2) == 0 || lie is Lie.UnflushedRecords or Lie.UnflushedVotes;
         var policy = isFlushed ? "before-ack" : "os";
         var gossip = new Gossip(_world, network);
-        var events = $"broker.events.enabled = {(lie == Lie.None ? "on" : "off")}";    // no lie is about them
         var nodes = Enumerable.Range(1, nodeCount)
-            .Select(id => new Node(_world, network, gossip, new NodeId(id), $"broker.log {{ flush-policy = {policy}, segment-age = 10s, index-interval-bytes = 1k }}, broker.storage.retention-check-interval = 1s, {events}, {Workers.Settings}", lie)).ToArray();
+            .Select(id => new Node(_world, network, gossip, new NodeId(id), $"broker.log {{ flush-policy = {policy}, segment-age = 10s, index-interval-bytes = 1k }}, broker.storage.retention-check-interval = 1s, {Events}, {Workers.Settings}", lie)).ToArray();
         foreach (var node in nodes)
         {
             node.Start();

@@ -140,6 +140,12 @@ internal sealed class DoorActor : ReceiveActor, IWithTimers
             return;
         }
 
+        if (call.Topic == TopicNames.ClusterEvents && !HasRoomForEvents())
+        {
+            call.Fail("the node's disk has no room for it", isRetriable: true, Self);
+            return;
+        }
+
         var id = Begin(call);
         _creating.Add(call.Topic, [id]);
         _node.Metadata.Controller.Tell(
@@ -153,6 +159,19 @@ internal sealed class DoorActor : ReceiveActor, IWithTimers
     private ImmutableDictionary<string, string> ConfigsOf(string topic) => topic == _node.Security.Access.AuditTopic
         ? (_node.TopicDefaults with { CleanupPolicy = CleanupPolicy.Delete }).AsConfigs()
         : ImmutableDictionary<string, string>.Empty;
+
+    private bool HasRoomForEvents()
+    {
+        try
+        {
+            var (_, free) = _node.Storage.Files.MeasureDisk(_node.Storage.DataFolder);
+            return free >= EventsTopic.FreeBytesMin;
+        }
+        catch (LogIOException)
+        {
+            return true;    // nothing is known, as on a file system that does not tell
+        }
+    }
 
     /// <summary>Goes on with what waits for a topic, once this node knows it.</summary>
     private void CarryCreated(string topic)
