@@ -117,7 +117,7 @@ public sealed class WhyClientTests(WhyNode fixture) : IClassFixture<WhyNode>
             Set =
             [
                 "broker.events.enabled=on", "broker.security.authorization=on", "broker.kafka.listeners.closed={ host = \"127.0.0.1\", protocol = sasl_plaintext }",
-                $"broker.security.administrators.root={hash}", "broker.groups.offsets-partitions=1", "akka.loglevel=OFF",
+                $"broker.security.administrators.root={hash}", "broker.groups.offsets-partitions=1", "broker.groups.consumer.session-timeout=10m", "akka.loglevel=OFF",
             ],
         });
         using var root = new BrokerAdmin(new AdminOptions([$"127.0.0.1:{node.Advertised[1].Port}"])

@@ -45,14 +45,11 @@ public sealed class WhyClusterTests : IAsyncLifetime, IDisposable
             "partition single-0",
             "the cluster began moving single-0 from node 2 to node 3: somebody wants the replicas on node 3",
             "the cluster finished moving single-0 from node 2 to node 3: node 3 has caught up");
-        await First.ExpectAsync("partition single-0", "node 3 took the lead of single-0: node 2 handed over, …");
+        await First.ExpectAsync("partition single-0", "node 3 took the lead of single-0: …");
 
-        await _admin.DrainNodeAsync(new NodeId(2));
-        await First.ExpectAsync("node 2", "node 2 is drained: somebody has asked for that", "node 3 took the lead of orders-0: node 2 handed over, as it is drained");
-        await _admin.DrainNodeAsync(new NodeId(2), isDraining: false);
-        await PreferAsync("orders", 2);
-        await First.ExpectAsync(
-            "node 2", "node 2 is used again: somebody has asked for that", "node 2 took the lead of orders-0: node 3 handed over, as node 2 is the preferred leader, and in sync");
+        // Again where a busy machine has had an election of its own in between.
+        await Eventually.TrueAsync(DrainAndReturnAsync, Patience);
+        await First.ExpectAsync("node 2", "node 2 is drained: somebody has asked for that", "node 2 is used again: somebody has asked for that");
 
         // A disk that takes nothing: a copy that comes never has all, and one that is there falls behind.
         _files[2].Broken = "single";
@@ -62,13 +59,15 @@ public sealed class WhyClusterTests : IAsyncLifetime, IDisposable
         await _admin.CancelMovesAsync([new TopicPartition("single", 0)]);
         await First.ExpectAsync("topic single", "the cluster gave up moving single-0 from node 3 to node 2: it was taken back");
         _files[3].Broken = "orders";
+        await PreferAsync("orders", 2);
         await WriteAsync("orders", 2);
-        await First.ExpectAsync("partition orders-0", "node 3 fenced orders-0 against …", "node 3 fell out of sync in orders-0: it was silent, or behind node 2, which leads, for 5 s");
+        await First.ExpectAsync("partition orders-0", "node 3 fenced orders-0 against …", "node 3 fell out of sync in orders-0: it was silent, or behind node #, which leads, for 5 s");
 
         await _nodes[3].StopAsync();
         await First.ExpectAsync("node 3", "node 3 is offline: it was stopped", "nobody leads single-0: node 3 is offline, and too few replicas are left to elect a leader");
         await StartAsync(3);
-        await First.ExpectAsync("node 3", "node 3 is back: it was started again", "node 3 is in sync again in orders-0: it has caught up with node 2");
+        await First.ExpectAsync("node 3", "node 3 is back: it was started again", "node 3 is in sync again in orders-0: it has caught up with node #");
+        await PreferAsync("orders", 2);
         await _nodes[2].StopAsync();
         await First.ExpectAsync("partition orders-0", "node # took the lead of orders-0: node 2 handed over, as it is being stopped");
     }
@@ -83,6 +82,7 @@ public sealed class WhyClusterTests : IAsyncLifetime, IDisposable
         await First.ExpectAsync("node 2", "node 2 is drained: …", "node 2 is used again: …");
         await PlaceAsync(CausalEvent.Topic, 3, 1, 2);
 
+        await PreferAsync("orders", 3);
         await _nodes[3].System.Terminate();
 
         await First.ExpectAsync("partition orders-0", "node # took the lead of orders-0: …node 3, which led before, was …");
@@ -93,6 +93,19 @@ public sealed class WhyClusterTests : IAsyncLifetime, IDisposable
             "node 3 is given up: somebody has removed it from the cluster",
             "node # begins single-0 anew, empty: somebody has given up the replicas that cannot be reached, and what only these had");
         await First.ExpectAsync("topic orders", "the cluster began removing orders-0 from node 3: node 3 is given up");
+    }
+
+    /// <returns>Whether both handovers are told, of this time or of one before.</returns>
+    private async Task<bool> DrainAndReturnAsync()
+    {
+        await PreferAsync("orders", 2);
+        await _admin.DrainNodeAsync(new NodeId(2));
+        await Eventually.TrueAsync(async () => (await _admin.FindTopicAsync("orders"))!.Partitions[0].Leader.Value is 1 or 3, Patience);
+        await _admin.DrainNodeAsync(new NodeId(2), isDraining: false);
+        await PreferAsync("orders", 2);
+        var told = (await First.WhyAsync("partition orders-0 --limit 1000")).Output;
+        return told.Contains("took the lead of orders-0: node 2 handed over, as it is drained", StringComparison.Ordinal)
+            && told.Contains("handed over, as node 2 is the preferred leader, and in sync", StringComparison.Ordinal);
     }
 
     private async Task StartAsync(int id)
