@@ -21,6 +21,7 @@ public sealed partial class Topology
     private static readonly MethodInfo WindowedOf = typeof(Topology).GetMethod(nameof(SerdeOfWindowed), BindingFlags.Instance | BindingFlags.NonPublic)!;
     private readonly Dictionary<Type, object> _serdes = [];
     private readonly HashSet<string> _names = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, int> _numbers = new(StringComparer.Ordinal);
     private readonly StringBuilder _text = new();
 
     /// <param name="name">Of the application, and of its consumer group; its own topics begin with it. Letters, digits, '.', '_' and '-', at most 100.</param>
@@ -236,11 +237,17 @@ public sealed partial class Topology
         return (Serde<T>)serde;
     }
 
-    /// <summary>A name for an operator that has none, for messages.</summary>
+    /// <summary>A name for an operator that has none, for messages: the second <c>where</c> is <c>where 2</c>.</summary>
     /// <param name="part">That it works in; null: it only reads or writes a topic.</param>
     internal string Tell(string what, Part? part = null)
     {
-        if (part is not null) Operators.Add((part, what));
+        if (part is not null)
+        {
+            var number = _numbers[what] = _numbers.GetValueOrDefault(what) + 1;
+            what = number == 1 ? what : $"{what} {number}";
+            Operators.Add((part, what));
+        }
+
         _text.Append(what).Append('\n');
         return what;
     }
