@@ -19,6 +19,7 @@ public static class ProjectFiles
         ["ActorBroker.Hosting"] = ["ActorBroker", "ActorBroker.Client"],
         ["ActorBroker.Samples.Shop"] = ["ActorBroker.Hosting"],
         ["ActorBroker.Samples.Retries"] = ["ActorBroker.Client"],
+        ["ActorBroker.Samples.Bookshop"] = ["ActorBroker.Node", "ActorBroker.Streams"],
         ["ActorBroker.Samples"] = ["ActorBroker.Streams", "ActorBroker.Connect"],
         ["ActorBroker.WebConsole"] = ["ActorBroker", "ActorBroker.Connect"],
         ["ActorBroker.Node"] = ["ActorBroker", "ActorBroker.Connect", "ActorBroker.WebConsole"],

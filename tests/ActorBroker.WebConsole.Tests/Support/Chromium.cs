@@ -22,9 +22,11 @@ internal sealed class Chromium(IPlaywright playwright, IBrowser browser) : IAsyn
     }
 
     /// <param name="page">Behind <c>/console/</c>.</param>
-    public async Task<Tab> OpenAsync(TestCluster cluster, string page)
+    public Task<Tab> OpenAsync(TestCluster cluster, string page) => OpenAsync(new Uri($"{cluster.Address}/console/"), page);
+
+    public async Task<Tab> OpenAsync(Uri console, string page)
     {
-        var context = await browser.NewContextAsync(new() { BaseURL = $"{cluster.Address}/console/", ViewportSize = Tab.Desktop, ReducedMotion = ReducedMotion.Reduce });
+        var context = await browser.NewContextAsync(new() { BaseURL = console.ToString(), ViewportSize = Tab.Desktop, ReducedMotion = ReducedMotion.Reduce });
         context.SetDefaultTimeout(PatienceMs);
         var tab = new Tab(await context.NewPageAsync());
         await tab.Page.GotoAsync(page);

@@ -1,0 +1,101 @@
+using ActorBroker.Client;
+using ActorBroker.Messages;
+using Npgsql;
+using Parquet.Serialization;
+
+namespace ActorBroker.Samples.Bookshop;
+
+/// <summary>Holds all that has come out against a plain calculation over what was sold.</summary>
+/// <param name="lake">The folder with the Parquet files.</param>
+internal sealed class Audit(IReadOnlyList<Order> sold, BrokerClient client, Database database, string lake, TextWriter output)
+{
+    /// <summary>For what is still on its way.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
+
+    /// <exception cref="ShopException">A number is wrong, and stays so.</exception>
+    public async Task RunAsync(CancellationToken ct)
+    {
+        await SameAsync("orders in the log, each once", sold, async () => (await ReadAsync<Order>(Names.Orders, ct)).Select(record => record.Value), ct);
+        await SameAsync("sums of a country's minute", await SalesAsync(ct), async () =>
+            (await ReadAsync<Sales>(Names.Sales, ct)).Select(record => record.Value).GroupBy(sum => (sum.Country, sum.Minute), (_, sums) => sums.Last()), ct);
+
+        // Logins by HTTP and the service's work are at least once: what follows from them may be there twice.
+        await SameAsync("fraud alarms", Ids(Customers.IsThief), async () => (await ReadAsync<Alarm>(Names.Alarms, ct)).Select(record => record.Value.Order).Distinct(), ct);
+        await SameAsync("parcels", Ids(order => !Shipping.HasNoAddress(order)), () => OrdersInAsync(Names.Parcels, ct), ct);
+        await SameAsync("dead letters", Ids(Shipping.HasNoAddress), () => OrdersInAsync(Names.DeadLetters, ct), ct);
+
+        var seas = Ids(order => order.Title.EndsWith(" Sea", StringComparison.Ordinal));
+        await SameAsync("rows of the search table", Ids(_ => true), () => FindAsync("(id, visit, title, country, total::numeric) IN (TABLE orders)", ct), ct);
+        await SameAsync("of them found by the word sea", seas, () => FindAsync("_search @@ 'sea'", ct), ct);
+        await SameAsync("orders in Parquet files", Ids(_ => true), () => LakeAsync(Names.Orders, "id", ct), ct);
+        await SameAsync("metrics in Parquet files", Ids(_ => true), () => LakeAsync(Names.Metrics, nameof(Metric.Order), ct), ct);
+    }
+
+    private int[] Ids(Func<Order, bool> isMeant) => [.. sold.Where(isMeant).Select(order => order.Id)];
+
+    /// <summary>An order counts in the minute of its record.</summary>
+    private async Task<IReadOnlyList<Sales>> SalesAsync(CancellationToken ct) => [.. (await ReadAsync<Order>(Names.Orders, ct)).GroupBy(
+        record => (record.Value.Country, Minute: DateTimeOffset.FromUnixTimeMilliseconds(record.TimestampMs / 60_000 * 60_000)),
+        (of, records) => new Sales(of.Country, of.Minute, records.Sum(record => record.Value.Total)))];
+
+    /// <summary>Waits until exactly what is expected is found, in any order.</summary>
+    private async Task SameAsync<T>(string what, IReadOnlyList<T> expected, Func<Task<IEnumerable<T>>> find, CancellationToken ct)
+    {
+        for (var began = TimeProvider.System.GetTimestamp(); ; await Task.Delay(Pause, ct))
+        {
+            T[] found = [.. await find()], missing = [.. expected.Except(found)];
+            if (missing.Length == 0 && found.Length == expected.Count)
+            {
+                await output.WriteLineAsync($"{found.Length,8} {what}");
+                return;
+            }
+
+            if (TimeProvider.System.GetElapsedTime(began) > Patience)
+            {
+                throw new ShopException($"WRONG: {found.Length} {what}, and there should be {expected.Count}. Missing: {string.Join(", ", missing.Take(10))}");
+            }
+        }
+    }
+
+    private async Task<IEnumerable<int>> OrdersInAsync(string topic, CancellationToken ct) => (await ReadAsync<Order>(topic, ct)).Select(record => record.Value.Id).Distinct();
+
+    private async Task<List<ConsumeResult<byte[], T>>> ReadAsync<T>(string topic, CancellationToken ct)
+    {
+        if (await client.Admin.FindTopicAsync(topic, ct) is not { } found)
+        {
+            return [];
+        }
+
+        var committed = OffsetSpec.Latest with { IsolationLevel = IsolationLevel.ReadCommitted };
+        var ends = await client.Admin.OffsetsAsync([.. found.Partitions.Select(partition => new TopicPartition(topic, partition.Number))], committed, ct: ct);
+        await using var consumer = client.CreateConsumer<byte[], T>(new() { IsolationLevel = IsolationLevel.ReadCommitted, ValueDeserializer = Deserializers.Json<T>() });
+        consumer.Assign(ends.Select(end => new TopicPartitionStart(end.Key, Start.Earliest) { End = end.Value.Offset }));
+        return await consumer.ToListAsync(ct);
+    }
+
+    private async Task<IEnumerable<int>> FindAsync(string condition, CancellationToken ct)
+    {
+        try
+        {
+            return await database.AskAsync($"SELECT array_agg(id::int) FROM search WHERE {condition}", [], ct) as int[] ?? [];
+        }
+        catch (PostgresException refused) when (refused.SqlState == PostgresErrorCodes.UndefinedTable)
+        {
+            return [];
+        }
+    }
+
+    private async Task<IEnumerable<int>> LakeAsync(string topic, string column, CancellationToken ct)
+    {
+        List<int> ids = [];
+        var folder = Directory.CreateDirectory(Path.Combine(lake, topic));
+        foreach (var file in folder.EnumerateFiles("*.parquet", SearchOption.AllDirectories))
+        {
+            await using var stream = file.OpenRead();
+            ids.AddRange((await ParquetSerializer.DeserializeUntypedAsync(stream, cancellationToken: ct)).Data.Select(row => (int)(long)row[column]));
+        }
+
+        return ids;
+    }
+}

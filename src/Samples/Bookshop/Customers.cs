@@ -1,0 +1,57 @@
+using System.Net.Http.Json;
+using System.Text.Json;
+using ActorBroker.Client;
+
+namespace ActorBroker.Samples.Bookshop;
+
+/// <summary>What comes in. A customer logs in, which the web site tells by HTTP; orders, which is a row in the database and no more; and leaves a metric.</summary>
+internal sealed class Customers(Database database, IReadOnlyList<NodeProcess> nodes, BrokerClient client) : IAsyncDisposable
+{
+    private const int PostsMax = 20;
+    private static readonly string[] Titles = ["The Log of the Sea", "Actors in Winter", "A Quorum of Crows", "The Last Offset", "Letters to the Sea"];
+    private static readonly string[] Countries = ["Iceland", "Chile", "Kenya"];
+
+    private readonly HttpClient _web = new();
+    private readonly Producer<string, Metric> _metrics = client.CreateProducer<string, Metric>(new() { ValueSerializer = Serializers.Json<Metric>() });
+
+    /// <param name="id">From 1 on.</param>
+    public static Order OrderOf(int id) => new(id, $"visit-{id}", Titles[id % Titles.Length], Countries[id % Countries.Length], 5.99m + (id * 7 % 40));
+
+    /// <summary>Some pay with a card that is not theirs.</summary>
+    public static bool IsThief(Order order) => order.Id % 37 == 0;
+
+    public async Task BuyAsync(Order order, CancellationToken ct)
+    {
+        var began = TimeProvider.System.GetTimestamp();
+        await LogInAsync(order, ct);
+        await database.AskAsync("INSERT INTO orders VALUES ($1, $2, $3, $4, $5)", [order.Id, order.Visit, order.Title, order.Country, order.Total], ct);
+        var took = (int)TimeProvider.System.GetElapsedTime(began).TotalMilliseconds;
+        await _metrics.SendAsync(new(Names.Metrics, order.Visit, new Metric("checkout.ms", order.Id, took)), ct);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _web.Dispose();
+        await _metrics.DisposeAsync();
+    }
+
+    /// <summary>Any node takes it. One whose answer is lost may be stored twice.</summary>
+    private async Task LogInAsync(Order order, CancellationToken ct)
+    {
+        var login = new Login(IsThief(order) ? "Atlantis" : order.Country);
+        for (var post = 1; ; post++)
+        {
+            try
+            {
+                var address = new Uri(nodes[(order.Id + post) % nodes.Count].Http, $"topics/{Names.Logins}?key={order.Visit}");
+                using var answer = await _web.PostAsJsonAsync(address, login, JsonSerializerOptions.Default, ct);
+                answer.EnsureSuccessStatusCode();
+                return;
+            }
+            catch (HttpRequestException) when (post < PostsMax)
+            {
+                // That node is dead, or starts: the next one.
+            }
+        }
+    }
+}

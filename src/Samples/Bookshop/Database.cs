@@ -1,0 +1,68 @@
+using System.Diagnostics;
+using Npgsql;
+
+namespace ActorBroker.Samples.Bookshop;
+
+/// <summary>A PostgreSQL server of the shop's own, which ends with it.</summary>
+internal sealed class Database(int port) : IAsyncDisposable
+{
+    private const string Debian = "/usr/lib/postgresql";
+
+    /// <summary>Not below the shop's folder: the server may be another user.</summary>
+    private readonly string _folder = Path.Combine(Path.GetTempPath(), $"bookshop-postgres-{Path.GetRandomFileName()}");
+
+    /// <summary>The folder with the server's programs; null: there is none.</summary>
+    public static string? Programs => (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
+        .Concat(Directory.Exists(Debian) ? Directory.GetDirectories(Debian, "bin", SearchOption.AllDirectories) : [])
+        .FirstOrDefault(folder => File.Exists(Path.Combine(folder, "initdb")));
+
+    public string Address { get; } = $"Host=127.0.0.1;Port={port};Database=postgres;Username=postgres;GSS Encryption Mode=Disable";
+
+    public async Task StartAsync(CancellationToken ct)
+    {
+        await RunAsync("initdb", "--no-sync", "--auth=trust", "--username=postgres", "--encoding=UTF8", "--locale=C");
+        await RunAsync("pg_ctl", "start", "--log", Path.Combine(_folder, "log"), "-o", $"-p {port} -h 127.0.0.1 -c wal_level=logical -c unix_socket_directories=");
+        await AskAsync("CREATE TABLE orders (id int PRIMARY KEY, visit text, title text, country text, total numeric)", [], ct);
+    }
+
+    /// <returns>The first value of the statement's answer, if it has one.</returns>
+    public async Task<object?> AskAsync(string sql, object[] values, CancellationToken ct)
+    {
+        await using var connection = new NpgsqlConnection(Address);
+        await connection.OpenAsync(ct);
+        await using var command = new NpgsqlCommand(sql, connection);
+        foreach (var value in values)
+        {
+            command.Parameters.AddWithValue(value);
+        }
+
+        return await command.ExecuteScalarAsync(ct);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (File.Exists(Path.Combine(_folder, "postmaster.pid")))
+        {
+            await RunAsync("pg_ctl", "stop", "--mode", "immediate");
+        }
+
+        if (Directory.Exists(_folder))
+        {
+            Directory.Delete(_folder, recursive: true);
+        }
+    }
+
+    private async Task RunAsync(string program, params string[] arguments)
+    {
+        var programs = Programs ?? throw new ShopException("The shop needs PostgreSQL 14 or later, with initdb on the PATH: apt-get install postgresql, or brew install postgresql.");
+        string[] unprivileged = Environment.IsPrivilegedProcess ? ["setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups"] : [];    // the server refuses to be root
+        string[] command = [.. unprivileged, Path.Combine(programs, program), "--pgdata", _folder, .. arguments];
+        using var process = Process.Start(new ProcessStartInfo(command[0], command[1..]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+        var said = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
+        await process.WaitForExitAsync();
+        if (process.ExitCode != 0)
+        {
+            throw new ShopException($"PostgreSQL's {program} has failed; is port {port} free? {string.Concat(said)}");
+        }
+    }
+}

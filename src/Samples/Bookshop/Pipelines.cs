@@ -1,0 +1,36 @@
+using ActorBroker.Client.Connectors;
+using ActorBroker.Streams;
+
+namespace ActorBroker.Samples.Bookshop;
+
+/// <summary>What is made of the shop's events: connectors, which run in the nodes, and topologies, which run in the shop.</summary>
+internal static class Pipelines
+{
+    public static IEnumerable<ConnectorDescription> Connectors(string database) =>
+    [
+        new("shop", "postgres", new Dictionary<string, string> { ["from"] = database, ["tables"] = "public.orders", ["format"] = "after" }),
+        new("search", "sql", new Dictionary<string, string> { ["topics"] = Names.Orders, ["to"] = database, ["route"] = "search", ["search"] = "title" }),
+        new("lake", "lake", new Dictionary<string, string> { ["topics"] = $"{Names.Orders},{Names.Metrics}", ["to"] = "lake", ["interval"] = "2s" }),
+    ];
+
+    public static Topology SalesPerMinute() => new Topology("sales-per-minute").Stream<string, Order>(Names.Orders)
+        .KeyBy(order => order.Value.Country, "by-country")
+        .Window(Tumbling.Of(TimeSpan.FromMinutes(1)).Grace(TimeSpan.FromMinutes(5)))
+        .Aggregate("sums", 0m, (sum, order) => sum + order.Total, Emit.OnUpdate)
+        .Select(sum => new Sales(sum.Key.Key, sum.Key.Start, sum.Value))
+        .To(Names.Sales)
+        .ExactlyOnce();
+
+    public static Topology FraudAlarm()
+    {
+        var topology = new Topology("fraud-alarm");
+        var logins = topology.Stream<string, Login>(Names.Logins);
+        return topology.Stream<string, Order>(Names.Orders)
+            .KeyBy(order => order.Value.Visit, "by-visit")
+            .Join("orders-and-logins", logins, Within.Of(TimeSpan.FromMinutes(10)), (order, login) => (Order: order, Login: login))
+            .Where(both => both.Value.Order.Country != both.Value.Login.Country)
+            .Select(both => new Alarm(both.Value.Order.Id, $"paid from {both.Value.Order.Country}, logged in from {both.Value.Login.Country}"))
+            .To(Names.Alarms)
+            .ExactlyOnce();
+    }
+}

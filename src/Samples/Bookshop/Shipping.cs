@@ -1,0 +1,38 @@
+using ActorBroker.Client;
+
+namespace ActorBroker.Samples.Bookshop;
+
+/// <summary>A service that makes a parcel of each order. What fails comes again later, while the others go on; what fails three times is a dead letter.</summary>
+internal static class Shipping
+{
+    /// <summary>No attempt helps.</summary>
+    public static bool HasNoAddress(Order order) => order.Id % 50 == 0;
+
+    public static async Task RunAsync(BrokerClient client, CancellationToken end)
+    {
+        await using var parcels = client.CreateProducer<string, Order>(new() { ValueSerializer = Serializers.Json<Order>() });
+        await using var orders = client.CreateConsumer<string, Order>(new()
+        {
+            GroupId = Names.Shipping,
+            Retry = RetrySettings.After("1s,2s"),
+            IsolationLevel = IsolationLevel.ReadCommitted,
+            ValueDeserializer = Deserializers.Json<Order>(),
+        });
+        orders.Subscribe(Names.Orders);
+        await foreach (var order in orders.WithCancellation(end))
+        {
+            if (HasNoAddress(order.Value))
+            {
+                order.Nack("the carrier knows no such address");
+            }
+            else if (order.Value.Id % 10 == 0 && order.Topic == Names.Orders)
+            {
+                order.Nack("the carrier is busy");
+            }
+            else
+            {
+                await parcels.SendAsync(new(Names.Parcels, order.Key, order.Value), end);
+            }
+        }
+    }
+}

@@ -1,0 +1,134 @@
+using ActorBroker.Client;
+using ActorBroker.Client.Connectors;
+using ActorBroker.Streams;
+using Akka.Actor;
+
+namespace ActorBroker.Samples.Bookshop;
+
+/// <summary>The whole of it on one machine: a database, three nodes, and the shop's own services. All of its data goes when it is disposed of.</summary>
+public sealed class Shop : IAsyncDisposable
+{
+    /// <summary>Three for each node, and one for the database.</summary>
+    public const int PortCount = 10;
+
+    private const int Partitions = 3;
+
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("bookshop-");
+    private readonly CancellationTokenSource _end = new();
+    private readonly List<Task> _services = [];
+    private readonly List<Order> _sold = [];
+    private readonly TextWriter _output;
+    private readonly Database _database;
+    private readonly NodeProcess[] _nodes;
+    private readonly ActorSystem _system;
+
+    private Shop(int[] ports, TextWriter output)
+    {
+        _output = output;
+        _database = new Database(ports[^1]);
+        _nodes = [.. Enumerable.Range(0, 3).Select(i => new NodeProcess(i + 1, _folder.FullName, kafkaPort: ports[3 + i], httpPort: ports[i], akkaPort: ports[6 + i]))];
+        _system = ActorSystem.Create("bookshop", $$"""
+            akka { loglevel = ERROR, coordinated-shutdown.run-by-clr-shutdown-hook = off }
+            actorbroker.client.contact-points = [{{string.Join(", ", _nodes.Select(node => $"\"{node.Kafka}\""))}}]
+            """);
+    }
+
+    /// <summary>Whether PostgreSQL is installed: no shop opens without it.</summary>
+    public static bool HasDatabaseServer => Database.Programs is not null;
+
+    /// <summary>Of a node that is not killed.</summary>
+    public Uri ConsoleAddress => new(_nodes[0].Http, "console/");
+
+    private BrokerClient Client => BrokerClient.Get(_system);
+
+    /// <param name="ports"><see cref="PortCount"/> that are free.</param>
+    /// <param name="output">Is told what happens.</param>
+    /// <exception cref="ShopException">The database or a node cannot start.</exception>
+    public static async Task<Shop> OpenAsync(int[] ports, TextWriter output, CancellationToken ct)
+    {
+        var shop = new Shop(ports, output);
+        try
+        {
+            await shop.StartAsync(ct);
+            return shop;
+        }
+        catch
+        {
+            await shop.DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <summary>Has customers come. After a third of them a node is killed; it is started again after the last one.</summary>
+    /// <param name="pause">Between two of them.</param>
+    public async Task SellAsync(int orders, TimeSpan pause, CancellationToken ct)
+    {
+        await using var customers = new Customers(_database, _nodes, Client);
+        var victim = _nodes[1];
+        for (var i = 0; i < orders; i++)
+        {
+            if (i == orders / 3)
+            {
+                victim.Kill();
+                await _output.WriteLineAsync($"{i} orders so far. Node {victim.Id} is killed, and the shop goes on.");
+            }
+
+            _sold.Add(Customers.OrderOf(_sold.Count + 1));
+            await customers.BuyAsync(_sold[^1], ct);
+            await Task.Delay(pause, ct);
+        }
+
+        await victim.StartAsync(_nodes, ct);
+        await _output.WriteLineAsync($"{orders} orders for {_sold.Sum(order => order.Total)} in all. Node {victim.Id} is back.");
+    }
+
+    /// <summary>Waits until all that follows from the orders is there, and tells its numbers.</summary>
+    /// <exception cref="ShopException">One of them is wrong.</exception>
+    public async Task AuditAsync(CancellationToken ct)
+    {
+        var audit = new Audit(_sold, Client, _database, Path.Combine(_folder.FullName, "connect", "lake"), _output).RunAsync(ct);
+        await await Task.WhenAny([audit, .. _services]);    // a service ends only by a failure
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _end.CancelAsync();
+        await _system.Terminate();
+        await Task.WhenAll(_services).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);    // what has failed before, the audit has told
+        Array.ForEach(_nodes, node => node.Dispose());
+        await _database.DisposeAsync();
+        _folder.Delete(recursive: true);
+        _end.Dispose();
+    }
+
+    private async Task StartAsync(CancellationToken ct)
+    {
+        await _database.StartAsync(ct);
+        await foreach (var start in Task.WhenEach([.. _nodes.Select(node => node.StartAsync(_nodes, ct))]))
+        {
+            await start;    // the others would wait for one that has failed
+        }
+
+        // Whoever is killed, the other two must be able to go on.
+        while ((await Client.Admin.DescribeQuorumAsync(ct: ct)).Members.Count(member => member.IsVoter) < _nodes.Length)
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(100), ct);
+        }
+
+        foreach (var topic in (string[])[Names.Orders, Names.Logins, Names.Metrics, Names.Sales, Names.Alarms, Names.Parcels])
+        {
+            await Client.Admin.EnsureTopicAsync(new NewTopic(topic, Partitions, ReplicationFactor: 3), ct);
+        }
+
+        var catalog = new ConnectorCatalog(Client);
+        foreach (var connector in Pipelines.Connectors(_database.Address))
+        {
+            await catalog.PutAsync(connector, ct);
+        }
+
+        _services.Add(Pipelines.SalesPerMinute().RunAsync(_system, ct: _end.Token));
+        _services.Add(Pipelines.FraudAlarm().RunAsync(_system, ct: _end.Token));
+        _services.Add(Shipping.RunAsync(Client, _end.Token));
+        await _output.WriteLineAsync($"The shop is open. Watch it at {ConsoleAddress} or with: actorbroker top -b {_nodes[0].Kafka}");
+    }
+}
