@@ -81,10 +81,10 @@ internal static class Completer
 
     private static async Task<IEnumerable<string>> NamesAsync(string? kind, BrokerAdmin admin, CancellationToken ct) => kind switch
     {
-        "TOPIC" or "TOPIC[-PARTITION]" => (await admin.ListTopicsAsync(timeout: Patience, ct: ct)).Select(topic => topic.Name),
+        "TOPIC" or "topic" or "TOPIC[-PARTITION]" => (await admin.ListTopicsAsync(timeout: Patience, ct: ct)).Select(topic => topic.Name),
         DeadLetterOptions.NameHelp => (await admin.ListTopicsAsync(timeout: Patience, ct: ct)).Select(topic => topic.Name).Where(DeadLetterAdmin.IsDeadLetterTopic),
-        "GROUP" => (await admin.ListGroupsAsync(Patience, ct)).Select(group => group.GroupId),
-        "NODE" or "NODE[,NODE]" => (await admin.DescribeClusterAsync(Patience, ct)).Nodes.Select(node => $"{node.Id}"),
+        "GROUP" or "group" => (await admin.ListGroupsAsync(Patience, ct)).Select(group => group.GroupId),
+        "NODE" or "node" or "NODE[,NODE]" => (await admin.DescribeClusterAsync(Patience, ct)).Nodes.Select(node => $"{node.Id}"),
         _ => [],
     };
 }

@@ -60,6 +60,7 @@ public sealed class TerminalTests(BrokerFixture broker) : IClassFixture<BrokerFi
     [InlineData("consume completed :--fo", "--follow --format")]
     [InlineData("produce completed --acks :", "0 1 all")]
     [InlineData("dead-letters show :", "failing.dead-letters")]
+    [InlineData("why group :compl", "completers")]
     [InlineData("cluster drain :", "1")]
     [InlineData("completion :f", "fish")]
     [InlineData("backup :", "")]
