@@ -19,16 +19,11 @@ internal sealed record ClusterLoad(
 {
     private const int GroupsAtOnce = 16;
 
-    /// <summary>For one node: who looks may do so because a node does not answer.</summary>
-    private static readonly TimeSpan NodePatience = TimeSpan.FromSeconds(5);
-
     /// <summary>Records that a group has not come to; null: the partition's end is not known.</summary>
     public long? LagOf(PositionFigures position) => Ends.TryGetValue(position.Partition, out var end) ? Math.Max(0, end - position.Offset) : null;
 
     /// <summary>Partitions whose leader can be asked.</summary>
     public HashSet<TopicPartition> Reachable() => Reachable(State, Silent);
-
-    public static TimeSpan PatienceOf(BrokerAdmin admin) => admin.Options.RequestTimeout < NodePatience ? admin.Options.RequestTimeout : NodePatience;
 
     public static async Task<ClusterLoad> ReadAsync(BrokerAdmin admin, CancellationToken ct)
     {
@@ -54,6 +49,9 @@ internal sealed record ClusterLoad(
 
         return new ClusterLoad(state, figures, silent, ends, positions, groups, timestamp);
     }
+
+    /// <summary>For one node, 5 s as a rule: who looks may do so because a node does not answer.</summary>
+    private static TimeSpan PatienceOf(BrokerAdmin admin) => TimeSpan.FromSeconds(Math.Max(1, admin.Options.RequestTimeout.TotalSeconds / 6));
 
     private static HashSet<TopicPartition> Reachable(ClusterState state, IReadOnlyDictionary<NodeId, string> silent) =>
     [

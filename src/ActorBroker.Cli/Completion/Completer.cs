@@ -15,9 +15,6 @@ internal static class Completer
 {
     public const string Name = "__complete";
 
-    /// <summary>A person waits at a prompt that does not react.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
-
     public static async Task RunAsync(RootCommand root, IReadOnlyList<string> args, CliIo io, CancellationToken ct)
     {
         if (args is not [.., [':', .. var beginning]]) throw new UsageException($"{Name} is for the scripts of `actorbroker completion`");
@@ -63,7 +60,8 @@ internal static class Completer
         try
         {
             using var context = new CommandContext(root.Parse(ClusterWords(words)), io, ct);
-            return (await NamesAsync(kind, context.Admin, ct)).Select(name => (name, (string?)null));
+            var patience = context.Admin.Options.RequestTimeout / 10;    // a person waits at a prompt that does not react
+            return (await NamesAsync(kind, context.Admin, patience, ct)).Select(name => (name, (string?)null));
         }
         catch (Exception unknown) when (unknown is BrokerException or CliException or InvalidOperationException)
         {
@@ -74,17 +72,17 @@ internal static class Completer
     /// <summary>Those that say which cluster is meant: the others may be incomplete.</summary>
     private static string[] ClusterWords(string[] words)
     {
-        Option[] options = [SharedOptions.Bootstrap, SharedOptions.ClientConfig];
+        Option[] options = [SharedOptions.Bootstrap, SharedOptions.ClientConfig, SharedOptions.Timeout];
         var names = options.SelectMany(option => option.Aliases.Append(option.Name)).ToHashSet();
         return [.. words.Where((word, at) => names.Contains(word.Split('=')[0]) || (at > 0 && names.Contains(words[at - 1])))];
     }
 
-    private static async Task<IEnumerable<string>> NamesAsync(string? kind, BrokerAdmin admin, CancellationToken ct) => kind switch
+    private static async Task<IEnumerable<string>> NamesAsync(string? kind, BrokerAdmin admin, TimeSpan patience, CancellationToken ct) => kind switch
     {
-        "TOPIC" or "topic" or "TOPIC[-PARTITION]" => (await admin.ListTopicsAsync(timeout: Patience, ct: ct)).Select(topic => topic.Name),
-        DeadLetterOptions.NameHelp => (await admin.ListTopicsAsync(timeout: Patience, ct: ct)).Select(topic => topic.Name).Where(DeadLetterAdmin.IsDeadLetterTopic),
-        "GROUP" or "group" => (await admin.ListGroupsAsync(Patience, ct)).Select(group => group.GroupId),
-        "NODE" or "node" or "NODE[,NODE]" => (await admin.DescribeClusterAsync(Patience, ct)).Nodes.Select(node => $"{node.Id}"),
+        "TOPIC" or "topic" or "TOPIC[-PARTITION]" => (await admin.ListTopicsAsync(timeout: patience, ct: ct)).Select(topic => topic.Name),
+        DeadLetterOptions.NameHelp => (await admin.ListTopicsAsync(timeout: patience, ct: ct)).Select(topic => topic.Name).Where(DeadLetterAdmin.IsDeadLetterTopic),
+        "GROUP" or "group" => (await admin.ListGroupsAsync(patience, ct)).Select(group => group.GroupId),
+        "NODE" or "node" or "NODE[,NODE]" => (await admin.DescribeClusterAsync(patience, ct)).Nodes.Select(node => $"{node.Id}"),
         _ => [],
     };
 }

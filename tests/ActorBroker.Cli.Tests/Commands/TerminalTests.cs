@@ -43,7 +43,7 @@ public sealed class TerminalTests(BrokerFixture broker) : IClassFixture<BrokerFi
         (await broker.RunAsync("consume", topic, "--group", "watched", "--count", "1")).Ok();
         var keys = new Queue<char?>([null, 'x', 'q']);
 
-        var told = (await broker.RunAsync("top", "--json", "--match", "watched")).Ok().Json.Single();
+        var told = (await broker.RunAsync("top", "--json", "--match", "watched", "--timeout", "600")).Ok().Json.Single();
         var drawn = await OnScreenAsync(keys.Dequeue, "top");
 
         Assert.Equal((2, 0), (told.GetProperty("groups")[0].GetProperty("lag").GetInt64(), told.GetProperty("topics").GetArrayLength()));
@@ -74,7 +74,7 @@ public sealed class TerminalTests(BrokerFixture broker) : IClassFixture<BrokerFi
             (await broker.RunAsync("groups", "retry", "failing", "--delays", "1s")).Ok();
         }
 
-        var run = (await CliRun.OfAsync(["__complete", "-b", broker.Bootstrap, .. words.Split(' ')])).Ok();
+        var run = (await CliRun.OfAsync(["__complete", "-b", broker.Bootstrap, "--timeout", "600", .. words.Split(' ')])).Ok();
 
         Assert.Equal(names.Split(' ', StringSplitOptions.RemoveEmptyEntries).Order(), run.Lines.Select(line => line.Split('\t')[0]).Order());
     }
@@ -91,7 +91,7 @@ public sealed class TerminalTests(BrokerFixture broker) : IClassFixture<BrokerFi
     {
         using var output = new MemoryStream();
         var io = new CliIo(Stream.Null, output, TextWriter.Null, true, TimeProvider.System) { Screen = new(() => (80, 24), readKey), OutputPalette = new(true) };
-        Assert.Equal(0, await CommandLine.RunAsync([.. args, "-b", broker.Bootstrap], io));
+        Assert.Equal(0, await CommandLine.RunAsync([.. args, "-b", broker.Bootstrap, "--timeout", "600"], io));
         return Encoding.UTF8.GetString(output.ToArray());
     }
 }

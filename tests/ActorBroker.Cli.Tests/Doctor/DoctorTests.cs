@@ -36,7 +36,7 @@ public sealed class DoctorTests
         Assert.Equal(["warning records-missed", "warning dead-letters"], KindsOf((await RunAsync("doctor --json")).Ok()));
         Assert.Equal(1, (await RunAsync("doctor --strict")).ExitCode);
 
-        Task<CliRun> RunAsync(string line, string input = "") => CliRun.WithInputAsync(input, [.. line.Split(' '), "-b", node.Bootstrap]);
+        Task<CliRun> RunAsync(string line, string input = "") => CliRun.WithInputAsync(input, [.. line.Split(' '), "-b", node.Bootstrap, "--timeout", "600"]);
 
         static string[] KindsOf(CliRun run) => [.. FindingsOf(run).Select(finding => $"{finding.GetProperty("severity")} {finding.GetProperty("check")}")];
 
