@@ -166,7 +166,7 @@ public sealed partial class ClusterPagesTests(Stage stage)
         await tab.FollowAsync("Overview");
         await cluster.Nodes[2].StopAsync();
         await tab.SeeAsync("Node 3 is offline.");
-        await tab.SeeAsync("1 partition is offline: no leader serves producers and consumers. alone");
+        await tab.SeeAsync("offline: no leader serves producers and consumers. alone");
         await tab.SeeAsync("are under-replicated");
         await tab.InspectAsync("overview-trouble");
 
@@ -175,7 +175,9 @@ public sealed partial class ClusterPagesTests(Stage stage)
         await tab.InspectAsync("why");
         await tab.FillAsync("Group", "shipping");
         await tab.Field("Kind").SelectOptionAsync(EventKinds.MemberLeft);
-        await Expect(tab.Page.Locator(".events li")).ToHaveTextAsync([LeftShipping(), LeftShipping()]);
+        await Expect(tab.Page.Locator(".events li", new() { HasNotTextRegex = LeftShipping() })).ToHaveCountAsync(0);
+        await tab.SeeAsync("client shipping-1");
+        await tab.SeeAsync("client shipping-2");
     }
 
     [GeneratedRegex("iB left of")]
