@@ -20,4 +20,9 @@ internal static class RetryPartner
             : defaults.With(image.TopicDefaults).With(partner.Configs).IsCompacted ? $"its partner {name} is compacted, and would lose dead letters: set its cleanup.policy to delete."
             : null;
     }
+
+    /// <summary>The retry topic whose dead letters a topic takes; null: there is none.</summary>
+    public static string? RetryTopicOf(string topic, ClusterImage image) =>
+        topic.EndsWith(RetryTopics.DeadLettersSuffix, StringComparison.Ordinal)
+        && image.Topic(RetryTopics.RetryOf(topic[..^RetryTopics.DeadLettersSuffix.Length])) is { } retry && retry.Configs.ContainsKey(DeliverySettingNames.RetryDelays) ? retry.Name : null;
 }

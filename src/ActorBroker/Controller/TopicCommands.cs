@@ -73,6 +73,11 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
             if (isCommitted)
             {
                 leadership.Log.Info("Topic {0} deleted, id {1}", topic.Name, topic.Id);
+                if (RetryPartner.RetryTopicOf(topic.Name, Tip) is { } retry)
+                {
+                    leadership.Log.Warning("Topic {0} takes no records until its partner {1} is created again", retry, topic.Name);
+                }
+
                 leadership.Reply(sender, new TopicGone(command.Id, topic.Name, topic.Id));
             }
             else
@@ -177,6 +182,8 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
     /// <summary>What is wrong with delays and retries in this topic; null when nothing is. A retry topic that has lost its partner can still be changed.</summary>
     private string? WrongDelivery(string name, ImmutableDictionary<string, string> before, ImmutableDictionary<string, string> configs) =>
         name.Length == 0 || TopicNames.IsInternal(name) ? DeliverySettings.WhyNotForAll(configs)
+        : RetryPartner.RetryTopicOf(name, Tip) is { } retry && Settings.Defaults.With(Tip.TopicDefaults).With(configs).IsCompacted
+            ? $"it takes the dead letters of {retry}, and would lose some if it were compacted: cleanup.policy stays delete."
         : !configs.ContainsKey(DeliverySettingNames.RetryDelays) || before.ContainsKey(DeliverySettingNames.RetryDelays) ? null
         : RetryPartner.WhyNot(name, Tip, Settings.Defaults);
 

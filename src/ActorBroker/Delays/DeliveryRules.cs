@@ -80,10 +80,14 @@ internal sealed class DeliveryRules
         var isDuration = TryParse(wishes.After, DeliveryTimes.TryParseDuration, out afterMs);
         return !isTime ? $"has {DeliveryHeaders.At}={Shown(wishes.At)}: it must be milliseconds since 1970, or a time with its zone, as in 2026-12-24T18:00:00Z"
             : !isDuration ? $"has {DeliveryHeaders.After}={Shown(wishes.After)}: it must be milliseconds, or a whole number with ms, s, m, h or d, as in 30s"
+            : LooksLikeSeconds(atMs) && !LooksLikeSeconds(_nowMs) ? $"has {DeliveryHeaders.At}={Shown(wishes.At)}, which is in 1970: it must be milliseconds, and not seconds"
             : afterMs > _settings.DelayMaxMs ? TooLong(DeliveryHeaders.After, wishes.After)
             : atMs - _nowMs > _settings.DelayMaxMs ? TooLong(DeliveryHeaders.At, wishes.At)
             : null;
     }
+
+    /// <summary>As seconds it is between the years 2001 and 2286.</summary>
+    private static bool LooksLikeSeconds(long ms) => ms is >= 1_000_000_000 and < 10_000_000_000;
 
     private string TooLong(string name, NullableBytes value) =>
         $"has {name}={Shown(value)}, and may wait {DeliveryTimes.Format(_settings.DelayMaxMs)} at most ({DeliverySettingNames.DelayMax}); the broker's clock says {_nowMs}";

@@ -188,6 +188,7 @@ public sealed class DelayTests(DeliveryNode at)
     [InlineData("v deliver-after=8d", "may wait 7d at most")]
     [InlineData("v deliver-at=2099-01-01T00:00:00Z", "may wait 7d at most")]
     [InlineData("v deliver-at=2030-01-01T00:00:00", "a time with its zone")]
+    [InlineData("v deliver-at=1798200000", "and not seconds")]
     [InlineData("v deliver-cancel", "and no key")]
     public async Task A_delay_that_is_absurd_is_refused_with_its_batch_and_the_reason(string record, string reason)
     {

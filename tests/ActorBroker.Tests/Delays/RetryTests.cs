@@ -54,6 +54,8 @@ public sealed class RetryTests(DeliveryNode at)
     public async Task Without_its_partner_a_retry_topic_takes_nothing_and_a_topic_of_such_a_name_without_settings_is_as_any()
     {
         await CreateAsync("widow", ("retry.delays", "1s"));
+        var compact = new IncrementalAlterConfigsRequest { Resources = [new() { ResourceType = 2, ResourceName = "widow.dead-letters", Configs = [new() { Name = "cleanup.policy", Value = "compact" }] }] };
+        Assert.Contains("dead letters of widow.retry", (await at.Client.AskAsync<IncrementalAlterConfigsResponse>(compact, 1)).Responses[0].ErrorMessage, StringComparison.Ordinal);
         await at.Client.AskAsync<DeleteTopicsResponse>(new DeleteTopicsRequest { TopicNames = ["widow.dead-letters"], TimeoutMs = 10_000 }, 5);
         await RefusedAsync("widow.retry", "v", "its partner widow.dead-letters does not exist");
 
