@@ -14,7 +14,8 @@ internal sealed class DataFolder : IDisposable
     private const string FormatKey = "format=";
 
     /// <summary>Rises with each version that stores what the ones before it cannot read. That one reads all lower formats; a folder of before there were versions has no number.</summary>
-    private const int Format = 1;
+    /// <remarks>2: logs may hold records that wait.</remarks>
+    private const int Format = 2;
 
     private readonly FileStream _lock;
     private readonly bool _deleteAtEnd;
