@@ -74,7 +74,6 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
     private readonly IActorRef _kafka;
     private readonly LostLeaderships _leaderships;
     private readonly IActorRef? _audit;
-    private readonly ClientSecurity _security;
     private readonly EventTrail? _events;
     private IActorRef? _ownDoor;
     private IActorRef? _eventWriter;
@@ -114,12 +113,12 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         var space = settings.Space;
         Context.ActorOf(Props.Create(() => new DiskWatchActor(disk, space, events)).WithDispatcher("broker.io-dispatcher"), "disk-watch");
         _audit = settings.Security.IsAudited ? StartAudit(storage, settings.Security.AuditTopic) : null;
-        _security = _audit is null ? world.Security : world.Security with { Audit = new AuditTrail(_audit, settings.NodeId.Value, storage.Clock) };
+        var security = _audit is null ? world.Security : world.Security with { Audit = new AuditTrail(_audit, settings.NodeId.Value, storage.Clock) };
         var services = new NodeServices(
             self, metadata, served, partitions, _groups, settings.Kafka, defaults, settings.AutoCreateTopics, storage,
             new PeerServices(identity, _controller, new ReplicaDoor(image, directory, watch)))
         {
-            Security = _security,
+            Security = security,
             Transactions = _transactions,
             BuiltInDefaults = settings.BuiltInTopicDefaults,
             DefaultReplicas = settings.DefaultReplicas,

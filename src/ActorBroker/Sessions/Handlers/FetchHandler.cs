@@ -177,7 +177,6 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
             if (error == ErrorCode.None && !MayRead(topic))
             {
                 error = ErrorCode.TopicAuthorizationFailed;
-                request.TellRefusal($"{request.Login.Rights.User} is not allowed to read topic {topic}");
             }
 
             // Never null records: some clients take null for a broken answer.
