@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Tests.Support;
@@ -37,17 +38,9 @@ internal static class AtLeader
     private static async Task AskAsync(Cluster cluster, string topic, int partition, Func<KafkaClient, Task<ErrorCode>> ask)
     {
         var leader = new LeaderConnection(cluster, topic, partition);
-        var isDone = false;
-        try
-        {
-            await Eventually.GetAsync(TryAsync, _ => isDone, Cluster.Patience, $"the leader of {topic}-{partition}", "answered");
-        }
-        finally
-        {
-            await leader.CloseAsync();
-        }
-
-        async Task<string> TryAsync()
+        using var pause = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
+        var (isDone, began) = (false, Stopwatch.GetTimestamp());
+        do
         {
             await leader.TryAsync(async client =>
             {
@@ -55,7 +48,10 @@ internal static class AtLeader
                 isDone = error == ErrorCode.None;
                 return error;
             });
-            return leader.Failures;
         }
+        while (!isDone && Stopwatch.GetElapsedTime(began) < Cluster.Patience && await pause.WaitForNextTickAsync());
+
+        await leader.CloseAsync();
+        Assert.True(isDone, $"no leader of {topic}-{partition} has answered: {leader.Failures}");
     }
 }
