@@ -1,6 +1,5 @@
 using ActorBroker.Client;
 using ActorBroker.Client.Connectors;
-using ActorBroker.Streams;
 using Akka.Actor;
 
 namespace ActorBroker.Samples.Bookshop;
