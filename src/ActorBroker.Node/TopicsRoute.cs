@@ -1,4 +1,5 @@
 using ActorBroker.Client;
+using ActorBroker.Cluster;
 using ActorBroker.Messages;
 using ActorBroker.Security.Access;
 using ActorBroker.Sessions.Rights;
@@ -44,6 +45,7 @@ internal sealed class TopicsRoute(BrokerNode node, BrokerClient client)
             throw new HttpRefusal(StatusCodes.Status403Forbidden, $"Topic {topic} is the cluster's own, and takes no records by HTTP. Use another one.");
         }
 
+        if (RetryPartner.Of(topic, node.Metadata.Current) is { } letters) caller.Demand(Action, new Need(AccessOperation.Write, ResourceKind.Topic, letters));
         if (node.Metadata.Current.Topic(topic) is { } known) return known.Partitions.Length;
         if (!node.Settings.AutoCreateTopics) throw new HttpRefusal(StatusCodes.Status404NotFound, $"There is no topic {topic}. Create it: actorbroker topics create {topic}");
         caller.Demand(Action, new Need(AccessOperation.Create, ResourceKind.Topic, topic, OrOnCluster: true));

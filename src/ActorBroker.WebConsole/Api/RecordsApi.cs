@@ -4,7 +4,6 @@ using ActorBroker.Client;
 using ActorBroker.Cluster;
 using ActorBroker.Log;
 using ActorBroker.Messages;
-using ActorBroker.Messages.Delivery;
 using ActorBroker.Security.Access;
 using ActorBroker.Sessions.Rights;
 using ActorBroker.Topics;
@@ -134,9 +133,9 @@ internal static class RecordsApi
             throw new Refusal(StatusCodes.Status409Conflict, $"Topic {topic.Name} is the cluster's own, and takes no records from the console.");
         }
 
-        if (RetryTopics.GroupOf(topic.Name) is { } group && call.Image.Topic(RetryTopics.DeadLettersOf(group)) is { } letters)
+        if (RetryPartner.Of(topic.Name, call.Image) is { } letters)
         {
-            call.Demand(new Need(AccessOperation.Write, ResourceKind.Topic, letters.Name));    // there its records may end
+            call.Demand(new Need(AccessOperation.Write, ResourceKind.Topic, letters));
         }
 
         return topic;

@@ -21,6 +21,9 @@ internal static class RetryPartner
             : null;
     }
 
+    /// <summary>Where records that are written to a topic may end, so that its writers need the right for that one, too; null: nowhere else.</summary>
+    public static string? Of(string topic, ClusterImage image) => RetryTopics.GroupOf(topic) is { } group ? image.Topic(RetryTopics.DeadLettersOf(group))?.Name : null;
+
     /// <summary>The retry topic whose dead letters a topic takes; null: there is none.</summary>
     public static string? RetryTopicOf(string topic, ClusterImage image) =>
         topic.EndsWith(RetryTopics.DeadLettersSuffix, StringComparison.Ordinal)

@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using System.Text;
 using ActorBroker.Client;
 using ActorBroker.Client.Connectors;
+using ActorBroker.Messages;
 
 namespace ActorBroker.Connect.Tests.Hosting;
 
@@ -19,6 +20,17 @@ public sealed class HttpInTests(ClosedNode node)
 
         async Task<int> RegisterAsync(string user, int number) => (await node.AskAsync(
             user, $"POST /subjects/shop-large{number}/versions", $$"""{"schemaType":"JSON","schema":"{\"title\":\"{{number}}{{new string('x', 500_000)}}\"}"}""")).Status;
+    }
+
+    [Fact]
+    public async Task A_retry_topic_is_no_way_into_dead_letters_that_the_caller_may_not_write()
+    {
+        var admin = node.Administrator.Admin;
+        await admin.CreateTopicAsync(new NewTopic("billing.dead-letters"));
+        await admin.CreateTopicAsync(new NewTopic("billing.retry", Configs: new Dictionary<string, string> { ["retry.delays"] = "1s" }));
+        await admin.AddAccessAsync([new(ResourceKind.Topic, "billing.retry", false, "User:shop", "*", AccessOperation.Write, true)]);
+
+        Assert.Contains("Write Topic billing.dead-letters", (await node.AskAsync("shop", "POST /topics/billing.retry?header=retry.give-up:1", "x")).Body, StringComparison.Ordinal);
     }
 
     [Fact]
