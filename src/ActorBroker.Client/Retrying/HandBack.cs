@@ -76,7 +76,7 @@ internal sealed class HandBack(BrokerClient client, string groupId, RetrySetting
         var record = new ProducerRecord<byte[]?, byte[]?>(Topic, receipt.Record.Key, receipt.Record.Value)
         {
             Timestamp = receipt.Record.Timestamp,
-            Headers = HeadersOf(receipt, failure),
+            Headers = HeadersOf(receipt, failure.Delay > Retries?.DelayMax ? failure with { Delay = Retries!.DelayMax } : failure),
         };
         return PersistAsync($"{receipt.Origin} is not handed back yet", _ => { }, end => _producer.SendAsync(record, end).WaitAsync(end), ct);
     }

@@ -10,7 +10,7 @@ public static class Nacking
 {
     /// <summary>The record is to come again later; after its last attempt it is a dead letter.</summary>
     /// <param name="reason">For the dead letter: 1,000 characters are kept.</param>
-    /// <param name="after">Instead of the delay that the settings have for this attempt; at most the retry topic's <c>delivery.delay.max.ms</c>.</param>
+    /// <param name="after">Instead of the delay that the settings have for this attempt; one above the retry topic's <c>delivery.delay.max.ms</c> counts as that.</param>
     public static void Nack<TKey, TValue>(this ConsumeResult<TKey, TValue> record, string reason = "", TimeSpan? after = null) =>
         Fail(record, new RecordFailure(reason ?? "", Delay: after));
 

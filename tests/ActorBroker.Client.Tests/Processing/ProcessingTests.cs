@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Threading.Channels;
 using ActorBroker.Client.Tests.Retrying;
 using ActorBroker.Kafka;
+using ActorBroker.Messages;
 using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Client.Tests.Processing;
@@ -88,6 +89,29 @@ public sealed class ProcessingTests(RetryNode node)
         Assert.Equal(["a1/0", "a1/1", "a1/2", "a2/0"], await TakeAsync(seen, 4));
         var letter = Assert.Single(await node.LettersAsync("strict", 1));
         Assert.Equal(("no stock", "strict-0@0", 3), (letter.Reason, letter.Origin, letter.Attempts));
+
+        // The letter has passed through the retry topic unseen, and leaves no lag there.
+        TopicPartition retries = new("strict.retry", 0);
+        await Eventually.TrueAsync(async () => (await node.Client.Admin.GroupOffsetsAsync("strict")).GetValueOrDefault(retries)?.Offset
+            == (await node.Client.Admin.OffsetsAsync([retries], OffsetSpec.Latest))[retries].Offset);
+    }
+
+    [Theory]
+    [InlineData("capped", false)]
+    [InlineData("capped-in-order", true)]
+    public async Task A_delay_above_the_longest_counts_as_the_longest(string name, bool keepsKeyOrder)
+    {
+        await node.WriteAsync(name, ["a1"]);
+        await node.Client.Admin.SetRetriesAsync(name, RetrySettings.After("1ms"));
+        await node.Client.Admin.AlterConfigsAsync($"{name}.retry", new Dictionary<string, string> { ["delivery.delay.max.ms"] = "20" });
+
+        await using var run = Start(Options(name, "1ms") with { KeepsKeyOrder = keepsKeyOrder }, (record, _) =>
+        {
+            record.Nack("later", after: TimeSpan.FromDays(30));
+            return Task.CompletedTask;
+        });
+
+        Assert.Equal(2, Assert.Single(await node.LettersAsync(name, 1)).Attempts);
     }
 
     [Fact]
