@@ -66,7 +66,7 @@ internal static class Questions
 
     /// <summary>The answer; null where there is none, for who shows what can be known.</summary>
     public static async Task<T?> OrNothingAsync<T>(this Task<T> answer)
-        where T : class
+        where T : class?
     {
         try
         {
@@ -74,7 +74,7 @@ internal static class Questions
         }
         catch (BrokerException)
         {
-            return null;
+            return default;
         }
     }
 

@@ -1,5 +1,6 @@
 using ActorBroker.Client;
 using ActorBroker.Messages;
+using ActorBroker.Messages.Delivery;
 
 namespace ActorBroker.Cli.Backup;
 
@@ -55,6 +56,7 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, CliIo i
         var count = await new RestoredPositions(admin, groups).SetAsync(topics, cancellationToken);
         foreach (var topic in topics) topic.State.IsWritten = true;
         Save();    // before the first retention is set: what it deletes would be missed by the next run
+        await RestoredMarks.WriteAsync(admin, topics, cancellationToken);    // behind that: a next run would take them for records of the backup
         return count;
     }
 
@@ -101,8 +103,21 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, CliIo i
             throw new CliException($"the backup of {cut.Entry.Name} has lost its oldest records, or was copied anew, since its restore began: delete topic {cut.State.Name}, and repeat the command");
         }
 
+        RequirePartners(topics, [.. there.Keys, .. topics.Select(topic => topic.State.Name)]);
         if (done.Count > 0) Tell($"restored before, and left as {(done.Count == 1 ? "it is" : "they are")}: {Names(done)}");
         return topics;
+    }
+
+    /// <summary>The cluster would say it only in the end, when a retry topic gets its settings.</summary>
+    private static void RequirePartners(IEnumerable<RestoreTopic> topics, HashSet<string> names)
+    {
+        foreach (var topic in topics.Where(topic => topic.Settings.Own.ContainsKey(DeliverySettingNames.RetryDelays)))
+        {
+            if (RetryTopics.GroupOf(topic.State.Name) is { } group && RetryTopics.DeadLettersOf(group) is var letters && !names.Contains(letters))
+            {
+                throw new CliException($"nothing was written: {topic.State.Name} is a retry topic, and needs {letters}: restore that, too, or create it first");
+            }
+        }
     }
 
     /// <summary>An interrupted backup may have left more than the catalog knows. Nothing is changed in the folder.</summary>

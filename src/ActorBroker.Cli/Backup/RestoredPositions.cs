@@ -34,7 +34,8 @@ internal sealed class RestoredPositions(BrokerAdmin admin, IReadOnlyList<BackedU
             : throw new CliException($"all records are restored, but not the positions of {string.Join(", ", busy)}: the group{(busy.Count == 1 ? " has" : "s have")} members; stop them, and repeat the command, or leave them out with --groups");
     }
 
-    private static async Task<Dictionary<(RestorePart, long), long>> TranslateAsync(IEnumerable<(RestorePart Part, long Offset)> positions, CancellationToken cancellationToken)
+    /// <summary>Where offsets of the old partitions are in the new ones.</summary>
+    public static async Task<Dictionary<(RestorePart, long), long>> TranslateAsync(IEnumerable<(RestorePart Part, long Offset)> positions, CancellationToken cancellationToken)
     {
         var offsets = new Dictionary<(RestorePart, long), long>();
         foreach (var partition in positions.GroupBy(each => each.Part, each => each.Offset))

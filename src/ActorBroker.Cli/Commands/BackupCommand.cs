@@ -1,6 +1,7 @@
 using System.CommandLine;
 using ActorBroker.Cli.Backup;
 using ActorBroker.Client;
+using ActorBroker.Messages.Delivery;
 
 namespace ActorBroker.Cli.Commands;
 
@@ -42,12 +43,14 @@ internal sealed class BackupCommand
     {
         await context.Admin.DescribeClusterAsync(ct: context.Cancellation);    // nothing is made for a cluster that cannot be reached
         using var folder = BackupFolder.Claim(context.Get(_folder), mayBeNew: true);
+        var waiting = await WaitingRecords.CountAsync(context.Admin, context.Cancellation);
         using var admin = context.PatientAdmin();
         var run = new BackupRun(admin, folder, context.Io, admin.Options.RequestTimeout);
         var topics = await run.RunAsync(new NameFilter("--topics", context.Get(_topics)), new NameFilter("--groups", context.Get(_groups)), context.Get(_prune), context.Cancellation)
             .OrSay($"what was copied is in '{folder.Path}', and {GoesOn}");
+        var missing = await WarnOfWaitingAsync(context, topics, waiting);
         context.Report(
-            $"backed up {Words.Count(topics.Count, "topic")}: {run.Progress.Summary} new",
+            $"backed up {Words.Count(topics.Count, "topic")}: {run.Progress.Summary} new{(missing > 0 ? $"; without {Words.Count(missing.Value, "waiting record")}" : "")}",
             new()
             {
                 ["folder"] = folder.Path,
@@ -57,6 +60,26 @@ internal sealed class BackupCommand
                 ["records"] = run.Progress.Records,
                 ["bytes"] = run.Progress.Bytes,
                 ["seconds"] = Math.Round(run.Progress.Elapsed.TotalSeconds, 3),
+                ["waiting"] = missing,
             });
+    }
+
+    /// <returns>How many records of these topics wait; null: it is not known.</returns>
+    private static async Task<long?> WarnOfWaitingAsync(CommandContext context, IReadOnlyList<BackedUpTopic> topics, IReadOnlyDictionary<string, long>? waiting)
+    {
+        foreach (var topic in topics)
+        {
+            if (waiting?.GetValueOrDefault(topic.Name) is > 0 and var count)
+            {
+                await context.Io.WarnAsync($"NOT in the backup: {Words.Count(count, "record")} of {topic.Name} whose time has not come. After a restore "
+                    + "they never come, and groups that have handed them back are past them: back up again when they are due");
+            }
+            else if (waiting is null && topic.Settings.Keys.Any(DeliverySettingNames.MakesWait))
+            {
+                await context.Io.WarnAsync($"records of {topic.Name} whose time has not come are NOT in the backup; how many, only who may describe the cluster is told");
+            }
+        }
+
+        return waiting is null ? null : topics.Sum(topic => waiting.GetValueOrDefault(topic.Name));
     }
 }

@@ -30,7 +30,7 @@ public static class FiguresAdmin
         [.. figures.Positions.Select(each => new PositionFigures(each.GroupId, new TopicPartition(each.Topic, each.PartitionIndex), each.CommittedOffset))]);
 
     private static ReplicaFigures[] ReplicasOf(DescribeClusterResponse.TopicData topic) =>
-        [.. topic.Replicas.Select(each => new ReplicaFigures(each.PartitionIndex, each.IsLeader, each.IsFenced, each.HighWatermark, each.Bytes))];
+        [.. topic.Replicas.Select(each => new ReplicaFigures(each.PartitionIndex, each.IsLeader, each.IsFenced, each.HighWatermark, each.Bytes, each.Waiting))];
 }
 
 /// <summary>One node in numbers.</summary>
@@ -49,7 +49,8 @@ public sealed record TopicFigures(string Name, long RecordsIn, long BytesIn, lon
 /// <param name="IsFenced">It refuses producers, or everybody, after a storage error.</param>
 /// <param name="HighWatermark">Offset before which all can be read, as far as this replica knows; −1: unknown.</param>
 /// <param name="Bytes">Of its segments.</param>
-public readonly record struct ReplicaFigures(int Partition, bool IsLeader, bool IsFenced, long HighWatermark, long Bytes);
+/// <param name="Waiting">Records whose time has not come: delayed ones, and retries.</param>
+public readonly record struct ReplicaFigures(int Partition, bool IsLeader, bool IsFenced, long HighWatermark, long Bytes, long Waiting = 0);
 
 /// <param name="Offset">Of the next record that the group reads.</param>
 public readonly record struct PositionFigures(string GroupId, TopicPartition Partition, long Offset);

@@ -12,6 +12,9 @@ internal sealed class ReplayMarks
 {
     private readonly List<(DeadLetterId First, DeadLetterId Last)> _runs = [];
 
+    /// <summary>In order, without overlap.</summary>
+    public IReadOnlyList<(DeadLetterId First, DeadLetterId Last)> Runs => _runs;
+
     /// <summary>Marks have to last as long as their letters, however long that is; they are tiny.</summary>
     public static NewTopic TopicFor(string letters) => new($"{letters}.replayed", Partitions: 1, Configs: new Dictionary<string, string> { ["retention.ms"] = "-1" });
 

@@ -35,6 +35,7 @@ response DescribeClusterResponse key=60 versions=0-2 flexible=0+
         IsFenced bool 0+
         HighWatermark int64 0+
         Bytes int64 0+
+        Waiting int64 0+ tag=0:0+ default=0
     Positions []PositionData 0+
       GroupId string 0+
       Topic string 0+

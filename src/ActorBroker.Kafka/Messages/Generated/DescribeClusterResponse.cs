@@ -369,6 +369,8 @@ public sealed class DescribeClusterResponse : IResponse
 
         public long Bytes { get; set; }
 
+        public long Waiting { get; set; }
+
         public static ReplicaData Read(ref WireReader reader, short version)
         {
             var message = new ReplicaData();
@@ -382,7 +384,22 @@ public sealed class DescribeClusterResponse : IResponse
 
             message.Bytes = reader.ReadInt64();
 
-            reader.SkipTags();
+            var tags = reader.ReadTagCount();
+            var tag = -1;
+            for (var i = 0; i < tags && reader.Error == WireError.None; i++)
+            {
+                tag = reader.ReadTag(tag, out var end);
+                switch (tag)
+                {
+                    case 0:
+                        message.Waiting = reader.ReadInt64();
+                        reader.ExpectAt(end);
+                        break;
+                    default:
+                        reader.SkipTo(end);
+                        break;
+                }
+            }
 
             return message;
         }
@@ -399,7 +416,21 @@ public sealed class DescribeClusterResponse : IResponse
 
             writer.WriteInt64(Bytes);
 
-            writer.WriteUnsignedVarInt(0);
+            var tags = 0u;
+            if (Waiting != 0)
+            {
+                tags++;
+            }
+
+            writer.WriteUnsignedVarInt(tags);
+            if (Waiting != 0)
+            {
+                writer.WriteTag(0, (Message: this, Version: version), static (inner, state) =>
+                {
+                    inner.WriteInt64(state.Message.Waiting);
+                });
+            }
+
 
         }
     }

@@ -66,6 +66,7 @@ internal sealed class FiguresCall(PendingRequest request, DescribeClusterRespons
                 IsFenced = route.Fenced is not null,
                 HighWatermark = route.Figures?.HighWatermark ?? -1,
                 Bytes = route.Figures?.Bytes ?? 0,
+                Waiting = route.Figures?.Waiting ?? 0,
             });
         }
     }
