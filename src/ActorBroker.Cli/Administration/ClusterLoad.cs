@@ -27,7 +27,7 @@ internal sealed record ClusterLoad(
 
     public static async Task<ClusterLoad> ReadAsync(BrokerAdmin admin, CancellationToken ct)
     {
-        var state = await ClusterState.ReadAsync(admin, ct);
+        var state = await ClusterState.ReadAsync(admin, isPartEnough: true, ct);
         var patience = PatienceOf(admin);
         var answers = await Task.WhenAll(state.Cluster.Nodes.Where(node => !node.IsFenced).Select(node => AskAsync(admin, node.Id, ct)));
         var timestamp = admin.Options.Clock.GetTimestamp();

@@ -38,13 +38,19 @@ internal sealed record ClusterState(ClusterDescription Cluster, IReadOnlyList<To
     /// <summary>Those that can be given partitions.</summary>
     public IEnumerable<NodeId> UsableNodes => Cluster.Nodes.Where(node => !node.IsFenced && !Draining.Contains(node.Id)).Select(node => node.Id);
 
-    public static async Task<ClusterState> ReadAsync(BrokerAdmin admin, CancellationToken cancellationToken)
+    public static Task<ClusterState> ReadAsync(BrokerAdmin admin, CancellationToken cancellationToken) => ReadAsync(admin, isPartEnough: false, cancellationToken);
+
+    /// <param name="isPartEnough">Moves and drains are left out for who may not see them.</param>
+    public static async Task<ClusterState> ReadAsync(BrokerAdmin admin, bool isPartEnough, CancellationToken cancellationToken)
     {
         var topics = await admin.ListTopicsAsync(withInternal: true, ct: cancellationToken);
         var cluster = await admin.DescribeClusterAsync(ct: cancellationToken);
-        var settings = await admin.DescribeConfigsAsync([.. cluster.Nodes.Select(node => node.Id)], ct: cancellationToken).IfServedAsync();
+        var settings = await Optional(admin.DescribeConfigsAsync([.. cluster.Nodes.Select(node => node.Id)], ct: cancellationToken));
         var draining = settings?.Where(node => node.Value.Any(setting => setting is { Name: ClusterAdmin.DrainSetting, Value: "true" })).Select(node => node.Key);
-        return new ClusterState(cluster, topics, await admin.ListMovesAsync(ct: cancellationToken).IfServedAsync() ?? [], (draining ?? []).ToHashSet());
+        return new ClusterState(cluster, topics, await Optional(admin.ListMovesAsync(ct: cancellationToken)) ?? [], (draining ?? []).ToHashSet());
+
+        Task<T?> Optional<T>(Task<T> answer)
+            where T : class => isPartEnough ? answer.OrNothingAsync() : answer.IfServedAsync();
     }
 
     /// <summary>online, draining or fenced (known, but not reachable).</summary>

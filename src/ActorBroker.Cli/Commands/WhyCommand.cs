@@ -45,7 +45,7 @@ internal sealed class WhyCommand
                 Kinds = KindsOf(context.Get(_kinds)),
                 Limit = (int)context.Get(_limit),
             };
-            var events = await context.Admin.ReadEventsAsync(filter, ct: context.Cancellation);
+            var events = await ReadAsync(context, filter);
             foreach (var told in events)
             {
                 var time = TimeZoneInfo.ConvertTime(told.Time, io.Clock.LocalTimeZone);
@@ -56,9 +56,21 @@ internal sealed class WhyCommand
 
             if (events.Count == 0)
             {
-                await io.Error.WriteLineAsync("nothing of that is in the cluster's history; nodes keep one where broker.events.enabled is on");
+                await io.Error.WriteLineAsync("nothing of that is in the cluster's history (which nodes keep unless broker.events.enabled is off)");
             }
         });
+    }
+
+    private static async Task<IReadOnlyList<CausalEvent>> ReadAsync(CommandContext context, EventFilter filter)
+    {
+        try
+        {
+            return await context.Admin.ReadEventsAsync(filter, ct: context.Cancellation);
+        }
+        catch (BrokerException refused) when (refused.Error == SessionError.NotAllowed)
+        {
+            throw new CliException($"not allowed: the history takes Read on the topic {CausalEvent.Topic}, and Describe on the cluster");
+        }
     }
 
     private static EventFilter OfPartition(string name) =>

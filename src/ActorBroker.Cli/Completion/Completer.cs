@@ -3,6 +3,7 @@ using ActorBroker.Cli.Commands;
 using ActorBroker.Cli.DeadLetters;
 using ActorBroker.Cli.Output;
 using ActorBroker.Client;
+using ActorBroker.Messages;
 
 namespace ActorBroker.Cli.Completion;
 
@@ -81,6 +82,8 @@ internal static class Completer
     {
         "TOPIC" or "topic" or "TOPIC[-PARTITION]" => (await admin.ListTopicsAsync(timeout: patience, ct: ct)).Select(topic => topic.Name),
         DeadLetterOptions.NameHelp => (await admin.ListTopicsAsync(timeout: patience, ct: ct)).Select(topic => topic.Name).Where(DeadLetterAdmin.IsDeadLetterTopic),
+        "partition" => (await admin.ListTopicsAsync(timeout: patience, ct: ct)).SelectMany(topic => topic.Partitions, (topic, partition) => $"{topic.Name}-{partition.Number}"),
+        "KIND[,KIND]" => EventKinds.All,
         "GROUP" or "group" => (await admin.ListGroupsAsync(patience, ct)).Select(group => group.GroupId),
         "NODE" or "node" or "NODE[,NODE]" => (await admin.DescribeClusterAsync(patience, ct)).Nodes.Select(node => $"{node.Id}"),
         _ => [],
