@@ -14,6 +14,17 @@ internal sealed class ConsoleRoutes(BrokerNode node, OwnClient client, DataRoute
 
     public static bool IsApi(PathString path) => path.StartsWithSegments("/api", StringComparison.Ordinal);
 
+    /// <summary>While there is no node: a page that looks again by itself, or a refusal in the console's form.</summary>
+    public static Task TellNotReadyAsync(HttpContext context)
+    {
+        const string Message = "This node starts, ends, or waits for most of the others of its cluster. Its log says which; another node may tell more.";
+        var response = context.Response;
+        response.StatusCode = StatusCodes.Status503ServiceUnavailable;
+        if (!IsPage(context.Request)) return response.WriteAsJsonAsync(new { status = response.StatusCode, Message }, context.RequestAborted);
+        (response.ContentType, response.Headers["Refresh"]) = ("text/plain; charset=utf-8", "3");
+        return response.WriteAsync(Message, context.RequestAborted);
+    }
+
     public Task AnswerAsync(HttpContext context) => _console.Value.AnswerAsync(context);
 
     public ValueTask DisposeAsync() => _console.IsValueCreated ? _console.Value.DisposeAsync() : ValueTask.CompletedTask;

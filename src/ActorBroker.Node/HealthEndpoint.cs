@@ -121,12 +121,12 @@ internal sealed class HealthEndpoint : IAsyncDisposable
 
     /// <summary>A link on another site may lead to a page of the console: pages hold no data, and cannot be framed.</summary>
     private Task AnswerAsync(HttpContext context) => _hasConsole && ConsoleRoutes.IsPage(context.Request) ? AnswerForConsoleAsync(context)
-        : IsForged(context.Request) ? RefuseAsync(context, StatusCodes.Status403Forbidden)
+        : IsForged(context.Request) ? new HttpRefusal(StatusCodes.Status403Forbidden, "A page of another site has asked, or this node was asked by a name that is not its own.").SendAsync(context)
         : _hasConsole && ConsoleRoutes.IsApi(context.Request.Path) ? AnswerForConsoleAsync(context)
         : DataRoutes.Has(context.Request.Path) ? Data?.AnswerAsync(context) ?? HttpRefusal.NotReady().SendAsync(context)
         : HttpMethods.IsGet(context.Request.Method) ? TellAsync(context) : RefuseAsync(context);
 
-    private Task AnswerForConsoleAsync(HttpContext context) => Console?.AnswerAsync(context) ?? HttpRefusal.NotReady().SendAsync(context);
+    private Task AnswerForConsoleAsync(HttpContext context) => Console?.AnswerAsync(context) ?? ConsoleRoutes.TellNotReadyAsync(context);
 
     private Task TellAsync(HttpContext context) => context.Request.Path.Value switch
     {

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+using ActorBroker.Messages;
 using ActorBroker.Sessions.Transport;
 
 namespace ActorBroker.Node;
@@ -13,7 +15,8 @@ internal static class NodeHost
         using var end = new EndSignal();
         try
         {
-            while (await RunOnceAsync(options, output, end).ConfigureAwait(false))
+            var outage = new StrongBox<CausalEvent?>();
+            while (await RunOnceAsync(options, outage, output, end).ConfigureAwait(false))
             {
                 await SayAsync(output, "the node has lost touch with its cluster: it starts again").ConfigureAwait(false);
             }
@@ -24,8 +27,9 @@ internal static class NodeHost
         }
     }
 
+    /// <param name="outage">What has ended its last life, which could not be written then.</param>
     /// <returns>Whether it is to be started again.</returns>
-    private static async Task<bool> RunOnceAsync(BrokerNodeOptions options, TextWriter output, EndSignal end)
+    private static async Task<bool> RunOnceAsync(BrokerNodeOptions options, StrongBox<CausalEvent?> outage, TextWriter output, EndSignal end)
     {
         HealthEndpoint? health = null;
         try
@@ -47,8 +51,13 @@ internal static class NodeHost
                 var told = string.Join(',', node.Advertised);
                 var advertised = told == node.Bootstrap ? "" : $" advertised={told}";
                 await SayAsync(output, $"ready node={node.NodeId} kafka={node.Bootstrap}{advertised} akka={node.AkkaAddress}{http} data={node.DataFolder}").ConfigureAwait(false);
+                if (outage.Value is { } before)
+                {
+                    node.Services.Events?.GoOnAfter(before);
+                }
+
                 await Task.WhenAny(end.Given, node.Ended).ConfigureAwait(false);
-                wasExpelled = node.WasExpelled;
+                (wasExpelled, outage.Value) = (node.WasExpelled, node.Services.Events?.Outage);
             }
 
             await SayAsync(output, $"stopped node={node.NodeId}").ConfigureAwait(false);

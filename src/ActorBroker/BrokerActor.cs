@@ -155,6 +155,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         Receive<CheckTransaction>(_transactions.Forward);
         Receive<WriteForNode>(letter => OwnDoor().Tell(letter, letter.Correlation == 0 && _audit is not null ? _audit : ActorRefs.Nobody));
         Receive<WrittenForNode>(written => _eventWriter?.Tell(new Produced(written.Topic, written.Partition, written.Offset, written.Correlation)));
+        Receive<MajorityReach>(reach => _events?.AddOutage(reach.Lost));
         Receive<WriteEvent>(command => EventWriter().Tell(command));
         Receive<IDeadLetterMessage>(deadLetters.Forward);
         Receive<INodeLetter>(_transactions.Forward);

@@ -314,7 +314,7 @@ public sealed class BrokerNode : IAsyncDisposable
         NodeStorage.Register(system, storage);
         var cluster = Akka.Cluster.Cluster.Get(system);
         var known = string.Join(' ', PeersFile.Read(options.Files!, data.Path).Where(peer => peer.Node != settings.NodeId).Select(peer => peer.Node));
-        system.ActorOf(Props.Create<ClusterWatchActor>(known), "cluster");
+        system.ActorOf(Props.Create<ClusterWatchActor>(known, (Action<MajorityReach>)(reach => broker.Tell(reach))), "cluster");
         if (cluster.Settings.SeedNodes.IsEmpty)
         {
             cluster.Join(cluster.SelfAddress);

@@ -19,6 +19,9 @@ internal enum NodeState
 
     /// <summary>It ends.</summary>
     Leaving,
+
+    /// <summary>It does not answer, and nobody has found it offline yet: without a majority nobody will.</summary>
+    Silent,
     Offline,
 }
 
@@ -49,6 +52,7 @@ internal sealed record NodeView(
             var (held, figures) = (Array.FindAll(partitions, each => each.Replicas.Contains(node.Id)), sample.Node(node.Id));
             var left = !node.IsDrained ? 0 : held.Count(each => each.Leader == node.Id || usable.Any(other => !each.Replicas.Contains(other)));
             var state = !node.IsOnline ? NodeState.Offline
+                : sample.Silent.Contains(node.Id) ? NodeState.Silent
                 : node.IsDrained ? (left > 0 ? NodeState.Draining : NodeState.Drained)
                 : node.IsLeaving ? NodeState.Leaving : NodeState.Online;
             var (isController, leaders) = (call.Services.Host.Node.Metadata.Leader == node.Id, held.Count(each => image.LeaderOf(each) == node.Id));

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using ActorBroker.Cluster;
+using ActorBroker.Messages;
 using ActorBroker.WebConsole.Figures;
 using ActorBroker.WebConsole.Http;
 
@@ -41,6 +42,9 @@ internal static class OverviewApi
         var nodes = caller.SeesCluster ? NodeView.All(call, image, sample) : null;
         Trouble?[] troubles =
         [
+            call.Services.Host.Node.Metadata.Leader == NodeId.None
+                ? new Trouble(Severity.Error, "No node leads the metadata, which takes most of them. Nodes and partitions are shown as they were known last.", [])
+                : null,
             .. (nodes ?? []).SelectMany(TroublesOf),
             Count(rows, row => row.Offline, Severity.Error, "offline: no leader serves producers and consumers"),
             Count(rows, row => row.UnderReplicated, Severity.Warning, "under-replicated: replicas are away or behind"),
@@ -68,6 +72,7 @@ internal static class OverviewApi
     private static IEnumerable<Trouble> TroublesOf(NodeView node)
     {
         if (node.State == NodeState.Offline) yield return new(Severity.Error, $"Node {node.Id} is offline.", []);
+        if (node.State == NodeState.Silent) yield return new(Severity.Error, $"Node {node.Id} does not answer.", []);
         if (node.Fenced > 0) yield return new(Severity.Error, $"Node {node.Id} has fenced {Words.Count(node.Fenced, "partition")} after storage errors.", []);
         if (node.Disk is { IsFull: true })
         {

@@ -48,6 +48,9 @@ internal sealed class Sample
     /// <summary>Why a node that is online has no figures here; null: all have.</summary>
     public string? Trouble { get; init; }
 
+    /// <summary>Those that were asked, and have not answered.</summary>
+    public IReadOnlyCollection<NodeId> Silent { get; init; } = [];
+
     /// <summary>What brokers, connectors and the registry keep for themselves.</summary>
     public static bool IsInternal(string topic) => topic.StartsWith("__", StringComparison.Ordinal);
 

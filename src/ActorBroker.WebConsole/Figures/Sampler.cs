@@ -113,6 +113,7 @@ internal sealed class Sampler
         var since = _base is null ? TimeSpan.Zero : Clock.GetElapsedTime(_base.At, began);
         var sample = new Sample(nodes, states, since < 2 * UnwatchedInterval ? _base?.Sample : null, since)
         {
+            Silent = [.. asked.Where(each => !each.Value.IsCompletedSuccessfully).Select(each => each.Key)],
             Trouble = asked.Where(each => !nodes.ContainsKey(each.Key))
                 .Select(each => each.Value.Exception?.InnerException?.Message ?? $"Node {each.Key} is of a version that tells no figures.").FirstOrDefault(),
         };

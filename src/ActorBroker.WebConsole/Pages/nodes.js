@@ -4,7 +4,7 @@ import { byteRate, count, none, number, size } from './format.js';
 import { ask, check, field, select } from './forms.js';
 import { badge, bar, button, card, empty, facts, filterField, heading, live, muted, pager, table, topicLink } from './widgets.js';
 
-const tones = { online: 'ok', draining: 'warning', drained: null, leaving: 'warning', offline: 'error' };
+const tones = { online: 'ok', draining: 'warning', drained: null, leaving: 'warning', silent: 'error', offline: 'error' };
 
 export const stateOf = node => badge(node.state, tones[node.state]);
 

@@ -20,7 +20,12 @@ internal sealed class EventTrail(IActorRef writer, NodeId node, TimeProvider clo
     /// <summary>Anybody who reaches the port can have a connection closed: such events get so little room that they wash nothing else away.</summary>
     private readonly LogGate _clients = new(clock, TimeSpan.FromMinutes(1), linesMax: 60, addressLinesMax: 20);
 
+    private volatile CausalEvent? _outage;
+
     public NodeId Node => node;
+
+    /// <summary>That most nodes cannot be reached, as long as it is so. Nothing can be written then, and the node starts again: see <see cref="GoOnAfter"/>.</summary>
+    public CausalEvent? Outage => _outage;
 
     public TimeProvider Clock => clock;
 
@@ -52,6 +57,28 @@ internal sealed class EventTrail(IActorRef writer, NodeId node, TimeProvider clo
         }
     }
 
+    /// <summary>Without a majority no node leads the metadata, who would tell of those that are offline.</summary>
+    /// <param name="lost">The nodes that cannot be reached; none: most can again.</param>
+    public void AddOutage(int[] lost)
+    {
+        if (lost.Length == 0)
+        {
+            AddOutageOver(_outage, "they answer");
+            _outage = null;
+            return;
+        }
+
+        var cause = $"{(lost.Length == 1 ? "node" : "nodes")} {string.Join(", ", lost)} cannot be reached; what needs a majority with them stands still";
+        Add(_outage = Dated(new CausalEvent(EventKinds.Node, $"node {node} lost the majority", cause) { Nodes = [node.Value, .. lost] }));
+    }
+
+    /// <summary>Takes down the <see cref="Outage"/> by which the node's life before this one has ended.</summary>
+    public void GoOnAfter(CausalEvent outage)
+    {
+        Add(outage);
+        AddOutageOver(outage, "it has started again, and found the others");
+    }
+
     /// <summary>For what happens to a connection. Clients try again: the same, whatever the numbers in it, is taken down once a minute.</summary>
     public void AddOfClient(CausalEvent told)
     {
@@ -65,7 +92,7 @@ internal sealed class EventTrail(IActorRef writer, NodeId node, TimeProvider clo
     /// <summary>With time and reporter, and with texts that are bounded and fit one line.</summary>
     public CausalEvent Dated(CausalEvent told) => told with
     {
-        Time = clock.GetUtcNow(),
+        Time = told.Time == default ? clock.GetUtcNow() : told.Time,
         Reporter = node.Value,
         What = Printable(told.What, TextLettersMax)!,
         Cause = Printable(told.Cause, TextLettersMax)!,
@@ -75,6 +102,9 @@ internal sealed class EventTrail(IActorRef writer, NodeId node, TimeProvider clo
         User = Short(told.User),
         TransactionalId = Short(told.TransactionalId),
     };
+
+    private void AddOutageOver(CausalEvent? outage, string cause) =>
+        Add(new CausalEvent(EventKinds.Node, $"node {node} is with a majority again", cause) { Nodes = outage?.Nodes ?? [node.Value] });
 
     private static string? Printable(string? text, int lettersMax) => text is null || (text.Length <= lettersMax && !text.Any(char.IsControl))
         ? text

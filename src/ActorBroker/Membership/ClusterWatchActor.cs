@@ -19,17 +19,21 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly Akka.Cluster.Cluster _cluster = Akka.Cluster.Cluster.Get(Context.System);
     private readonly HashSet<Address> _members = [];
+    private readonly Dictionary<Address, Member> _unreachable = [];
+    private readonly Action<MajorityReach> _tell;
     private readonly string _seeds;
     private readonly string _known;
     private bool _isOut;
+    private bool _isInMinority;
 
     /// <param name="known">Numbers of the other nodes of the cluster that this one was part of; empty: it has not been part of any, or had no others.</param>
-    public ClusterWatchActor(string known)
+    /// <param name="tell">Called when this node loses most of the others, and when it has them again.</param>
+    public ClusterWatchActor(string known, Action<MajorityReach> tell)
     {
-        _known = known;
+        (_known, _tell) = (known, tell);
         _seeds = string.Join(", ", _cluster.Settings.SeedNodes.Where(seed => !seed.Equals(_cluster.SelfAddress)).Select(Place));
-        Receive<ClusterEvent.UnreachableMember>(lost => Say(lost.Member, "cannot be reached"), lost => lost.Member.Status is not (MemberStatus.Leaving or MemberStatus.Exiting));
-        Receive<ClusterEvent.ReachableMember>(back => _log.Info("{0} is reached again", Name(back.Member)));
+        Receive<ClusterEvent.UnreachableMember>(OnUnreachable, lost => lost.Member.Status is not (MemberStatus.Leaving or MemberStatus.Exiting));
+        Receive<ClusterEvent.ReachableMember>(OnReachable);
         Receive<ClusterEvent.MemberRemoved>(OnRemoved);
         Receive<ClusterEvent.IMemberEvent>(OnMember);
         Receive<QuarantinedEvent>(lost => _log.Error("Messages to the node at {0} were lost, and no more are sent. Restart it, or this node", Place(lost.Address)), lost => _members.Contains(lost.Address));
@@ -62,14 +66,48 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
 
     private static string Place(Address address) => $"{address.Host}:{address.Port}";
 
-    private static string Name(Member member) =>
-        $"Node {member.Roles.FirstOrDefault(role => role.StartsWith(ClusterMembersActor.RolePrefix, StringComparison.Ordinal))?[ClusterMembersActor.RolePrefix.Length..]} at {Place(member.Address)}";
+    private static string Name(Member member) => $"Node {NumberOf(member)} at {Place(member.Address)}";
+
+    private static string? NumberOf(Member member) =>
+        member.Roles.FirstOrDefault(role => role.StartsWith(ClusterMembersActor.RolePrefix, StringComparison.Ordinal))?[ClusterMembersActor.RolePrefix.Length..];
+
+    private void OnUnreachable(ClusterEvent.UnreachableMember lost)
+    {
+        Say(lost.Member, "cannot be reached");
+        _unreachable[lost.Member.Address] = lost.Member;
+        if (!_isInMinority && 2 * _unreachable.Count >= _members.Count)
+        {
+            _isInMinority = true;
+            _tell(new MajorityReach([.. _unreachable.Values.Select(member => int.TryParse(NumberOf(member), out var node) ? node : -1).Where(node => node >= 0).Order()]));
+        }
+    }
+
+    private void OnReachable(ClusterEvent.ReachableMember back)
+    {
+        _log.Info("{0} is reached again", Name(back.Member));
+        _unreachable.Remove(back.Member.Address);
+        LookForMajority();
+    }
+
+    /// <summary>Not when members are removed: to be left alone is no majority.</summary>
+    private void LookForMajority()
+    {
+        if (_isInMinority && _members.Count > 1 && 2 * _unreachable.Count < _members.Count)
+        {
+            _isInMinority = false;
+            _tell(new MajorityReach([]));
+        }
+    }
 
     private void Say(Member member, string what) => _log.Warning("{0} {1}", Name(member), what);
 
     private void OnMember(ClusterEvent.IMemberEvent change)
     {
-        _members.Add(change.Member.Address);
+        if (_members.Add(change.Member.Address))
+        {
+            LookForMajority();
+        }
+
         if (change.Member.Address.Equals(_cluster.SelfAddress))
         {
             Timers.CancelAll();
@@ -79,6 +117,7 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
     private void OnRemoved(ClusterEvent.MemberRemoved removed)
     {
         _members.Remove(removed.Member.Address);
+        _unreachable.Remove(removed.Member.Address);
         if (removed.PreviousStatus == MemberStatus.Down)
         {
             Say(removed.Member, removed.Member.Address.Equals(_cluster.SelfAddress)
@@ -130,3 +169,7 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
         public static readonly SeedsTick Next = new(false);
     }
 }
+
+/// <summary>Event: this node does not reach half of the members or more, or it does again.</summary>
+/// <param name="Lost">Their numbers; none: it does again.</param>
+internal sealed record MajorityReach(int[] Lost);

@@ -1,0 +1,75 @@
+using ActorBroker.Client;
+using ActorBroker.Messages;
+using ActorBroker.MultiNode.Support;
+
+namespace ActorBroker.Node.Tests;
+
+/// <summary>What the node that is left says while most others are dead, and afterwards.</summary>
+public sealed class OutageTests
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+
+    [Fact]
+    public async Task The_console_tells_of_it_meanwhile_and_the_history_afterwards()
+    {
+        var folder = Directory.CreateTempSubdirectory("actorbroker-outage-");
+        int[] kafka = [.. Enumerable.Range(0, 3).Select(_ => FreePorts.Take())], akka = [.. Enumerable.Range(0, 3).Select(_ => FreePorts.Take())];
+        var httpPort = FreePorts.Take();
+        NodeProcess[] nodes = [Start(0), Start(1), Start(2)];
+        try
+        {
+            await Task.WhenAll(nodes.Select(node => node.ReadyAsync()));
+            using var admin = new BrokerAdmin($"127.0.0.1:{kafka[0]}");
+            using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{httpPort}") };
+            await Eventually.GetAsync(() => admin.DescribeQuorumAsync(), quorum => quorum.Members.Count(member => member.IsVoter) == 3, Patience);
+            await TextAsync("/api/v1/overview");
+
+            Array.ForEach(nodes[1..], node => node.Signal("KILL"));
+            await Eventually.GetAsync(() => TextAsync("/api/v1/overview"), told => told.Contains("No node leads the metadata", StringComparison.Ordinal), Patience);
+            await Eventually.GetAsync(() => TextAsync("/console/"), page => page.StartsWith("This node starts", StringComparison.Ordinal), Patience);
+            var back = DateTimeOffset.UtcNow;
+            Array.ForEach(nodes[1..], node => node.Dispose());
+            (nodes[1], nodes[2]) = (Start(1), Start(2));
+
+            var events = await Eventually.GetAsync(HistoryAsync, all => all.Any(told => told.What == "node 1 is with a majority again" && told.Time > back), Patience);
+            Assert.Contains(events, told => told.Time < back && told.Sentence.StartsWith("node 1 lost the majority: nodes 2, 3 cannot be reached", StringComparison.Ordinal));
+
+            // The port is closed for a moment when the node starts again.
+            async Task<string> TextAsync(string path)
+            {
+                try
+                {
+                    using var answer = await http.GetAsync(new Uri(path, UriKind.Relative));
+                    return await answer.Content.ReadAsStringAsync();
+                }
+                catch (HttpRequestException refused)
+                {
+                    return refused.Message;
+                }
+            }
+
+            async Task<IReadOnlyList<CausalEvent>> HistoryAsync()
+            {
+                try
+                {
+                    return await admin.ReadEventsAsync(new EventFilter { Node = 2 });
+                }
+                catch (BrokerException)
+                {
+                    return [];
+                }
+            }
+        }
+        finally
+        {
+            Array.ForEach(nodes, node => node.Dispose());
+            folder.Delete(recursive: true);
+        }
+
+        NodeProcess Start(int at) => NodeProcess.Start(
+        [
+            "--node-id", $"{at + 1}", "--data", Path.Combine(folder.FullName, $"{at}"), "--kafka-port", $"{kafka[at]}", "--akka-port", $"{akka[at]}", "--http-port", $"{(at == 0 ? httpPort : -1)}",
+            .. akka.SelectMany(port => (string[])["--seed", $"akka.tcp://ActorBroker@127.0.0.1:{port}"]),
+        ]);
+    }
+}
