@@ -14,6 +14,7 @@ public static class DeadLetterAdmin
     public const int CountedMax = 100_000;
 
     private const int TopicsAtOnce = 16;
+    private const int ReasonLengthMax = 200;
 
     /// <summary>Whether a topic is called as those with dead letters are.</summary>
     public static bool IsDeadLetterTopic(string topic) => ReplayTopicOf(topic) is not null || topic.EndsWith("-dead-letters", StringComparison.Ordinal);
@@ -57,11 +58,10 @@ public static class DeadLetterAdmin
     public static async Task<IReadOnlyList<DeadLetterReason>> DeadLetterReasonsAsync(
         this BrokerAdmin admin, string topic, DeadLetterFilter? filter = null, CancellationToken ct = default)
     {
-        const int ReasonLengthMax = 200;    // the beginning: it can be given to a filter
         Dictionary<string, DeadLetterReason> reasons = [];
         await foreach (var letter in admin.ReadDeadLettersAsync(topic, filter, ct).Take(CountedMax).ConfigureAwait(false))
         {
-            var text = letter.Reason is { Length: > ReasonLengthMax } much ? much[..ReasonLengthMax] : letter.Reason ?? "";
+            var text = CountedReasonOf(letter);
             var before = reasons.GetValueOrDefault(text);
             reasons[text] = new DeadLetterReason(text, (before?.Count ?? 0) + 1, before?.Last > letter.Time ? before.Last : letter.Time ?? before?.Last);
         }
@@ -101,6 +101,9 @@ public static class DeadLetterAdmin
         var replay = await DeadLetterReplay.BeginAsync(admin, await DescribeAsync(admin, letter.Topic, ct).ConfigureAwait(false), to, ct).ConfigureAwait(false);
         await replay.SendAsync([(letter, true)], ct).ConfigureAwait(false);
     }
+
+    /// <summary>The beginning of its reason: it can be given to a filter.</summary>
+    internal static string CountedReasonOf(DeadLetter letter) => letter.Reason is { Length: > ReasonLengthMax } much ? much[..ReasonLengthMax] : letter.Reason ?? "";
 
     internal static async Task<TopicDescription> DescribeAsync(BrokerAdmin admin, string topic, CancellationToken ct) =>
         (await admin.DescribeTopicsAsync([topic], ct: ct).ConfigureAwait(false))[0];

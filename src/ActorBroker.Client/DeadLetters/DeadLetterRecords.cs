@@ -26,6 +26,9 @@ public sealed record DeadLetterFilter
     /// <summary>Text that the reason contains, in any case.</summary>
     public string? Reason { get; init; }
 
+    /// <summary>Just those that are counted under this <see cref="DeadLetterReason.Reason"/>.</summary>
+    public string? CountedAs { get; init; }
+
     public byte[]? Key { get; init; }
 
     /// <summary>Given up at that time or later.</summary>
@@ -39,6 +42,7 @@ public sealed record DeadLetterFilter
 
     internal bool Fits(DeadLetter letter) => (WithReplayed || !letter.IsReplayed)
         && (Reason is null || (letter.Reason ?? "").Contains(Reason, StringComparison.OrdinalIgnoreCase))
+        && (CountedAs is null || CountedAs == DeadLetterAdmin.CountedReasonOf(letter))
         && (Key is null || (letter.Key is not null && letter.Key.AsSpan().SequenceEqual(Key)))
         && (Since is null || letter.Time >= Since);
 }

@@ -4,6 +4,7 @@ using ActorBroker.Messages;
 using ActorBroker.Sessions.Rights;
 using ActorBroker.WebConsole.Http;
 using ActorBroker.WebConsole.Records;
+using Microsoft.AspNetCore.Http;
 
 namespace ActorBroker.WebConsole.Api;
 
@@ -26,10 +27,12 @@ internal sealed record LettersView(
     [property: Description("The retry topic of their group; missing: they are not a group's.")] string? ReplayTopic,
     bool MayReplay);
 
-internal sealed record ReplayWish([property: Description("Only those whose reason has this text, in any case.")] string? Reason = null);
+internal sealed record ReplayWish([property: Description("Only those of this one of the reasons that are counted.")] string? Reason = null);
 
 internal sealed record LetterEdit(
-    [property: Description("Replaces its value.")] GivenBytes? Value = null, [property: Description("It is replayed without a value.")] bool IsTombstone = false);
+    [property: Description("Replaces its value.")] GivenBytes? Value = null,
+    [property: Description("It is replayed without a value.")] bool IsTombstone = false,
+    [property: Description("Also if it was replayed before.")] bool IsAgain = false);
 
 internal sealed record Replayed(long Count, [property: Description("False: the time was up. The same request goes on where this one has stopped.")] bool IsDone);
 
@@ -45,7 +48,7 @@ internal static class DeadLettersApi
 
     public static readonly Parameter[] Query =
     [
-        new("reason", "Only those whose reason has this text, in any case."),
+        new("reason", "Only those of this one of the reasons that are counted."),
         new("after", "The id of the last letter of the page before."),
         new("replayed", "Also those that are replayed.", "boolean"),
     ];
@@ -62,7 +65,7 @@ internal static class DeadLettersApi
         var topic = TopicOf(call);
         var filter = new DeadLetterFilter
         {
-            Reason = call.Query("reason"),
+            CountedAs = call.Query("reason"),
             After = call.Query("after") is { } after ? IdOf(after) : null,
             WithReplayed = call.Query<bool>("replayed") == true,
         };
@@ -73,7 +76,7 @@ internal static class DeadLettersApi
         }
 
         var reasons = await call.Admin.DeadLetterReasonsAsync(topic, ct: call.Ct);
-        var count = reasons.Where(each => each.Reason.Contains(filter.Reason ?? "", StringComparison.OrdinalIgnoreCase)).Sum(each => each.Count);
+        var count = reasons.Where(each => each.Reason == (filter.CountedAs ?? each.Reason)).Sum(each => each.Count);
         return new LettersView(
             [.. reasons.Take(ReasonsMax)], count, [.. letters.Take(ShownMax)], letters.Count > ShownMax, DeadLetterAdmin.ReplayTopicOf(topic), call.Caller.MayWrite(topic + MarksSuffix));
     }
@@ -83,6 +86,7 @@ internal static class DeadLettersApi
     public static async Task ReplayOneAsync(Call call, LetterEdit edit)
     {
         var (letter, target) = (await FindAsync(call), TargetOf(call));
+        if (letter.IsReplayed && !edit.IsAgain) throw new Refusal(StatusCodes.Status409Conflict, $"Letter {letter.Id} was replayed before. Say isAgain to send it once more.");
         call.Details = edit.Value is not null || edit.IsTombstone ? "edited" : "";
         await call.Admin.ReplayDeadLetterAsync(letter with { Value = edit.IsTombstone ? null : edit.Value?.ToBytes() ?? letter.Value }, target, call.Ct);
     }
@@ -93,7 +97,7 @@ internal static class DeadLettersApi
         var progress = new ReplayProgress(call);
         try
         {
-            var filter = new DeadLetterFilter { Reason = wish.Reason };
+            var filter = new DeadLetterFilter { CountedAs = wish.Reason };
             return new Replayed(await call.Admin.ReplayDeadLettersAsync(TopicOf(call), filter, TargetOf(call), progress, call.Ct), IsDone: true);
         }
         catch (TimeoutException)

@@ -62,7 +62,7 @@ internal static class OffsetsApi
         }
     }
 
-    public static Task SetAsync(Call call, Dictionary<int, long> offsets)
+    public static async Task SetAsync(Call call, Dictionary<int, long> offsets)
     {
         var topic = call.Topic();
         if (offsets.Count == 0 || offsets.Any(each => topic.Partition(each.Key) is null || each.Value < 0))
@@ -70,7 +70,13 @@ internal static class OffsetsApi
             throw Refusal.BadRequest($"Give offsets from 0 on for partitions from 0 to {topic.Partitions.Length - 1}, such as {{\"0\": 17}}.");
         }
 
+        var ends = await call.Admin.OffsetsAsync([.. offsets.Keys.Select(each => new TopicPartition(topic.Name, each))], OffsetSpec.Latest, ct: call.Ct);
+        if (ends.FirstOrDefault(each => offsets[each.Key.Partition] > each.Value.Offset.Value) is { Value: { } end } beyond)
+        {
+            throw Refusal.BadRequest($"{beyond.Key} ends at offset {end.Offset}: the group cannot go on at {offsets[beyond.Key.Partition]}.");
+        }
+
         call.Details = string.Join(", ", offsets.Select(each => $"{each.Key} to {each.Value}"));
-        return call.Admin.AlterGroupOffsetsAsync(call["group"], offsets.ToDictionary(each => new TopicPartition(topic.Name, each.Key), each => new Offset(each.Value)), ct: call.Ct);
+        await call.Admin.AlterGroupOffsetsAsync(call["group"], offsets.ToDictionary(each => new TopicPartition(topic.Name, each.Key), each => new Offset(each.Value)), ct: call.Ct);
     }
 }

@@ -138,7 +138,7 @@ internal sealed class Call(HttpContext context, IReadOnlyDictionary<string, stri
     private static T Parse<T>(string name, string text)
         where T : struct, IParsable<T> => T.TryParse(text, CultureInfo.InvariantCulture, out var value)
             ? value
-            : throw Refusal.BadRequest($"{name}={TopicNames.Shorten(text)} is no {typeof(T).Name}.");
+            : throw Refusal.BadRequest($"{name}={TopicNames.Shorten(text)} is no {(value is DateTimeOffset ? "time, such as 2026-12-24T18:00:00Z" : value is bool ? "true or false" : "whole number that is possible here")}.");
 }
 
 /// <summary>A part of a list.</summary>

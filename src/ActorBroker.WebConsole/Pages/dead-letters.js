@@ -55,7 +55,7 @@ function letters(place) {
   const onchange = event => view.change({ replayed: event.target.checked, after: null });
   return h('section.card',
     h('div.card-bar',
-      h('h2', view.query.reason ? `Letters whose reason has “${shorten(view.query.reason, 80)}”` : 'Letters'),
+      h('h2', view.query.reason ? `Letters with the reason “${shorten(view.query.reason, 80)}”` : 'Letters'),
       h('div.toolbar', check('With replayed ones', { checked: !!view.query.replayed, onchange }), view.query.reason && h('a', { href: href(path`dead-letters/${topic}`) }, 'All reasons'))),
     !told.letters.length ? empty('No letter waits here.') : h('div.records', table('Letters', [
       { title: 'Letter', look: 'whole', cell: letter => [link(letter), ' ', letter.isReplayed && badge('replayed', 'ok')] },
@@ -81,6 +81,7 @@ function showLetter(place, id) {
       facts(['From', letter.origin ?? none], ['Attempts', number(letter.attempts)], ['Given up', moment(letter.time)]),
       contentOf(letter.record),
       letter.exception && h('details', h('summary', 'Exception'), h('pre', { tabindex: 0, role: 'group', 'aria-label': 'Exception' }, letter.exception)),
+      told.mayReplay && !isEditable(letter.record.value) && h('p', muted('Its value cannot be edited here without changing it: it is too large, has a schema, or has carriage returns.')),
       told.mayReplay && h('div.actions', isEditable(letter.record.value) && button('Edit and replay', replay(true)), button('Replay', replay(false), 'primary')),
     ];
   });
@@ -97,7 +98,7 @@ const replayOne = ({ view, topic, told }, letter, isEdited) => ask(view, {
   content: [isEdited && valueFields(letter.record.value, !letter.record.value), targetField(told, letter)],
   async act(values) {
     const edit = isEdited ? { value: valueOf(values), isTombstone: !!values.isMissing } : {};
-    await send('POST', path`dead-letters/${topic}/letters/${letter.id}/replay/${values.target}`, edit);
+    await send('POST', path`dead-letters/${topic}/letters/${letter.id}/replay/${values.target}`, { ...edit, isAgain: letter.isReplayed });
     return `Letter ${letter.id} is on its way again.`;
   },
 });

@@ -105,6 +105,7 @@ public sealed class SearchTests(Stage stage)
     [InlineData("POST", "topics/a%2Fb", "{}", 400, "only ASCII")]
     [InlineData("PATCH", "topics/asked/settings", """{"retention.ms": "soon"}""", 400, "retention.ms")]
     [InlineData("PUT", "groups/any/offsets/asked", """{"5": 1}""", 400, "from 0 to 0")]
+    [InlineData("PUT", "groups/any/offsets/asked", """{"0": 99999}""", 400, "ends at offset 0")]
     [InlineData("GET", "topics/asked/partitions/x/records/0", null, 400, "partition=x")]
     [InlineData("GET", "topics?take=100000", null, 400, "take=100000")]
     [InlineData("GET", "groups/nobody", null, 404, "no such group")]

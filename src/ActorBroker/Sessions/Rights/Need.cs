@@ -29,5 +29,7 @@ internal readonly record struct Need(AccessOperation Operation, ResourceKind Res
         OrOnCluster ? rights.AllowsOrOnCluster(Operation, Resource, Name) : rights.Allows(Operation, Resource, Name);
 
     public override string ToString() => Resource == ResourceKind.Cluster ? $"{Operation} Cluster"
-        : $"{Operation} {Resource} {Name}{(OrOnCluster ? " or Cluster" : "")}{(ReservedNames.Has(Resource, Name) ? ", and Alter Cluster" : "")}";
+        : $"{Operation} {Resource} {Name}{(OrOnCluster ? " or Cluster" : "")}{(ReservedNames.Has(Resource, Name) ? ", and Alter Cluster" : IsOfHistory ? ", and Describe Cluster" : "")}";
+
+    private bool IsOfHistory => this is { Operation: AccessOperation.Read, Resource: ResourceKind.Topic, Name: CausalEvent.Topic };
 }

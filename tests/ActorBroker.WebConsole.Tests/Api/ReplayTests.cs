@@ -1,0 +1,27 @@
+using System.Net;
+using ActorBroker.Client;
+using static ActorBroker.WebConsole.Tests.Support.TestCluster;
+
+namespace ActorBroker.WebConsole.Tests.Api;
+
+[Collection(Stage.Name)]
+public sealed class ReplayTests(Stage stage)
+{
+    [Fact]
+    public async Task Just_the_letters_of_a_reason_are_replayed_and_none_twice_unless_that_is_asked_for()
+    {
+        var cluster = await stage.OpenAsync();
+        await cluster.CreateAsync("charges");
+        await cluster.CreateAsync("charging-dead-letters");
+        await cluster.SendAsync(((string[])["timeout", "timeout after charge"]).Select(reason =>
+            Record("charging-dead-letters", null, reason) with { Headers = DeadLetter.HeadersFor([], reason, "charges-0@0", DateTimeOffset.UtcNow) }));
+        const string First = "dead-letters/charging-dead-letters/letters/0@0/replay/charges";
+
+        await cluster.Api.SendAsync("POST", "dead-letters/charging-dead-letters/replay/charges", new { reason = "" });
+        await cluster.Api.SendAsync("POST", "dead-letters/charging-dead-letters/replay/charges", new { reason = "timeout" });
+        Assert.Equal(HttpStatusCode.Conflict, (await cluster.Api.TryAsync("POST", First, new { })).Status);
+        Assert.Equal(HttpStatusCode.NoContent, (await cluster.Api.TryAsync("POST", First, new { isAgain = true })).Status);
+
+        Assert.Equal(["timeout", "timeout"], await cluster.ValuesAsync("charges"));
+    }
+}
