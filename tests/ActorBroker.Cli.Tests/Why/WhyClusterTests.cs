@@ -95,6 +95,25 @@ public sealed class WhyClusterTests : IAsyncLifetime, IDisposable
         await First.ExpectAsync("topic orders", "the cluster began removing orders-0 from node 3: node 3 is given up");
     }
 
+    [Fact]
+    public async Task Replicas_that_come_and_go_are_told_with_what_made_them()
+    {
+        await _admin.CreateTopicAsync(new NewTopic("orders", 1, 1));
+        (await First.RunAsync("topics alter orders --replication-factor 3 --wait")).Ok();
+        await First.ExpectAsync("topic orders", "the cluster began copying orders-0 to node #: there shall be 3 replicas");
+
+        await _nodes[3].StopAsync();
+        await StartAsync(3, folder: "new-disk");
+        await First.ExpectAsync("node 3", "node 3 has lost what it had: it was started with another data folder");
+        await Eventually.TrueAsync(async () => (await _admin.FindTopicAsync("orders"))!.Partitions[0].InSync.Length == 3 && (await _admin.ListMovesAsync()).Count == 0, Patience);
+
+        (await First.RunAsync("topics alter orders --replication-factor 2 --wait")).Ok();
+        await First.ExpectAsync("topic orders", "the cluster finished removing orders-0 from node #: the other replicas have agreed");
+        var drained = (await _admin.FindTopicAsync("orders"))!.Partitions[0].Replicas[0];
+        await _admin.DrainNodeAsync(drained);
+        await First.ExpectAsync("topic orders", $"the cluster began moving orders-0 from node {drained} to node #: node {drained} is drained");
+    }
+
     /// <returns>Whether both handovers are told, of this time or of one before.</returns>
     private async Task<bool> DrainAndReturnAsync()
     {
@@ -108,13 +127,13 @@ public sealed class WhyClusterTests : IAsyncLifetime, IDisposable
             && told.Contains("handed over, as node 2 is the preferred leader, and in sync", StringComparison.Ordinal);
     }
 
-    private async Task StartAsync(int id)
+    private async Task StartAsync(int id, string? folder = null)
     {
         var files = new FailingFiles();
         var node = await BrokerNode.StartAsync(new BrokerNodeOptions
         {
             NodeId = id,
-            DataFolder = _folder[$"node-{id}"],
+            DataFolder = _folder[folder ?? $"node-{id}"],
             Files = files,
             Seeds = id == 1 ? [] : [First.AkkaAddress],
             Set = ["broker.events.enabled=on", "akka.loglevel=OFF"],
