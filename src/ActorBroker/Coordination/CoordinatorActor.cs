@@ -118,7 +118,7 @@ internal abstract class CoordinatorActor : ReceiveActor, IWithTimers, IWithUnbou
             if (refused.Error is not (AppendError.NotLeader or AppendError.TooFewInSync or AppendError.CoordinatorBusy
                 or AppendError.InvalidProducerEpoch or AppendError.InvalidTransaction or AppendError.UnknownTransactionalId))
             {
-                Log.Warning("{0}: a change was not stored: {1}", Partition, refused.Error);
+                Log.Warning("{0}: a change was not stored: {1}", Partition, refused.Error == AppendError.DiskFailed ? "the disk is full or has failed" : $"{refused.Error}");
             }
 
             Records.OnWritten(refused.Id.Call, new StateWritten(Offset.None, refused.Error));
@@ -188,7 +188,12 @@ internal abstract class CoordinatorActor : ReceiveActor, IWithTimers, IWithUnbou
 
     private void OnLoadRefused(FetchRefused refused)
     {
-        Log.Warning("{0}: what is stored cannot be read: {1}", Partition, refused.Error);
+        // Who has lost the lead while it loads is about to be told so, and the next leader loads.
+        if (refused.Error != FetchError.NotLeader)
+        {
+            Log.Warning("{0}: what is stored cannot be read: {1}", Partition, refused.Error);
+        }
+
         Timers.StartSingleTimer(nameof(LoadTick), new LoadTick(), RetryInterval);
     }
 
