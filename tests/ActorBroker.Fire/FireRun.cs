@@ -20,7 +20,8 @@ namespace ActorBroker.Fire;
 /// <param name="disk">The one of the last node but one; null: none can be made.</param>
 internal sealed class FireRun(NodeCluster cluster, SmallDisk? disk, FirePlan plan, ITestOutputHelper output)
 {
-    private static readonly string[] Lasting = [OrdersLoad.Topic, PipelineLoad.Topic, StateLoad.Topic];
+    private static readonly TimeSpan EndedWithin = TimeSpan.FromMinutes(10);
+    private static readonly string[] Lasting = [OrdersLoad.Topic, PipelineLoad.Topic, StateLoad.Topic, RemindersLoad.Topic, TallyLoad.Topic];
 
     public async Task RunAsync(CancellationToken end)
     {
@@ -29,6 +30,7 @@ internal sealed class FireRun(NodeCluster cluster, SmallDisk? disk, FirePlan pla
             cluster[FaultPlan.NodeWithSmallDisk].DataFolder = Path.Combine(disk.Path, "data");
         }
 
+        cluster.KeepsEvents = true;
         await cluster.StartAsync();
         await CreateTopicsAsync(end);
         var brokers = string.Join(',', cluster.Nodes.Select(node => $"127.0.0.1:{node.KafkaPort}"));
@@ -37,7 +39,7 @@ internal sealed class FireRun(NodeCluster cluster, SmallDisk? disk, FirePlan pla
         IFireLoad[] loads =
         [
             orders, new PipelineLoad(brokers, application.Client, orders), new StateLoad(application.Client), new VisitorsLoad(brokers, orders, plan.Seed),
-            .. await RoundsAsync(brokers),
+            new RemindersLoad(application.Client, plan.Seed), new TallyLoad(application, orders), .. await RoundsAsync(brokers),
         ];
         using var enough = CancellationTokenSource.CreateLinkedTokenSource(end);
         var working = loads.Select(load => Task.Run(() => load.RunAsync(enough.Token), CancellationToken.None)).ToArray();
@@ -148,16 +150,19 @@ internal sealed class FireRun(NodeCluster cluster, SmallDisk? disk, FirePlan pla
         await admin.CreateTopicAsync(new NewTopic(OrdersLoad.Topic, OrdersLoad.Partitions, 3), ct: end);
         await admin.CreateTopicAsync(new NewTopic(PipelineLoad.Topic, OrdersLoad.Partitions, 3), ct: end);
         await admin.CreateTopicAsync(new NewTopic(StateLoad.Topic, StateLoad.Partitions, 3, StateLoad.Settings), ct: end);
+        await admin.CreateTopicAsync(new NewTopic(RemindersLoad.Topic, RemindersLoad.Partitions, 3), ct: end);
+        await admin.CreateTopicAsync(new NewTopic(TallyLoad.Topic, TallyLoad.Partitions, 3), ct: end);
         await cluster.AwaitAllAsync(IsHealedAsync, "the topics are there");
     }
 
     private NodeUse[] MeasureNodes() => [.. cluster.Nodes.Select(node => NodeUse.Of(node.Role, node.Process.ProcessId))];
 
     /// <summary>All of them, also when one fails.</summary>
+    /// <exception cref="TimeoutException">One does not end.</exception>
     private static async Task EndAsync(Task[] working)
     {
         var all = Task.WhenAll(working);
-        await all.ContinueWith(_ => { }, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        await all.ContinueWith(_ => { }, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default).WaitAsync(EndedWithin);
         if (all.Exception is { } failures)
         {
             throw failures;

@@ -1,0 +1,44 @@
+using System.Buffers.Binary;
+using System.Globalization;
+using ActorBroker.Benchmarks.Cluster;
+using ActorBroker.Client;
+
+namespace ActorBroker.Fire.Loads;
+
+/// <summary>Numbered records that are to come some seconds later, so that hundreds wait whenever something happens.</summary>
+internal sealed class RemindersLoad(BrokerClient client, int seed) : IFireLoad
+{
+    public const string Topic = "reminders";
+    public const int Partitions = 2;
+
+    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan DelayMax = TimeSpan.FromSeconds(30);
+
+    private int _written;
+
+    public async Task RunAsync(CancellationToken enough)
+    {
+        var random = new Random(seed);
+        var producer = client.CreateProducer<int, int>();
+        await using (producer)
+        {
+            for (; !enough.IsCancellationRequested; _written++)
+            {
+                // A time, and no delay: that would count from the clock of the leader, which may be an hour ahead just now.
+                var due = TimeProvider.System.GetUtcNow() + (DelayMax * random.NextDouble());
+                await producer.SendAsync(new ProducerRecord<int, int>(Topic, _written, _written).DeliverAt(due), CancellationToken.None);
+                await Pause.ForAsync(Pace, CancellationToken.None);
+            }
+        }
+
+        await Pause.ForAsync(DelayMax + TimeSpan.FromSeconds(5), CancellationToken.None);
+    }
+
+    public async Task<string> VerifyAsync(CancellationToken end)
+    {
+        var found = new List<int>();
+        await TopicReader.ReadAsync(client, Topic, Partitions, (_, _, value) => found.Add(BinaryPrimitives.ReadInt32BigEndian(value)), end);
+        Assert.Equal(Enumerable.Range(0, _written), found.Order());
+        return string.Create(CultureInfo.InvariantCulture, $"{Topic}: {_written:N0} records that had to wait, each there once");
+    }
+}

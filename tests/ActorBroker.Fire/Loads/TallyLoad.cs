@@ -1,0 +1,67 @@
+using System.Buffers.Binary;
+using System.Diagnostics;
+using System.Globalization;
+using ActorBroker.Benchmarks.Cluster;
+using ActorBroker.Clients.Acceptance.Native;
+using ActorBroker.Streams;
+
+namespace ActorBroker.Fire.Loads;
+
+/// <summary>A topology that counts all orders exactly once, by the last digit of their numbers. One of its two instances stays, the other one comes and goes.</summary>
+internal sealed class TallyLoad(NativeSystem application, OrdersLoad orders) : IFireLoad
+{
+    public const string Topic = "tallies";
+    public const int Partitions = 1;
+
+    private const int Keys = 10;
+    private static readonly TimeSpan Visit = TimeSpan.FromSeconds(40);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+
+    public Task RunAsync(CancellationToken enough) => Task.WhenAll(CountAsync(enough), VisitAsync(enough));
+
+    public async Task<string> VerifyAsync(CancellationToken end)
+    {
+        // As each partition's numbers begin with 0.
+        var expected = Enumerable.Range(0, Keys).Select(key => orders.Writer.Written.Sum(written => (written + Keys - 1 - key) / Keys)).ToArray();
+        using var caughtUp = CancellationTokenSource.CreateLinkedTokenSource(end);
+        var counting = CountAsync(caughtUp.Token);
+        for (var began = Stopwatch.GetTimestamp(); (await ReadAsync(end)).Sum() < expected.Sum() && Stopwatch.GetElapsedTime(began) < Patience;)
+        {
+            await Pause.ForAsync(TimeSpan.FromSeconds(1), end);
+        }
+
+        await caughtUp.CancelAsync();
+        await counting;
+        Assert.Equal(expected, await ReadAsync(end));
+        return string.Create(CultureInfo.InvariantCulture, $"{Topic}: {expected.Sum():N0} orders counted exactly once by a topology");
+    }
+
+    private async Task VisitAsync(CancellationToken enough)
+    {
+        while (!enough.IsCancellationRequested)
+        {
+            using var visit = CancellationTokenSource.CreateLinkedTokenSource(enough);
+            visit.CancelAfter(Visit);
+            await CountAsync(visit.Token);
+        }
+    }
+
+    private Task CountAsync(CancellationToken enough)
+    {
+        var topology = new Topology("tally");
+        topology.Stream<byte[]?, byte[]>(OrdersLoad.Topic)
+            .KeyBy(order => (int)(BinaryPrimitives.ReadInt64BigEndian(order.Value) % Keys))
+            .Count("counts")
+            .To(Topic)
+            .ExactlyOnce();
+        return topology.RunAsync(application.System, ct: enough);
+    }
+
+    /// <returns>The last count of each key.</returns>
+    private async Task<long[]> ReadAsync(CancellationToken end)
+    {
+        var counts = new long[Keys];
+        await TopicReader.ReadAsync(application.Client, Topic, Partitions, (_, key, value) => counts[BinaryPrimitives.ReadInt32BigEndian(key)] = BinaryPrimitives.ReadInt64BigEndian(value), end);
+        return counts;
+    }
+}
