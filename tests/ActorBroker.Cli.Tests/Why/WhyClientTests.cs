@@ -131,7 +131,7 @@ public sealed class WhyClientTests(WhyNode fixture) : IClassFixture<WhyNode>
         await member.AwaitAsync(1);
         await Eventually.GetAsync(() => root.ReadEventsAsync(), events => events.Count == 3);
 
-        Assert.Contains("TOPIC_AUTHORIZATION_FAILED", (await node.WhyAsync("group billing")).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains($"takes Read on the topic {CausalEvent.Topic}", (await node.WhyAsync("group billing")).FailedWith(1).Error, StringComparison.Ordinal);
         await root.AddAccessAsync([Rule(ResourceKind.Cluster, AccessRule.ClusterName, AccessOperation.Describe)]);
         await node.ExpectAsync("", "billing gave orders-0 to member alice: member alice joined", "node 1 refused Fetch to client actorbroker at 127.0.0.1: …");
 
