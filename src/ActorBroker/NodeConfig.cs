@@ -3,6 +3,7 @@ using System.Reflection;
 using ActorBroker.Configuration;
 using ActorBroker.Membership;
 using ActorBroker.Messages;
+using ActorBroker.Security.Tls;
 using ActorBroker.Sessions.Transport;
 using Akka.Actor;
 using Akka.Configuration;
@@ -64,12 +65,15 @@ internal static class NodeConfig
             host = HostAddress.Dialable(host);    // other nodes are told it
         }
 
-        var self = port > 0 && host.Length > 0 ? new Address(tcp.GetBoolean("enable-ssl") ? "akka.ssl.tcp" : "akka.tcp", SystemName, host, port).ToString() : null;
-        var seeds = PeersFile.Seeds([.. config.GetStringList("akka.cluster.seed-nodes")], peers, node, self);
+        // Akka has one transport, and fails without a pause on an address of the other one: such as all that were noted before the port got TLS.
+        var (protocol, transport) = tcp.GetBoolean("enable-ssl") ? ("akka.ssl.tcp", AkkaTlsTransport.Setting) : ("akka.tcp", "");
+        string Dialable(string address) => Address.Parse(address).WithProtocol(protocol).ToString();
+        var self = port > 0 && host.Length > 0 ? new Address(protocol, SystemName, host, port).ToString() : null;
+        var seeds = PeersFile.Seeds([.. config.GetStringList("akka.cluster.seed-nodes").Select(Dialable)], [.. peers.Select(peer => (peer.Node, Dialable(peer.Address)))], node, self);
         var shownHost = Quote(host);
         // Only the first seed may found a cluster, and gives the others time to say that there is one. Who is let in by it asks again soon.
         var patience = seeds.Count > 0 && seeds[0] != self && !config.HasPath("akka.cluster.seed-node-timeout") ? "\nakka.cluster.seed-node-timeout = 1s" : "";
-        var whole = ConfigurationFactory.ParseString($"akka.remote.dot-netty.tcp.public-hostname = {shownHost}\nakka.cluster {{ roles = [broker, {ClusterMembersActor.RolePrefix}{node}], seed-nodes = [{string.Join(", ", seeds.Select(Quote))}] }}{patience}").WithFallback(config);
+        var whole = ConfigurationFactory.ParseString($"akka.remote.dot-netty.tcp.public-hostname = {shownHost}\nakka.cluster {{ roles = [broker, {ClusterMembersActor.RolePrefix}{node}], seed-nodes = [{string.Join(", ", seeds.Select(Quote))}] }}{patience}\n{transport}").WithFallback(config);
         return new Config(new HoconRoot(whole.Root));    // in one layer: Akka looks into each for every section that it reads
     }
 

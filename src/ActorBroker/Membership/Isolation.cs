@@ -44,7 +44,7 @@ internal sealed class Isolation(NodeId self, ClusterPeers peers, PeerLinks links
         {
             if (node.Id != self && !members.Contains(node.AkkaAddress) && Address.TryParse(node.AkkaAddress, out var address))
             {
-                links.At(address).Tell(new FindCluster(clusterId), controller);
+                links.At(address.WithProtocol(peers.Self.Protocol)).Tell(new FindCluster(clusterId), controller);    // it may have registered before the port got TLS
             }
         }
     }

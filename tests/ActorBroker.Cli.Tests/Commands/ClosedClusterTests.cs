@@ -1,6 +1,9 @@
+using System.Net;
+using System.Net.Sockets;
 using ActorBroker.Cli.Security;
 using ActorBroker.Cli.Tests.Support;
 using ActorBroker.Tests.Support;
+using Akka.Actor;
 
 namespace ActorBroker.Cli.Tests.Commands;
 
@@ -58,6 +61,53 @@ public sealed class ClosedClusterTests : IAsyncLifetime, IDisposable
             File.WriteAllText(Path.Combine(place, "node.key"), pair.Key);
             File.WriteAllText(Path.Combine(place, "node.crt"), pair.Certificate);
         }
+    }
+
+    /// <summary>As does one that is killed just then, or a port that a container's host has mapped for a node that is away.</summary>
+    [Fact]
+    public async Task A_node_outlives_another_one_that_hangs_up_in_the_handshake()
+    {
+        await StartAsync(0);
+        using var other = new TcpListener(IPAddress.Loopback, 0);
+        other.Start();
+        var there = _nodes[0].System.ActorSelection($"akka.ssl.tcp://ActorBroker@{other.LocalEndpoint}/user/broker");
+
+        // It dials again when it has done with the first failure.
+        for (var call = 0; call < 2; call++)
+        {
+            await Eventually.TrueAsync(() =>
+            {
+                there.Tell("anybody there?", ActorRefs.NoSender);
+                return other.Pending();
+            });
+            using var dialled = await other.AcceptSocketAsync();
+            await dialled.ReceiveAsync(new byte[1]);
+        }
+
+        Assert.Null(CoordinatedShutdown.Get(_nodes[0].System).ShutdownReason);
+        (await RunAsync("", "topics", "create", "t")).Ok();
+    }
+
+    /// <summary>Its nodes remember each other, and name their seeds, by addresses without TLS.</summary>
+    [Fact]
+    public async Task An_open_cluster_is_closed_by_stopping_all_nodes_once()
+    {
+        var open = new List<BrokerNodeOptions>();
+        for (var i = 0; i < 2; i++)
+        {
+            var options = new BrokerNodeOptions { NodeId = i + 1, DataFolder = _folder[$"data-{i}"], KafkaPort = 0, AkkaPort = 0, HttpPort = -1, Seeds = i == 0 ? [] : [_nodes[0].AkkaAddress] };
+            _nodes.Add(await BrokerNode.StartAsync(options));
+            open.Add(options with { AkkaPort = new Uri(_nodes[i].AkkaAddress).Port });
+        }
+
+        (await CliRun.OfAsync("topics", "create", "t", "--replication-factor", "2", "-b", _nodes[0].Bootstrap)).Ok();
+        (await CliRun.WithInputAsync("open\n", "produce", "t", "-b", _nodes[0].Bootstrap)).Ok();
+        await Task.WhenAll(_nodes.Select(node => node.StopAsync()));
+
+        _nodes.AddRange(await Task.WhenAll(open.Select((options, i) => BrokerNode.StartAsync(options with { ConfigFile = _files[i], Config = "akka.cluster.seed-nodes = []" }))));
+
+        (await RunAsync("closed\n", "produce", "t")).Ok();
+        Assert.Equal(["open", "closed"], (await RunAsync("", "consume", "t")).Ok().Lines);
     }
 
     public async Task DisposeAsync()
