@@ -3,7 +3,6 @@ using System.Globalization;
 using ActorBroker.Benchmarks.Cluster;
 using ActorBroker.Client;
 using ActorBroker.Clients.Acceptance.Drivers;
-using ActorBroker.Clients.Acceptance.Native;
 using ActorBroker.Fire.Checks;
 using ActorBroker.Fire.Faults;
 using ActorBroker.Fire.Loads;
@@ -21,25 +20,26 @@ namespace ActorBroker.Fire;
 internal sealed class FireRun(NodeCluster cluster, SmallDisk? disk, FirePlan plan, ITestOutputHelper output)
 {
     private static readonly TimeSpan EndedWithin = TimeSpan.FromMinutes(10);
-    private static readonly string[] Lasting = [OrdersLoad.Topic, PipelineLoad.Topic, StateLoad.Topic, RemindersLoad.Topic, TallyLoad.Topic];
+    private static readonly string[] Lasting = [OrdersLoad.Topic, PipelineLoad.Topic, StateLoad.Topic, RemindersLoad.Topic, TallyLoad.Topic, ConnectorsLoad.Topic];
 
     public async Task RunAsync(CancellationToken end)
     {
-        if (disk is not null)
-        {
-            cluster[FaultPlan.NodeWithSmallDisk].DataFolder = Path.Combine(disk.Path, "data");
-        }
-
-        cluster.KeepsEvents = true;
+        using var files = new GuardedFolder();
+        using var closed = new ClosedCluster(cluster);
+        Prepare(files);
         await cluster.StartAsync();
         await CreateTopicsAsync(end);
-        var brokers = string.Join(',', cluster.Nodes.Select(node => $"127.0.0.1:{node.KafkaPort}"));
-        await using var application = new NativeSystem(brokers);
+        await closed.LetInAsync(end);
+        await using var application = closed.LogIn(ClosedCluster.Application);
+        await using var administration = closed.LogIn(ClosedCluster.Administrator);
         await using var orders = new OrdersLoad(application.Client);
+        var connectors = new ConnectorsLoad(administration.Client, files);
+        await connectors.DescribeAsync(end);
         IFireLoad[] loads =
         [
-            orders, new PipelineLoad(brokers, application.Client, orders), new StateLoad(application.Client), new VisitorsLoad(brokers, orders, plan.Seed),
-            new RemindersLoad(application.Client, plan.Seed), new TallyLoad(application, orders), .. await RoundsAsync(brokers),
+            orders, new PipelineLoad(closed, application.Client, orders), new StateLoad(application.Client), new VisitorsLoad(closed, orders, plan.Seed),
+            new RemindersLoad(application.Client, plan.Seed), new TallyLoad(application, orders), connectors,
+            .. await RoundsAsync(string.Join(',', cluster.Nodes.Select(node => $"127.0.0.1:{node.KafkaPort}"))),
         ];
         using var enough = CancellationTokenSource.CreateLinkedTokenSource(end);
         var working = loads.Select(load => Task.Run(() => load.RunAsync(enough.Token), CancellationToken.None)).ToArray();
@@ -55,6 +55,22 @@ internal sealed class FireRun(NodeCluster cluster, SmallDisk? disk, FirePlan pla
         NodeUse.Compare(first, MeasureNodes(), output);
         await Task.WhenAll(cluster.Nodes.Select(node => cluster.StopAsync(node.Id)));
         NodeLogs.Check(cluster.Nodes.Select(node => node.Folder), output);
+    }
+
+    /// <param name="files">Of connectors.</param>
+    private void Prepare(GuardedFolder files)
+    {
+        if (disk is not null)
+        {
+            cluster[FaultPlan.NodeWithSmallDisk].DataFolder = Path.Combine(disk.Path, "data");
+        }
+
+        cluster.KeepsEvents = true;
+        foreach (var node in cluster.Nodes.ExceptBy(FaultPlan.NodesWithSteppedClocks, node => node.Id))
+        {
+            node.NodeProgram = Path.Combine(AppContext.BaseDirectory, "actorbroker-node.dll");
+            node.Config += $"\nactorbroker.connect.folders = [\"{files.Path}\"]";
+        }
     }
 
     /// <summary>Those that are installed. Without kafkajs, whose consumer begins anew by itself where a partition has no leader for a while, and tells nobody; and without
@@ -152,6 +168,7 @@ internal sealed class FireRun(NodeCluster cluster, SmallDisk? disk, FirePlan pla
         await admin.CreateTopicAsync(new NewTopic(StateLoad.Topic, StateLoad.Partitions, 3, StateLoad.Settings), ct: end);
         await admin.CreateTopicAsync(new NewTopic(RemindersLoad.Topic, RemindersLoad.Partitions, 3), ct: end);
         await admin.CreateTopicAsync(new NewTopic(TallyLoad.Topic, TallyLoad.Partitions, 3), ct: end);
+        await admin.CreateTopicAsync(new NewTopic(ConnectorsLoad.Topic, ConnectorsLoad.Partitions, 3), ct: end);
         await cluster.AwaitAllAsync(IsHealedAsync, "the topics are there");
     }
 

@@ -109,6 +109,13 @@ internal sealed class Cluster : IAsyncDisposable
     public void SetFault(int id, int other, LinkFault fault, FaultDirection direction = FaultDirection.Both) =>
         Links.Set(this[id].Role, this[other].Role, direction, fault);
 
+    /// <summary>Lets faults happen to nodes that speak TLS with each other. On Linux.</summary>
+    public void ExpectEncryptedLinks() => Links.OpenerOf = socket =>
+    {
+        var roles = Nodes.Where(node => node.Process.IsRunning).ToDictionary(node => node.Process.ProcessId, node => node.Role);
+        return SocketOwner.Among(roles.Keys, socket) is { } id ? roles[id] : null;
+    };
+
     /// <summary>Nothing gets through between each of these nodes and each of the others.</summary>
     public void CutOff(params int[] ids) => SetAcross(ids, LinkFault.Blackhole);
 

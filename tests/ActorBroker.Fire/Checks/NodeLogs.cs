@@ -24,7 +24,7 @@ internal static partial class NodeLogs
     }
 
     /// <summary>What the nodes say of themselves, and what is noted beside it of their processes.</summary>
-    [GeneratedRegex("^[0-9-]+T[0-9:.]+Z (DEBUG|INFO) |^ready node=|^--- |^expelled: begins again$")]
+    [GeneratedRegex("^[0-9-]+T[0-9:.]+Z (DEBUG|INFO) |^(ready|stopped) node=|^--- |^expelled: begins again$|^the node has lost touch with its cluster: it starts again$")]
     private static partial Regex Calm();
 
     /// <summary>What follows from a node that is away, a full disk, a process that was killed while it wrote, a machine that does too much, and says so.</summary>

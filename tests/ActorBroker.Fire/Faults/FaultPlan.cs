@@ -11,6 +11,9 @@ internal sealed class FaultPlan(NodeCluster cluster, SmallDisk? disk, int seed, 
 {
     public const int NodeWithSmallDisk = 4;
 
+    /// <summary>The others are the node program itself, which has the machine's clock, and runs connectors.</summary>
+    public static readonly int[] NodesWithSteppedClocks = [3, 4];
+
     /// <summary>Its process is killed with all others only, and not late: what it needs then shows whether anything grows.</summary>
     private const int LastingNode = 5;
 
@@ -49,7 +52,7 @@ internal sealed class FaultPlan(NodeCluster cluster, SmallDisk? disk, int seed, 
         7 => CutOff(Two()),
         8 => Worsen(Any()),
         9 when disk is not null => FillDisk(disk),
-        10 => MoveClock(Any()),
+        10 => MoveClock(NodesWithSteppedClocks[_random.Next(NodesWithSteppedClocks.Length)]),
         _ => Kill([Mortal()]),
     };
 

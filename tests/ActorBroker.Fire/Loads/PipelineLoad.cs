@@ -7,7 +7,7 @@ using Copied = Confluent.Kafka.ConsumeResult<byte[]?, byte[]?>;
 namespace ActorBroker.Fire.Loads;
 
 /// <summary>Copies all orders in transactions of librdkafka, together with its positions. Its instances end without a word in the middle of a transaction now and then.</summary>
-internal sealed class PipelineLoad(string brokers, BrokerClient client, OrdersLoad orders) : IFireLoad
+internal sealed class PipelineLoad(ClosedCluster closed, BrokerClient client, OrdersLoad orders) : IFireLoad
 {
     public const string Topic = "copies";
 
@@ -22,6 +22,7 @@ internal sealed class PipelineLoad(string brokers, BrokerClient client, OrdersLo
 
     private int _instances;
     private int _failures;
+    private int _stuck;
 
     public Task RunAsync(CancellationToken enough)
     {
@@ -39,16 +40,15 @@ internal sealed class PipelineLoad(string brokers, BrokerClient client, OrdersLo
         await TopicReader.ReadAsync(client, Topic, OrdersLoad.Partitions, (partition, _, value) => count.Take(partition, value), end);
         count.End();
         Assert.Equal((0, 0), (count.Lost, count.Repeated));
-        return string.Create(CultureInfo.InvariantCulture, $"{Topic}: {count.Read:N0} orders copied exactly once by {_instances + 1:N0} instances, {_failures:N0} of which could not go on");
+        return string.Create(CultureInfo.InvariantCulture, $"{Topic}: {count.Read:N0} orders copied exactly once by {_instances + 1:N0} instances, {_failures:N0} of which could not go on, and {_stuck:N0} hung in librdkafka");
     }
 
     /// <summary>One instance.</summary>
     /// <returns>There is nothing left to copy, and nothing more will come.</returns>
     private bool Work(CancellationToken enough)
     {
-        using var consumer = new ConsumerBuilder<byte[]?, byte[]?>(new ConsumerConfig
+        using var consumer = new ConsumerBuilder<byte[]?, byte[]?>(new ConsumerConfig(closed.KafkaSettings())
         {
-            BootstrapServers = brokers,
             GroupId = Name,
             AutoOffsetReset = AutoOffsetReset.Earliest,
             EnableAutoCommit = false,
@@ -56,8 +56,9 @@ internal sealed class PipelineLoad(string brokers, BrokerClient client, OrdersLo
             SessionTimeoutMs = 10_000,
             ReconnectBackoffMaxMs = 500,
         }).SetLogHandler(Drop).Build();
-        using var producer = new ProducerBuilder<byte[]?, byte[]?>(new ProducerConfig { BootstrapServers = brokers, TransactionalId = Name, ReconnectBackoffMaxMs = 500 })
+        var producer = new ProducerBuilder<byte[]?, byte[]?>(new ProducerConfig(closed.KafkaSettings()) { TransactionalId = Name, ReconnectBackoffMaxMs = 500 })
             .SetLogHandler(Drop).Build();
+        var isStuck = false;
         try
         {
             producer.InitTransactions(Patience);
@@ -85,7 +86,14 @@ internal sealed class PipelineLoad(string brokers, BrokerClient client, OrdersLo
                 }
 
                 var positions = read.GroupBy(record => record.TopicPartition).Select(partition => new TopicPartitionOffset(partition.Key, partition.Max(record => record.Offset.Value) + 1));
-                producer.SendOffsetsToTransaction(positions, consumer.ConsumerGroupMetadata, Patience);
+                var member = consumer.ConsumerGroupMetadata;
+                if (!Returns(() => producer.SendOffsetsToTransaction(positions, member, Patience)))
+                {
+                    isStuck = true;
+                    _stuck++;
+                    return false;
+                }
+
                 producer.CommitTransaction(Patience);
             }
         }
@@ -94,6 +102,11 @@ internal sealed class PipelineLoad(string brokers, BrokerClient client, OrdersLo
             // A node was lost at a bad moment, or the group has changed: the next instance goes on from what is committed.
             _failures++;
         }
+        finally
+        {
+            // One that is still in a call cannot be disposed; the next instance fences it.
+            if (!isStuck) producer.Dispose();
+        }
 
         return false;
 
@@ -101,6 +114,15 @@ internal sealed class PipelineLoad(string brokers, BrokerClient client, OrdersLo
         {
             // Nodes come and go.
         }
+    }
+
+    /// <summary>librdkafka may stay in send_offsets_to_transaction beyond its timeout when the group's coordinator was away: its issue 5511.</summary>
+    private static bool Returns(Action call)
+    {
+        var calling = Task.Run(call);
+        if (Task.WaitAny([calling], 2 * Patience) < 0) return false;
+        calling.GetAwaiter().GetResult();
+        return true;
     }
 
     /// <returns>None: nothing comes for long.</returns>

@@ -7,7 +7,7 @@ using Confluent.Kafka;
 namespace ActorBroker.Fire.Loads;
 
 /// <summary>A group on the orders whose members come and go, some of the classic protocol, some of the new one. Together they read everything.</summary>
-internal sealed class VisitorsLoad(string brokers, OrdersLoad orders, int seed) : IFireLoad
+internal sealed class VisitorsLoad(ClosedCluster closed, OrdersLoad orders, int seed) : IFireLoad
 {
     private const string Group = "visitors";
     private const int MembersMax = 4;
@@ -63,7 +63,7 @@ internal sealed class VisitorsLoad(string brokers, OrdersLoad orders, int seed) 
     private ConfluentMember Join()
     {
         _members++;
-        return new ConfluentMember(brokers, Group, OrdersLoad.Topic, _random.Next(2) == 0 ? null : PartitionAssignmentStrategy.CooperativeSticky);
+        return new ConfluentMember(closed.KafkaSettings(), Group, OrdersLoad.Topic, _random.Next(2) == 0 ? null : PartitionAssignmentStrategy.CooperativeSticky);
     }
 
     private async Task LeaveAsync(ConfluentMember member)

@@ -19,6 +19,9 @@ internal sealed class LinkProxy : IDisposable
     private readonly ConcurrentBag<TcpListener> _listeners = [];
     private readonly CancellationTokenSource _end = new();
 
+    /// <summary>Names the node that has opened a connection, where its first bytes do not; null: they do.</summary>
+    public Func<Socket, string?>? OpenerOf { get; set; }
+
     /// <summary>Begins to listen for a node.</summary>
     /// <param name="port">Where the node itself listens, or will.</param>
     /// <returns>The port for others to connect to.</returns>
@@ -92,7 +95,8 @@ internal sealed class LinkProxy : IDisposable
                 read = await opener.ReceiveAsync(head.AsMemory(count), _end.Token);
                 count += read;
             }
-            while (read > 0 && !originOf(head.AsSpan(0, count), out origin));
+            while (read > 0 && OpenerOf is null && !originOf(head.AsSpan(0, count), out origin));
+            origin ??= OpenerOf?.Invoke(opener);
         }
         catch (Exception gone) when (gone is OperationCanceledException or SocketException)
         {

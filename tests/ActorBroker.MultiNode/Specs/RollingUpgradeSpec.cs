@@ -25,7 +25,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output)
             cluster.KeepsEvents = true;
             foreach (var node in cluster.Nodes)
             {
-                node.OtherVersion = earlier;
+                node.NodeProgram = earlier;
             }
 
             await cluster.StartAsync();
@@ -37,7 +37,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output)
             {
                 await CommitAsync(node, node.Id);
                 await load.GoThroughAsync($"node {node.Id} is stopped", () => cluster.StopAsync(node.Id));
-                node.OtherVersion = null;
+                node.NodeProgram = null;
                 await load.GoThroughAsync($"node {node.Id} is started in this version", async () =>
                 {
                     await cluster.StartAsync(node.Id);

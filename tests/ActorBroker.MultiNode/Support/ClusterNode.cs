@@ -42,6 +42,9 @@ internal sealed class ClusterNode
 
     public int KafkaPort { get; } = FreePorts.Take();
 
+    /// <summary>For a listener that <see cref="Config"/> may give it.</summary>
+    public int SparePort { get; } = FreePorts.Take();
+
     /// <summary>Where others find it: at <see cref="Cluster.Links"/>.</summary>
     public int AkkaPort { get; }
 
@@ -56,8 +59,8 @@ internal sealed class ClusterNode
     /// <summary>HOCON that counts from the next start on, above the cluster's.</summary>
     public string Config { get; set; } = "";
 
-    /// <summary>Path of another version's node program (.dll), which is the node from the next start on; null: this version is. It serves clients, and runs no commands.</summary>
-    public string? OtherVersion
+    /// <summary>Path of a node program (.dll), of any version, which is the node from the next start on; null: <see cref="BrokerRole"/> is. It serves clients, and runs no commands.</summary>
+    public string? NodeProgram
     {
         get => Process.Understudy?[0];
         set => Process.Understudy = value is null ? null : [value, "--config", _configFile];
@@ -105,7 +108,7 @@ internal sealed class ClusterNode
     public async Task ReadyAsync(TimeSpan timeout)
     {
         using var over = new CancellationTokenSource();
-        var connecting = OtherVersion is null ? _cluster.Conductor.ConnectedAsync(Role, timeout) : ServesClientsAsync(timeout);
+        var connecting = NodeProgram is null ? _cluster.Conductor.ConnectedAsync(Role, timeout) : ServesClientsAsync(timeout);
         var ended = Process.EndAsync(timeout, over.Token);
         try
         {
@@ -115,7 +118,7 @@ internal sealed class ClusterNode
             }
 
             await connecting;
-            if (OtherVersion is null)
+            if (NodeProgram is null)
             {
                 await RunAsync<string>(BrokerRole.Ready, null, timeout);
             }

@@ -18,10 +18,15 @@ internal sealed class ConfluentMember : IAsyncDisposable
     /// <param name="classic">How members of the classic protocol share out; null: it speaks the new protocol.</param>
     /// <param name="instance">Null: it is no static member.</param>
     public ConfluentMember(string broker, string group, string topic, PartitionAssignmentStrategy? classic = null, string? instance = null)
+        : this(new Dictionary<string, string> { ["bootstrap.servers"] = broker }, group, topic, classic, instance)
     {
-        var config = new ConsumerConfig
+    }
+
+    /// <param name="settings">Where the brokers are, and how to come in; belong to the member.</param>
+    public ConfluentMember(Dictionary<string, string> settings, string group, string topic, PartitionAssignmentStrategy? classic = null, string? instance = null)
+    {
+        var config = new ConsumerConfig(settings)
         {
-            BootstrapServers = broker,
             GroupId = group,
             GroupProtocol = classic is null ? GroupProtocol.Consumer : GroupProtocol.Classic,
             PartitionAssignmentStrategy = classic,

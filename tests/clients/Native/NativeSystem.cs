@@ -8,7 +8,8 @@ namespace ActorBroker.Clients.Acceptance.Native;
 internal sealed class NativeSystem : IAsyncDisposable
 {
     /// <param name="contactPoints">Separated by commas.</param>
-    public NativeSystem(string contactPoints)
+    /// <param name="config">More HOCON.</param>
+    public NativeSystem(string contactPoints, string config = "")
     {
         System = ActorSystem.Create("application", ConfigurationFactory.ParseString($$"""
             akka {
@@ -16,6 +17,7 @@ internal sealed class NativeSystem : IAsyncDisposable
               coordinated-shutdown.run-by-clr-shutdown-hook = off
             }
             actorbroker.client.contact-points = ["{{contactPoints.Replace(",", "\", \"", StringComparison.Ordinal)}}"]
+            {{config}}
             """));
         Client = BrokerClient.Get(System);
     }

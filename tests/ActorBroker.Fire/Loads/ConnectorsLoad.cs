@@ -1,0 +1,79 @@
+using System.Globalization;
+using System.Text.Json;
+using ActorBroker.Benchmarks.Cluster;
+using ActorBroker.Client;
+using ActorBroker.Client.Connectors;
+using ActorBroker.MultiNode.Conducting;
+using ActorBroker.Tests.Support;
+using Microsoft.Data.Sqlite;
+
+namespace ActorBroker.Fire.Loads;
+
+/// <summary>Numbered lines of a file that grows and is rotated, which connectors in the nodes bring to a topic, and from there to a table and a lake.</summary>
+/// <param name="client">Of an administrator.</param>
+/// <param name="folder">Which the workers reach.</param>
+internal sealed class ConnectorsLoad(BrokerClient client, GuardedFolder folder) : IFireLoad
+{
+    public const string Topic = "lines";
+    public const int Partitions = 2;
+
+    private const int FileLines = 5_000;
+    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+
+    private int _written;
+
+    /// <summary>Before anything happens to the nodes.</summary>
+    public async Task DescribeAsync(CancellationToken end)
+    {
+        await File.WriteAllTextAsync(Growing, "", end);
+        var catalog = new ConnectorCatalog(client);
+        await catalog.PutAsync(new("file", "files", new Dictionary<string, string> { ["from"] = "lines.jsonl", ["topic"] = Topic, ["key"] = "number", ["last-line"] = "wait" }), end);
+        await catalog.PutAsync(new("table", "sql", new Dictionary<string, string> { ["topics"] = Topic, ["to"] = "sqlite:lines.db" }), end);
+        await catalog.PutAsync(new("lake", "lake", new Dictionary<string, string> { ["topics"] = Topic, ["to"] = "lake", ["format"] = "jsonl", ["interval"] = "5s" }), end);
+    }
+
+    private string Growing => Path.Combine(folder.Path, "lines.jsonl");
+
+    public async Task RunAsync(CancellationToken enough)
+    {
+        while (!enough.IsCancellationRequested)
+        {
+            await File.AppendAllTextAsync(Growing, string.Create(CultureInfo.InvariantCulture, $"{{\"number\":{_written}}}\n"), CancellationToken.None);
+            if (++_written % FileLines == 0)
+            {
+                File.Move(Growing, string.Create(CultureInfo.InvariantCulture, $"{Growing}.{_written / FileLines}"));
+            }
+
+            await Pause.ForAsync(Pace, CancellationToken.None);
+        }
+    }
+
+    public async Task<string> VerifyAsync(CancellationToken end)
+    {
+        await Eventually.TrueAsync(() => InLake().Count >= _written && InTable().Count >= _written, Patience, "the lake and the table have all lines");
+        var inTopic = new List<int>();
+        await TopicReader.ReadAsync(client, Topic, Partitions, (_, _, value) => inTopic.Add(NumberOf(JsonSerializer.Deserialize<JsonElement>(value))), end);
+        Assert.All((List<int>[])[inTopic, InTable(), InLake()], found => Assert.Equal(Enumerable.Range(0, _written), found.Order()));
+        return string.Create(CultureInfo.InvariantCulture, $"{Topic}: {_written:N0} lines of {(_written / FileLines) + 1} files, each once in the topic, in a table and in a lake");
+    }
+
+    private static int NumberOf(JsonElement line) => line.GetProperty("number").GetInt32();
+
+    private List<int> InLake() =>
+    [
+        .. Directory.EnumerateFiles(Path.Combine(folder.Path, "lake"), "*.jsonl", SearchOption.AllDirectories).SelectMany(File.ReadLines)
+            .Select(line => NumberOf(JsonSerializer.Deserialize<JsonElement>(line))),
+    ];
+
+    private List<int> InTable()
+    {
+        using var database = new SqliteConnection($"Data Source={Path.Combine(folder.Path, "lines.db")};Mode=ReadOnly;Pooling=False");
+        database.Open();
+        using var query = new SqliteCommand($"SELECT number FROM {Topic}", database);
+        using var rows = query.ExecuteReader();
+        var numbers = new List<int>();
+        while (rows.Read()) numbers.Add(rows.GetInt32(0));
+        return numbers;
+    }
+}

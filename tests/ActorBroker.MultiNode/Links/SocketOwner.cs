@@ -1,0 +1,42 @@
+using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
+
+namespace ActorBroker.MultiNode.Links;
+
+/// <summary>Asks Linux which process has opened a connection on this machine: TLS does not let the first bytes tell it.</summary>
+/// <remarks>Format: proc_net(5).</remarks>
+internal static class SocketOwner
+{
+    private const int LocalColumn = 1, RemoteColumn = 2, InodeColumn = 9;
+
+    /// <summary>The tables are read in pieces, and a line is left out when another one goes meanwhile.</summary>
+    private const int LooksMax = 5;
+
+    private static readonly string[] Tables = ["/proc/net/tcp6", "/proc/net/tcp"];
+
+    /// <param name="accepted">The listener's end of the connection.</param>
+    /// <returns>Null: none of these processes has the other end, or has it any more.</returns>
+    public static int? Among(IEnumerable<int> processIds, Socket accepted)
+    {
+        var (local, remote) = (PortOf(accepted.RemoteEndPoint), PortOf(accepted.LocalEndPoint));
+        var line = Enumerable.Range(0, LooksMax).SelectMany(_ => Tables).Where(File.Exists).SelectMany(File.ReadLines)
+            .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
+            .FirstOrDefault(columns => columns[LocalColumn].EndsWith(local, StringComparison.Ordinal) && columns[RemoteColumn].EndsWith(remote, StringComparison.Ordinal));
+        return line is null ? null : processIds.Where(id => Holds(id, $"socket:[{line[InodeColumn]}]")).Select(id => (int?)id).FirstOrDefault();
+    }
+
+    private static string PortOf(EndPoint? end) => string.Create(CultureInfo.InvariantCulture, $":{((IPEndPoint)end!).Port:X4}");
+
+    private static bool Holds(int processId, string socket)
+    {
+        try
+        {
+            return Directory.EnumerateFileSystemEntries(string.Create(CultureInfo.InvariantCulture, $"/proc/{processId}/fd")).Any(file => new FileInfo(file).LinkTarget == socket);
+        }
+        catch (IOException)
+        {
+            return false;    // it has ended
+        }
+    }
+}
