@@ -12,8 +12,6 @@ public static class ClusterAdmin
     /// <summary>Of a node; "true" while it is drained.</summary>
     internal const string DrainSetting = "broker.drain";
 
-    private const string MetadataLog = "__cluster_metadata";
-
     /// <summary>The nodes, by number; also those that cannot be reached, where the brokers tell of them.</summary>
     public static Task<ClusterDescription> DescribeClusterAsync(
         this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default) => admin.Brokers.TryAsync("The cluster is not described", async end =>
@@ -93,7 +91,7 @@ public static class ClusterAdmin
     {
         var response = await admin.ChangeAsync<DescribeQuorumResponse>(
             "The metadata log is not described",
-            new DescribeQuorumRequest { Topics = [new() { TopicName = MetadataLog, Partitions = [new() { PartitionIndex = 0 }] }] },
+            new DescribeQuorumRequest { Topics = [new() { TopicName = OwnNames.ClusterMetadata, Partitions = [new() { PartitionIndex = 0 }] }] },
             answer => (answer.ErrorCode != 0 ? answer.ErrorCode : answer.Topics[0].Partitions[0].ErrorCode, null),
             timeout,
             ct).ConfigureAwait(false);

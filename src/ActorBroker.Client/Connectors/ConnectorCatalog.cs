@@ -21,7 +21,7 @@ public sealed class ConnectorCatalog
     public ConnectorCatalog(BrokerClient client, string group = DefaultGroup)
     {
         _client = client;
-        GroupId = $"__connect.{Checked(group)}";
+        GroupId = OwnNames.ConnectPrefix + Checked(group);
         Descriptions = new CompactedTopic(client, DescriptionsOf(group), WorkersMax);
         Statuses = new CompactedTopic(client, $"{GroupId}.status");
     }
@@ -34,7 +34,7 @@ public sealed class ConnectorCatalog
     public CompactedTopic Statuses { get; }
 
     /// <summary>The topic that is there once a group has had a connector.</summary>
-    public static string DescriptionsOf(string group) => $"__connect.{group}.descriptions";
+    public static string DescriptionsOf(string group) => $"{OwnNames.ConnectPrefix}{group}.descriptions";
 
     /// <summary>A topic for each connector: a transaction that one leaves open holds up no other.</summary>
     public CompactedTopic PositionsOf(ConnectorDescription connector) => new(_client, $"{GroupId}.positions.{connector.Name}.{connector.Lineage}");

@@ -17,7 +17,7 @@ public static class DeadLetterAdmin
     private const int ReasonLengthMax = 200;
 
     /// <summary>Whether a topic is called as those with dead letters are.</summary>
-    public static bool IsDeadLetterTopic(string topic) => ReplayTopicOf(topic) is not null || topic.EndsWith("-dead-letters", StringComparison.Ordinal);
+    public static bool IsDeadLetterTopic(string topic) => ReplayTopicOf(topic) is not null || topic.EndsWith(OwnNames.DeadLettersSuffix, StringComparison.Ordinal);
 
     /// <summary>Where the letters of a topic are replayed to if nothing else is said: the retry topic of their group, so that nobody else sees them again.</summary>
     /// <returns>Null: they are not a group's.</returns>

@@ -16,7 +16,7 @@ internal sealed class ReplayMarks
     public IReadOnlyList<(DeadLetterId First, DeadLetterId Last)> Runs => _runs;
 
     /// <summary>Marks have to last as long as their letters, however long that is; they are tiny.</summary>
-    public static NewTopic TopicFor(string letters) => new($"{letters}.replayed", Partitions: 1, Configs: new Dictionary<string, string> { ["retention.ms"] = "-1" });
+    public static NewTopic TopicFor(string letters) => new(letters + OwnNames.ReplayedSuffix, Partitions: 1, Configs: new Dictionary<string, string> { ["retention.ms"] = "-1" });
 
     /// <summary>None, where nothing was ever replayed, or the caller may not know.</summary>
     public static async Task<ReplayMarks> ReadAsync(BrokerAdmin admin, TopicDescription letters, CancellationToken ct)

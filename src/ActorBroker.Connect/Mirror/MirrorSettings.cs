@@ -32,7 +32,7 @@ internal sealed class MirrorSettings(ConnectorContext context)
     public bool WantsGroup(string group) => Matches(_groups, group);
 
     public async Task<TopicDescription[]> TopicsAsync(BrokerAdmin source, CancellationToken ct) =>
-        [.. (await source.ListTopicsAsync(ct: ct)).Where(topic => Matches(_topics, topic.Name) && !Matches([.. _excluded, "__*", $"{context.Name}-dead-letters"], topic.Name))];
+        [.. (await source.ListTopicsAsync(ct: ct)).Where(topic => Matches(_topics, topic.Name) && !Matches([.. _excluded, OwnNames.Prefix + "*", context.Name + OwnNames.DeadLettersSuffix], topic.Name))];
 
     public IEnumerable<string> Unmatched(TopicDescription[] topics) => _topics.Where(pattern => !topics.Any(topic => Matches([pattern], topic.Name)));
 

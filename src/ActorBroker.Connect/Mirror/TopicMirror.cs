@@ -30,7 +30,7 @@ internal sealed class TopicMirror(BrokerAdmin there, BrokerAdmin here, MirrorSet
         foreach (var topic in topics.Where(topic => topic.Partitions.Length > 0))
         {
             var name = settings.Route(topic.Name);
-            if (name.StartsWith("__", StringComparison.Ordinal)) throw new ConnectorException($"{topic.Name} is routed to {name}: names that begin with __ are the cluster's own");
+            if (OwnNames.HasPrefix(name)) throw new ConnectorException($"{topic.Name} is routed to {name}: names that begin with __ are the cluster's own");
 
             // Two mirrors that rename would make empty copies of each other's copies without end.
             if (!copies.TryGetValue(name, out var copy) && name != topic.Name && await IsUnusedAsync(there, topic, ct)) continue;

@@ -5,13 +5,12 @@ namespace ActorBroker.Connect.Running;
 /// <summary>The settings that the frame reads for every connector.</summary>
 internal sealed class CommonSettings(ConnectorSettings settings, string name, bool isSink)
 {
-    private const string DeadLetterEnding = "-dead-letters";
     private readonly IReadOnlyList<string> _topics = isSink ? settings.List("topics", "which topics to read, with commas between them; * stands for any letters") : [];
 
     public Transforms Transforms { get; } = new(settings);
 
     /// <summary>Null: the connector stops at a record that it cannot take.</summary>
-    public string? DeadLetterTopic { get; } = settings.Flag("dead-letters", byDefault: true) ? name + DeadLetterEnding : null;
+    public string? DeadLetterTopic { get; } = settings.Flag("dead-letters", byDefault: true) ? name + OwnNames.DeadLettersSuffix : null;
 
     /// <summary>Of topics that it creates.</summary>
     public int Partitions { get; } = isSink ? 1 : settings.Count("partitions", 1, 1, 1000);
@@ -20,8 +19,8 @@ internal sealed class CommonSettings(ConnectorSettings settings, string name, bo
 
     /// <summary>Whether a sink reads a topic. No pattern leads to what is a broker's own, or round in a circle of dead letters.</summary>
     public bool Reads(string topic) => topic != DeadLetterTopic && (_topics.Contains(topic) || (
-        !topic.StartsWith("__", StringComparison.Ordinal) && !topic.EndsWith(DeadLetterEnding, StringComparison.Ordinal)
-        && !topic.EndsWith("dead-letters.replayed", StringComparison.Ordinal)
+        !OwnNames.HasPrefix(topic) && !topic.EndsWith(OwnNames.DeadLettersSuffix, StringComparison.Ordinal)
+        && !topic.EndsWith("dead-letters" + OwnNames.ReplayedSuffix, StringComparison.Ordinal)
         && _topics.Any(pattern => FileSystemName.MatchesSimpleExpression(pattern, topic, ignoreCase: false))));
 
     /// <summary>The names and patterns of a sink that none of these topics fits.</summary>

@@ -12,7 +12,7 @@ namespace ActorBroker.Connect.Schemas;
 public sealed class SchemaRegistry(ActorSystem system, Func<Guid>? newId = null)
 {
     /// <summary>Where all is kept; made by the first request.</summary>
-    public const string Topic = "__schemas";
+    public const string Topic = OwnNames.Schemas;
 
     private const int SubjectLettersMax = 500;
     private static readonly string[] Types = [JsonSchema.Type, ProtobufSchema.Type, AvroSchema.Type];

@@ -20,7 +20,7 @@ internal static class StoreForms
         List<string> refusals = [];
         foreach (var (name, form) in now.Where(store => before.ContainsKey(store.Key)))
         {
-            var changelog = $"{topology.Name}-{name}-changelog";
+            var changelog = topology.ChangelogOf(name);
             if (before[name].TopicId != form.TopicId)
             {
                 log.Warning("Store '{0}' of topology {1} begins empty, where its group has read to: its topic '{2}' was deleted", name, topology.Name, changelog);

@@ -54,7 +54,9 @@ public sealed partial class Topology
     internal string FormsTopic => $"{Name}-topology";
 
     /// <summary>Says who runs it, and what they have.</summary>
-    internal string MembersTopic => $"{Name}-members";
+    internal string MembersTopic => Name + OwnNames.MembersSuffix;
+
+    internal string ChangelogOf(string store) => $"{Name}-{store}-changelog";
 
     /// <summary>By the names of their stores.</summary>
     internal SortedDictionary<string, IStoreTable> Tables { get; } = new(StringComparer.Ordinal);
@@ -86,7 +88,7 @@ public sealed partial class Topology
     /// <param name="topic">Null: NAME-dead-letters.</param>
     public Topology WithDeadLetters(string? topic = null)
     {
-        DeadLetterTopic = topic ?? $"{Name}-dead-letters";
+        DeadLetterTopic = topic ?? Name + OwnNames.DeadLettersSuffix;
         OwnSinks.Add(DeadLetterTopic);
         return this;
     }
@@ -209,7 +211,7 @@ public sealed partial class Topology
         }
 
         Take(name, "each store has a name of its own");
-        var store = new StoreNode(name, part, $"{Name}-{name}-changelog", IsSource: false, form, IsOrdered: isOrdered) { Origin = origin };
+        var store = new StoreNode(name, part, ChangelogOf(name), IsSource: false, form, IsOrdered: isOrdered) { Origin = origin };
         Stores.Add(store);
         part.NeedKeysTogether(name);
         Tell($"{what} {name}", part);

@@ -39,9 +39,6 @@ internal sealed record Replayed(long Count, [property: Description("False: the t
 /// <summary>Records that groups, streams and connectors have given up.</summary>
 internal static class DeadLettersApi
 {
-    /// <summary>Behind the name of a topic: where it is noted which of its letters are replayed.</summary>
-    public const string MarksSuffix = ".replayed";
-
     private const int ShownMax = 50;
     private const int ReasonsMax = 20;
     private static readonly TimeSpan ReplayTimeMax = TimeSpan.FromSeconds(20);
@@ -78,7 +75,7 @@ internal static class DeadLettersApi
         var reasons = await call.Admin.DeadLetterReasonsAsync(topic, ct: call.Ct);
         var count = reasons.Where(each => each.Reason == (filter.CountedAs ?? each.Reason)).Sum(each => each.Count);
         return new LettersView(
-            [.. reasons.Take(ReasonsMax)], count, [.. letters.Take(ShownMax)], letters.Count > ShownMax, DeadLetterAdmin.ReplayTopicOf(topic), call.Caller.MayWrite(topic + MarksSuffix));
+            [.. reasons.Take(ReasonsMax)], count, [.. letters.Take(ShownMax)], letters.Count > ShownMax, DeadLetterAdmin.ReplayTopicOf(topic), call.Caller.MayWrite(topic + OwnNames.ReplayedSuffix));
     }
 
     public static async Task<LetterView> ShowAsync(Call call) => await ViewOfAsync(await FindAsync(call), new RecordViewer(call, RecordViewer.WholeBytesMax));
@@ -117,7 +114,7 @@ internal static class DeadLettersApi
 
     private static string TargetOf(Call call)
     {
-        var (target, marks) = (RecordsApi.Writable(call, call.Topic("target")).Name, call["topic"] + MarksSuffix);
+        var (target, marks) = (RecordsApi.Writable(call, call.Topic("target")).Name, call["topic"] + OwnNames.ReplayedSuffix);
         if (call.Image.Topic(marks) is null) call.Demand(new Need(AccessOperation.Create, ResourceKind.Topic, marks, OrOnCluster: true));
         return target == call["topic"] ? throw Refusal.BadRequest("Letters are replayed to another topic than their own.") : target;
     }

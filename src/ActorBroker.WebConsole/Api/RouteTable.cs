@@ -63,7 +63,7 @@ internal static class RouteTable
             .Tells<ReplayWish, Replayed>(DeadLettersApi.ReplayAllAsync).AsChange(),
 
         new Route("ListStreams", Get, "streams", "Stream topologies.") { Query = Call.Paging }.Tells(StreamsApi.ListAsync),
-        new Route("DescribeStream", Get, "streams/{name}", "A topology's parts, with rates between them.", OnTopic(Read, "name") with { Form = "{0}" + StreamsApi.MembersSuffix })
+        new Route("DescribeStream", Get, "streams/{name}", "A topology's parts, with rates between them.", OnTopic(Read, "name") with { Form = "{0}" + OwnNames.MembersSuffix })
             .Tells(StreamsApi.DescribeAsync),
         new Route("ListConnectors", Get, "connectors", "Connectors of all groups of workers, without their settings.").Tells(ConnectorsApi.ListAsync),
         new Route("ControlConnector", Post, "connectors/{workers}/{name}", "Pauses, resumes or restarts a connector.", OnConnectors(Read), OnConnectors(Write))
@@ -104,7 +104,7 @@ internal static class RouteTable
 
     private static Right OnCluster(AccessOperation operation) => new(operation, ResourceKind.Cluster);
 
-    private static Right[] ToReplay() => [OnTopic(Read), OnTopic(Write, "target"), OnTopic(Write) with { Form = "{0}" + DeadLettersApi.MarksSuffix }];
+    private static Right[] ToReplay() => [OnTopic(Read), OnTopic(Write, "target"), OnTopic(Write) with { Form = "{0}" + OwnNames.ReplayedSuffix }];
 
     private static Right OnConnectors(AccessOperation operation) => OnTopic(operation, "workers") with { Form = ConnectorCatalog.DescriptionsOf("{0}") };
 }

@@ -25,7 +25,6 @@ internal sealed record StreamView(StreamRow Stream, [property: Description("Empt
 /// <summary>Stream topologies, by what their members write to the topic NAME-members.</summary>
 internal static class StreamsApi
 {
-    public const string MembersSuffix = "-members";
     private const int ReportsMax = 400;
     private const int ReportBytesMax = 256 * ByteSizes.KiB;
 
@@ -38,7 +37,7 @@ internal static class StreamsApi
     public static async Task<Page<StreamRow>> ListAsync(Call call)
     {
         var (sample, isWanted) = (await call.SampleAsync(), call.Filter());
-        var groups = sample.Groups.Where(name => isWanted(name) && call.Image.Topic(name + MembersSuffix) is not null && call.Caller.MayRead(name + MembersSuffix));
+        var groups = sample.Groups.Where(name => isWanted(name) && call.Image.Topic(name + OwnNames.MembersSuffix) is not null && call.Caller.MayRead(name + OwnNames.MembersSuffix));
         var page = call.PageOf(groups.Order(StringComparer.Ordinal), name => name);
         List<StreamRow> rows = [];
         foreach (var name in page.Items) rows.Add((await DescribeAsync(call, name)).Stream);
@@ -49,7 +48,7 @@ internal static class StreamsApi
 
     private static async Task<StreamView> DescribeAsync(Call call, string name)
     {
-        var topic = call.Image.Topic(name + MembersSuffix) ?? throw Refusal.NotFound("There is no such topology: none has run in this cluster.");
+        var topic = call.Image.Topic(name + OwnNames.MembersSuffix) ?? throw Refusal.NotFound("There is no such topology: none has run in this cluster.");
         var (newest, alive) = await ReadAsync(call, topic);
         StreamMember[] members = [.. alive.OrderBy(each => each.Member, StringComparer.Ordinal).Select(each => new StreamMember(
             each.Member, each.Address, each.Partitions.Length, each.Partitions.Sum(partition => partition.Lag ?? 0), each.ReadRate, each.WriteRate))];

@@ -52,7 +52,7 @@ internal sealed class Sample
     public IReadOnlyCollection<NodeId> Silent { get; init; } = [];
 
     /// <summary>What brokers, connectors and the registry keep for themselves.</summary>
-    public static bool IsInternal(string topic) => topic.StartsWith("__", StringComparison.Ordinal);
+    public static bool IsInternal(string topic) => OwnNames.HasPrefix(topic);
 
     /// <returns>Null: it has not answered.</returns>
     public NodeSample? Node(NodeId node) => _nodes.GetValueOrDefault(node);

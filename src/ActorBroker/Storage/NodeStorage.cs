@@ -51,7 +51,7 @@ public sealed class NodeStorage(ILogFiles files, string dataFolder, TimeProvider
     /// <exception cref="Log.LogIOException">The disk refused.</exception>
     public void TakeOver()
     {
-        const string MetadataBefore = "__cluster_metadata-0";
+        const string MetadataBefore = OwnNames.ClusterMetadata + "-0";
         var isChanged = false;
         foreach (var name in Files.ListFolders(PartitionsFolder))
         {

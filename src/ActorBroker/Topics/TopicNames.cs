@@ -12,7 +12,7 @@ public static class TopicNames
     public const string TransactionState = "__transaction_state";
 
     /// <summary>The metadata log, as Kafka's clients know it: no topic.</summary>
-    public const string ClusterMetadata = "__cluster_metadata";
+    public const string ClusterMetadata = OwnNames.ClusterMetadata;
 
     /// <summary>What has happened in the cluster, and why. Unlike the broker's other topics it is not compacted: its oldest records go.</summary>
     public const string ClusterEvents = Messages.CausalEvent.Topic;

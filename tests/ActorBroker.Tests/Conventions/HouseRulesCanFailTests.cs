@@ -183,6 +183,17 @@ public sealed class HouseRulesCanFailTests
         Assert.Equal(count, Layers.Find(new SourceFile(path, $"using System;\n{code}\n")).Count());
 
     [Theory]
+    [InlineData("src/X/A.cs", "var a = \"__schemas\";", 1)]
+    [InlineData("src/X/A.cs", "var a = $\"{name}-dead-letters\";", 1)]
+    [InlineData("src/X/A.cs", "var a = $\"{group}.retry\";", 1)]
+    [InlineData("src/X/A.cs", "var a = \"deliver-at\"u8;", 1)]
+    [InlineData("src/X/A.cs", "// \"__schemas\"", 0)]
+    [InlineData("src/X/A.cs", "var a = new Command(\"dead-letters\");", 0)]
+    [InlineData("src/Shared/OwnNames.cs", "var a = \"__\";", 0)]
+    public void A_stored_name_that_is_spelled_again_is_found(string path, string code, int count) =>
+        Assert.Equal(count, StoredNames.SpelledAgain(new SourceFile(path, code)).Count());
+
+    [Theory]
     [InlineData("[a](b.md)", 1)]
     [InlineData("[a](../here.md#part)", 0)]
     [InlineData("[a](#part) [b](https://example.org/x) `[c](d.md)`", 0)]

@@ -58,6 +58,9 @@ public sealed class HouseRulesTests
     public void Folders_import_downwards_only() => None(Sources.SelectMany(Layers.Find));
 
     [Fact]
+    public void Stored_names_are_spelled_once() => None(Sources.SelectMany(StoredNames.SpelledAgain));
+
+    [Fact]
     public void Links_in_documents_lead_somewhere() => None(Repository.Texts
         .Where(file => file.Path.EndsWith(".md", StringComparison.Ordinal)).SelectMany(file => Writing.DeadLinks(file, Repository.Exists)));
 

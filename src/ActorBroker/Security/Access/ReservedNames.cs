@@ -6,5 +6,5 @@ namespace ActorBroker.Security.Access;
 internal static class ReservedNames
 {
     public static bool Has(ResourceKind resource, string name) =>
-        name.StartsWith("__connect.", StringComparison.Ordinal) || (resource == ResourceKind.Topic && name == "__schemas");
+        name.StartsWith(OwnNames.ConnectPrefix, StringComparison.Ordinal) || (resource == ResourceKind.Topic && name == OwnNames.Schemas);
 }

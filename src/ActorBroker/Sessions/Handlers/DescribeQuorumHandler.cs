@@ -9,9 +9,6 @@ namespace ActorBroker.Sessions.Handlers;
 /// <summary>Tells who keeps the metadata log and how far each replica of it is (KIP-595). No other log is described.</summary>
 internal sealed class DescribeQuorumHandler() : RequestHandler<DescribeQuorumRequest>(ApiKey.DescribeQuorum)
 {
-    /// <summary>The name that Kafka's tools have for the metadata log. It is no topic that clients could read.</summary>
-    public const string MetadataTopic = "__cluster_metadata";
-
     protected override void Handle(PendingRequest request, DescribeQuorumRequest body) => new Call(request).Start(body);
 
     private sealed class Call(PendingRequest request) : GatherCall(request)
@@ -31,7 +28,7 @@ internal sealed class DescribeQuorumHandler() : RequestHandler<DescribeQuorumReq
                 {
                     var answer = new PartitionAnswer { PartitionIndex = partition.PartitionIndex, LeaderId = -1, LeaderEpoch = -1, HighWatermark = -1 };
                     answers.Partitions.Add(answer);
-                    if (topic.TopicName == MetadataTopic && partition.PartitionIndex == 0)
+                    if (topic.TopicName == OwnNames.ClusterMetadata && partition.PartitionIndex == 0)
                     {
                         _asked.Add(answer);
                     }

@@ -1,0 +1,21 @@
+using System.Text.RegularExpressions;
+
+namespace ActorBroker.Tests.Conventions;
+
+/// <summary>Names of our own topics and headers are spelled in one place: rights, replays and the console go by them.</summary>
+public static class StoredNames
+{
+    private static readonly (string Pattern, string[] Homes)[] Names =
+    [
+        (@"""__(?!complete"")|(-dead-letters|\.replayed)""", ["src/Shared/OwnNames.cs", "src/ActorBroker/Topics/TopicNames.cs", "src/ActorBroker.Messages/CausalEvent.cs"]),
+        (@"""(deliver-(at|after|cancel)|(retry|dead-letter)\.[a-z-]*)""|[""}]\.(retry|dead-letters)""", ["src/ActorBroker.Messages/Delivery/"]),
+    ];
+
+    /// <remarks>Samples show what applications write, which have only the names.</remarks>
+    public static IEnumerable<Finding> SpelledAgain(SourceFile file) =>
+        from name in Names
+        where !file.IsIn("src/Samples/") && !name.Homes.Any(file.IsIn)
+        from Match match in Regex.Matches(file.Text, name.Pattern)
+        where file.Comments[match.Index] == ' '
+        select new Finding(file.Path, file.LineAt(match.Index), $"`{match.Value}` spells a stored name again: take it from {name.Homes[0]}.");
+}
