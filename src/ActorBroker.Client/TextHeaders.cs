@@ -25,7 +25,8 @@ internal static class TextHeaders
 
     public static string TextOf(Exception exception) => Shortened(exception.ToString(), ExceptionLengthMax);
 
-    public static string Shortened(string text, int lengthMax) => text.Length <= lengthMax ? text : $"{text.AsSpan(0, lengthMax - 1)}…";
+    /// <param name="lengthMax">With the mark of the cut.</param>
+    public static string Shortened(string text, int lengthMax) => text.Length <= lengthMax ? text : Words.Cut(text, lengthMax - 1);
 
     /// <returns>Null: there is no such header, or it has no value.</returns>
     public static string? Text(this IReadOnlyList<RecordHeader> headers, string name)

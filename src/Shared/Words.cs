@@ -1,10 +1,17 @@
 namespace ActorBroker;
 
-/// <summary>Numbers as people say them.</summary>
+/// <summary>Numbers and texts as people read them.</summary>
 internal static class Words
 {
     /// <summary><c>1 topic</c>, <c>2 topics</c>.</summary>
     public static string Count(long count, string what) => $"{count} {what}{(count == 1 ? "" : "s")}";
+
+    /// <summary><c>node 1</c>, <c>nodes 1, 2</c>.</summary>
+    public static string Nodes<T>(IReadOnlyCollection<T> nodes) => $"node{(nodes.Count == 1 ? "" : "s")} {string.Join(", ", nodes)}";
+
+    /// <summary>At most so many letters, never half of one, and a mark where there were more.</summary>
+    public static string Cut(string text, int lettersMax) =>
+        text.Length <= lettersMax ? text : $"{text.AsSpan(0, char.IsHighSurrogate(text[lettersMax - 1]) ? lettersMax - 1 : lettersMax)}…";
 
     /// <summary>Bytes, with one decimal: <c>1.5 MiB</c>.</summary>
     public static string Size(double bytes)

@@ -71,7 +71,7 @@ internal static class ClusterDescribeCommand
     {
         var away = state.Cluster.Nodes.Where(node => node.IsFenced).Select(node => node.Id).Where(node => state.Offline.Any(each => each.Partition.Replicas.Contains(node))).ToArray();
         return away.Length > 0
-            ? $"start node{(away.Length == 1 ? "" : "s")} {string.Join(", ", away)}; if one does not come back, `actorbroker cluster remove {away[0]}` has others take its place, and gives up data only with --accept-loss"
+            ? $"start {Words.Nodes(away)}; if one does not come back, `actorbroker cluster remove {away[0]}` has others take its place, and gives up data only with --accept-loss"
             : state.Offline.Any() ? "their nodes are there: if some came back without their data, stop those, run `actorbroker topics elect --accept-loss`, and start them again"
             : null;
     }

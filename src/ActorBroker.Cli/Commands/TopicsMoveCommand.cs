@@ -41,11 +41,9 @@ internal static class TopicsMoveCommand
     {
         var names = MoveWaiting.Names(topic, partitions);
         return nodes is null ? $"placed by the cluster again: {names}"
-            : partitions.Length == 0 ? $"all of it is on {Text(nodes)} already"
-            : $"{(isDone ? "moved" : "moving")} to {Text(nodes)}: {names}";
+            : partitions.Length == 0 ? $"all of it is on {Words.Nodes(nodes)} already"
+            : $"{(isDone ? "moved" : "moving")} to {Words.Nodes(nodes)}: {names}";
     }
-
-    private static string Text(NodeId[] nodes) => $"node{(nodes.Length == 1 ? "" : "s")} {string.Join(", ", nodes)}";
 
     /// <summary>What a name means: a topic if there is one that is called so, else a partition.</summary>
     /// <param name="wanted">The partition, when it is not in the name.</param>
@@ -84,7 +82,7 @@ internal static class TopicsMoveCommand
             var elsewhere = await context.UntilMovedAsync(topic, chosen, partition => Array.TrueForAll(nodes, node => partition.Replicas.Contains(node)));
             if (elsewhere.Length > 0)
             {
-                throw new CliException($"not moved to {Text(nodes)}: {MoveWaiting.Names(topic, elsewhere.Select(partition => partition.Number))}; somebody has ended the move");
+                throw new CliException($"not moved to {Words.Nodes(nodes)}: {MoveWaiting.Names(topic, elsewhere.Select(partition => partition.Number))}; somebody has ended the move");
             }
         }
 

@@ -126,7 +126,7 @@ internal static class DeadLettersApi
             letter.Id.ToString(), await viewer.ShowAsync(record), Cut(letter.Reason, 1000), Cut(letter.Exception, 20_000), Cut(letter.Origin, 300),
             Cut(letter.Source?.TopicPartition.Topic, 300), letter.Attempts, letter.Time, letter.IsReplayed);
 
-        static string? Cut(string? text, int letters) => text is null ? null : RecordViewer.Cut(text, letters);
+        static string? Cut(string? text, int letters) => text is null ? null : Words.Cut(text, letters);
     }
 
     /// <summary>Ends a long replay when all that it has sent is marked, so that the next request sends nothing twice.</summary>

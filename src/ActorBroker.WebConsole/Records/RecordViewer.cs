@@ -74,10 +74,6 @@ internal sealed class RecordViewer(Call call, int bytesMax)
         await ShowAsync(record.Key),
         await ShowAsync(record.Value));
 
-    /// <summary>At most so many letters, and never half of one.</summary>
-    public static string Cut(string text, int lettersMax) =>
-        text.Length <= lettersMax ? text : $"{text.AsSpan(0, char.IsHighSurrogate(text[lettersMax - 1]) ? lettersMax - 1 : lettersMax)}…";
-
     private static Payload Plain(byte[] bytes, int bytesMax)
     {
         if (!Utf8.IsValid(bytes) || bytes.AsSpan().ContainsAny(Unprintable))
@@ -105,7 +101,7 @@ internal sealed class RecordViewer(Call call, int bytesMax)
         }
     }
 
-    private HeaderView Show(RecordHeader header) => new(Cut(header.Key, NameLettersMax), header.Value is null ? null : Plain(header.Value, bytesMax / 8));
+    private HeaderView Show(RecordHeader header) => new(Words.Cut(header.Key, NameLettersMax), header.Value is null ? null : Plain(header.Value, bytesMax / 8));
 
     private async Task<Payload?> ShowAsync(byte[]? bytes)
     {
@@ -122,7 +118,7 @@ internal sealed class RecordViewer(Call call, int bytesMax)
         }
         catch (FormatException cause)
         {
-            return Plain(bytes, bytesMax) with { Problem = Cut(cause.Message, NameLettersMax) };
+            return Plain(bytes, bytesMax) with { Problem = Words.Cut(cause.Message, NameLettersMax) };
         }
     }
 

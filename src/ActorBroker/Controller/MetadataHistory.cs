@@ -118,7 +118,7 @@ internal sealed class MetadataHistory(ClusterImage image, NodeId leader)
             { IsGivenUp: true } => $"node {from} is given up",
             { IsDrained: true } => $"node {from} is drained",
             _ when Reassignment.Of(image, partition) is not null => partition.Placed is [var first, ..] placed && first != NodeId.None
-                ? $"somebody wants the replicas on {(placed.Length == 1 ? "node" : "nodes")} {string.Join(", ", placed)}"
+                ? $"somebody wants the replicas on {Words.Nodes(placed)}"
                 : $"there shall be {Words.Count(partition.Placed?.Length ?? 0, "replica")}",
             { IsOnline: false } => $"node {from} has been away for too long (broker.cluster.replace-delay)",
             null => "the broker's own topics get as many replicas as new topics do",

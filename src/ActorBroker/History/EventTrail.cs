@@ -68,7 +68,7 @@ internal sealed class EventTrail(IActorRef writer, NodeId node, TimeProvider clo
             return;
         }
 
-        var cause = $"{(lost.Length == 1 ? "node" : "nodes")} {string.Join(", ", lost)} cannot be reached; what needs a majority with them stands still";
+        var cause = $"{Words.Nodes(lost)} cannot be reached; what needs a majority with them stands still";
         Add(_outage = Dated(new CausalEvent(EventKinds.Node, $"node {node} lost the majority", cause) { Nodes = [node.Value, .. lost] }));
     }
 
@@ -108,7 +108,7 @@ internal sealed class EventTrail(IActorRef writer, NodeId node, TimeProvider clo
 
     private static string? Printable(string? text, int lettersMax) => text is null || (text.Length <= lettersMax && !text.Any(char.IsControl))
         ? text
-        : string.Concat(text.Take(lettersMax).Select(letter => char.IsControl(letter) ? '?' : letter)) + (text.Length > lettersMax ? "…" : "");
+        : string.Concat(Words.Cut(text, lettersMax).Select(letter => char.IsControl(letter) ? '?' : letter));
 }
 
 /// <summary>Command to an <see cref="EventWriterActor"/>.</summary>

@@ -47,7 +47,7 @@ public static class TopicNames
     }
 
     /// <summary>For a message about what somebody has sent, which may be anything.</summary>
-    internal static string Shorten(string? text) => text is not { Length: > LengthMax } ? text ?? "" : text[..LengthMax] + "…";
+    internal static string Shorten(string? text) => Words.Cut(text ?? "", LengthMax);
 
     /// <summary>The name among others that differs only in <c>.</c> and <c>_</c>; null for none. Metrics write both as <c>_</c>.</summary>
     public static string? Alike(string name, IEnumerable<string> others)

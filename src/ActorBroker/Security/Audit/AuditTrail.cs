@@ -33,10 +33,9 @@ internal sealed class AuditTrail(IActorRef writer, int node, TimeProvider clock)
         }
 
         writer.Tell(new WriteAudit(this, new AuditEntry(
-            clock.GetUtcNow(), node, Cut(user), address, clientId is null ? null : Cut(clientId), action, Cut(what, 4 * LettersMax), refusal is null ? null : Cut(refusal, 2 * LettersMax), (int)_waiting.TakeMissing())), ActorRefs.NoSender);
+            clock.GetUtcNow(), node, Words.Cut(user, LettersMax), address, clientId is null ? null : Words.Cut(clientId, LettersMax), action, Words.Cut(what, 4 * LettersMax),
+            refusal is null ? null : Words.Cut(refusal, 2 * LettersMax), (int)_waiting.TakeMissing())), ActorRefs.NoSender);
     }
-
-    private static string Cut(string text, int lettersMax = LettersMax) => text.Length <= lettersMax ? text : $"{text.AsSpan(0, lettersMax)}…";
 
     public void OnWritten() => _waiting.Remove();
 }

@@ -1,6 +1,7 @@
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Messages.Door;
+using ActorBroker.Topics;
 using Akka.Actor;
 
 namespace ActorBroker.Sessions.Door;
@@ -46,7 +47,7 @@ internal sealed class DoorCall(IActorRef client, IDoorMessage message, bool isPa
 
     public void Fail(string reason, bool isRetriable, IActorRef door)
     {
-        var told = $"Topic {(Topic.Length > 249 ? Topic[..249] + "…" : Topic)}: {reason}.";
+        var told = $"Topic {TopicNames.Shorten(Topic)}: {reason}.";
         client.Tell(message is Read read
             ? new ReadFailed(Topic, read.Partition, told, isRetriable, Correlation)
             : new ProduceFailed(Topic, told, isRetriable, Correlation), door);

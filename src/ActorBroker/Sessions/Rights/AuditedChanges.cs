@@ -63,5 +63,5 @@ internal static class AuditedChanges
         return $"{Cut(subject)}: {Cut(name)}{Cut(change)}";
     }
 
-    private static string Cut(string text) => text.Length <= LettersMax ? text : $"{text.AsSpan(0, LettersMax)}…";
+    private static string Cut(string text) => Words.Cut(text, LettersMax);
 }
