@@ -1,6 +1,7 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using ActorBroker.Client;
 
 namespace ActorBroker.Connect.Http;
 
@@ -19,7 +20,7 @@ internal sealed class HttpPeer : IDisposable
     private readonly Dictionary<string, string> _headers;
     private readonly string? _authorities;
     private readonly TimeSpan _timeout;
-    private readonly TimeSpan _pause;
+    private readonly BackoffSettings _pauses;
     private HttpClient? _client;
 
     /// <param name="setting">The one that has the address.</param>
@@ -36,7 +37,7 @@ internal sealed class HttpPeer : IDisposable
         _headers.TryAdd("User-Agent", "ActorBroker");
         _authorities = _settings.OptionalText("authorities") is { } file ? _settings.SecretPath(file) : null;
         _timeout = _settings.Duration("timeout", TimeSpan.FromSeconds(30), TimeSpan.FromMilliseconds(10), TimeSpan.FromHours(1));
-        _pause = _settings.Duration("retry-pause", TimeSpan.FromMilliseconds(250), TimeSpan.FromMilliseconds(1), PauseMax);
+        _pauses = new(_settings.Duration("retry-pause", TimeSpan.FromMilliseconds(250), TimeSpan.FromMilliseconds(1), PauseMax), PauseMax);
         Retries = _settings.Count("retries", 5, 0, 1000);
     }
 
@@ -75,7 +76,7 @@ internal sealed class HttpPeer : IDisposable
     }
 
     public Task PauseAsync(int attempt, CancellationToken ct) =>
-        Task.Delay(TimeSpan.FromSeconds(Math.Min(_pause.TotalSeconds * Math.Pow(2, attempt), PauseMax.TotalSeconds)), _clock, ct);
+        Task.Delay(Enumerable.Range(0, attempt).Aggregate(_pauses.Min, (pause, _) => _pauses.After(pause)), _clock, ct);
 
     public string Describe(HttpAnswer answer)
     {

@@ -97,6 +97,8 @@ public static class BannedCalls
             new Allowance("src/ActorBroker.Client/Producing/", "records are accepted on their callers' threads; batches, not records, go to the actor"),
             new Allowance(Cli, "single questions and counts need no actor"),
             new Allowance(Node, "waits for the signal that ends the process")),
+        new("back-off of one's own", @"\bMath\.Pow\(", "BackoffSettings.After",
+            new Allowance("src/ActorBroker.Client/Retrying/RetrySettings.cs", "people choose the factor")),
         new("async void", @"\basync\s+void\b", "async Task, awaited or piped to an actor"),
         new("blocking on a task", @"\.GetAwaiter\(\)\s*\.GetResult\(\)|\.Wait\(\)|\bTask\.WaitA(ll|ny)\(", "await, or PipeTo"),
         new("console", @"(?<![\w.])(System\.)?Console\.(?!Cancel)", "the actor's log, or the writer handed in",

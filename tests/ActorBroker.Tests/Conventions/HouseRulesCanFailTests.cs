@@ -25,6 +25,7 @@ public sealed class HouseRulesCanFailTests
     [InlineData("using var s = new Socket(family, type, protocol);", "transport")]
     [InlineData("lock (_gate) { }", "owns the state")]
     [InlineData("private async void OnTick() { }", "async Task")]
+    [InlineData("var pause = first * Math.Pow(2, attempt);", "BackoffSettings")]
     [InlineData("task.GetAwaiter().GetResult();", "await")]
     [InlineData("Console.WriteLine(1);", "log")]
     [InlineData("Environment.Exit(1);", "return code")]
