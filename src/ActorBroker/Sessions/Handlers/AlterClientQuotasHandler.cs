@@ -11,7 +11,7 @@ internal sealed class AlterClientQuotasHandler() : RequestHandler<AlterClientQuo
 {
     protected override void Handle(PendingRequest request, AlterClientQuotasRequest body) => new Call(request).Start(body);
 
-    private sealed class Call(PendingRequest request) : GatherCall(request)
+    private sealed class Call(PendingRequest request) : ControllerCall(request)
     {
         private readonly AlterClientQuotasResponse _response = new();
 
@@ -42,17 +42,7 @@ internal sealed class AlterClientQuotasHandler() : RequestHandler<AlterClientQuo
             AnswerWhenAllReplied();
         }
 
-        protected override void Take(int part, IReply reply)
-        {
-            if (reply is ControllerRefused refused)
-            {
-                Refuse(part, refused.Error.ToErrorCode(), refused.Message);
-            }
-        }
-
-        protected override void TimedOut(int part) => Refuse(part, ErrorCode.RequestTimedOut, "the metadata log's leader did not answer in time");
-
-        private void Refuse(int part, ErrorCode error, string message) =>
+        protected override void Refuse(int part, ErrorCode error, string message) =>
             (_response.Entries[part].ErrorCode, _response.Entries[part].ErrorMessage) = ((short)error, message);
 
         private static string? FindProblem(AlterClientQuotasRequest.EntryData entry) =>

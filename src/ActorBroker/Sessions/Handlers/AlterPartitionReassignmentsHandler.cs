@@ -77,7 +77,7 @@ internal sealed class AlterPartitionReassignmentsHandler()
             }
         }
 
-        protected override void TimedOut(int part) => RefuseAll(ErrorCode.RequestTimedOut, "the metadata log's leader did not answer in time");
+        protected override void TimedOut(int part) => RefuseAll(ErrorCode.RequestTimedOut, ControllerCall.NoAnswer);
 
         private void RefuseAll(ErrorCode error, string message)
         {

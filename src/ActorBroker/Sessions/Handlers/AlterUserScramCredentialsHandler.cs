@@ -11,7 +11,7 @@ internal sealed class AlterUserScramCredentialsHandler() : RequestHandler<AlterU
 {
     protected override void Handle(PendingRequest request, AlterUserScramCredentialsRequest body) => new Call(request).Start(body);
 
-    private sealed class Call(PendingRequest request) : GatherCall(request)
+    private sealed class Call(PendingRequest request) : ControllerCall(request)
     {
         private readonly AlterUserScramCredentialsResponse _response = new();
 
@@ -46,22 +46,12 @@ internal sealed class AlterUserScramCredentialsHandler() : RequestHandler<AlterU
             AnswerWhenAllReplied();
         }
 
-        protected override void Take(int part, IReply reply)
-        {
-            if (reply is ControllerRefused refused)
-            {
-                Refuse(part, refused.Error.ToErrorCode(), refused.Message);
-            }
-        }
-
-        protected override void TimedOut(int part) => Refuse(part, ErrorCode.RequestTimedOut, "the metadata log's leader did not answer in time");
-
         /// <summary>What is wrong with it says who decides.</summary>
         private static ScramCredential CredentialOf(AlterUserScramCredentialsRequest.ScramCredentialUpsertion wanted) =>
             ScramCredential.FromSalted(wanted.Mechanism == (sbyte)ScramMechanism.Sha512 ? ScramMechanism.Sha512 : ScramMechanism.Sha256, wanted.SaltedPassword.ToArray(), wanted.Salt.ToArray(), wanted.Iterations);
 
         private sealed record Change(string Name, sbyte Mechanism, ScramCredential? Credential);
 
-        private void Refuse(int part, ErrorCode error, string message) => (_response.Results[part].ErrorCode, _response.Results[part].ErrorMessage) = ((short)error, message);
+        protected override void Refuse(int part, ErrorCode error, string message) => (_response.Results[part].ErrorCode, _response.Results[part].ErrorMessage) = ((short)error, message);
     }
 }

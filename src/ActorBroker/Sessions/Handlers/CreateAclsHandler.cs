@@ -14,7 +14,7 @@ internal sealed class CreateAclsHandler() : RequestHandler<CreateAclsRequest>(Ap
 
     protected override void Handle(PendingRequest request, CreateAclsRequest body) => new Call(request).Start(body);
 
-    private sealed class Call(PendingRequest request) : GatherCall(request)
+    private sealed class Call(PendingRequest request) : ControllerCall(request)
     {
         private readonly CreateAclsResponse _response = new();
 
@@ -48,17 +48,7 @@ internal sealed class CreateAclsHandler() : RequestHandler<CreateAclsRequest>(Ap
             AnswerWhenAllReplied();
         }
 
-        protected override void Take(int part, IReply reply)
-        {
-            if (reply is ControllerRefused refused)
-            {
-                Refuse(refused.Error.ToErrorCode(), refused.Message);
-            }
-        }
-
-        protected override void TimedOut(int part) => Refuse(ErrorCode.RequestTimedOut, "the metadata log's leader did not answer in time");
-
-        private void Refuse(ErrorCode error, string message)
+        protected override void Refuse(int part, ErrorCode error, string message)
         {
             foreach (var result in _response.Results.Where(result => result.ErrorCode == 0))
             {

@@ -9,7 +9,7 @@ internal sealed class DeleteAclsHandler() : RequestHandler<DeleteAclsRequest>(Ap
 {
     protected override void Handle(PendingRequest request, DeleteAclsRequest body) => new Call(request).Start(body);
 
-    private sealed class Call(PendingRequest request) : GatherCall(request)
+    private sealed class Call(PendingRequest request) : ControllerCall(request)
     {
         private readonly DeleteAclsResponse _response = new();
 
@@ -54,17 +54,7 @@ internal sealed class DeleteAclsHandler() : RequestHandler<DeleteAclsRequest>(Ap
             AnswerWhenAllReplied();
         }
 
-        protected override void Take(int part, IReply reply)
-        {
-            if (reply is ControllerRefused refused)
-            {
-                Refuse(part, refused.Error.ToErrorCode(), refused.Message);
-            }
-        }
-
-        protected override void TimedOut(int part) => Refuse(part, ErrorCode.RequestTimedOut, "the metadata log's leader did not answer in time");
-
-        private void Refuse(int part, ErrorCode error, string message)
+        protected override void Refuse(int part, ErrorCode error, string message)
         {
             var result = _response.FilterResults[part];
             (result.ErrorCode, result.ErrorMessage, result.MatchingAcls) = ((short)error, message, []);

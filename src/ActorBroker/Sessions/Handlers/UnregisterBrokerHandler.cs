@@ -37,6 +37,6 @@ internal sealed class UnregisterBrokerHandler() : RequestHandler<UnregisterBroke
         }
 
         protected override void TimedOut(int part) =>
-            (_response.ErrorCode, _response.ErrorMessage) = ((short)ErrorCode.RequestTimedOut, "the metadata log's leader did not answer in time");
+            (_response.ErrorCode, _response.ErrorMessage) = ((short)ErrorCode.RequestTimedOut, ControllerCall.NoAnswer);
     }
 }

@@ -1,0 +1,22 @@
+using ActorBroker.Controller;
+using ActorBroker.Kafka;
+
+namespace ActorBroker.Sessions.Handlers;
+
+/// <summary>A request whose parts are commands to the controller, and whose answer says only which were refused.</summary>
+internal abstract class ControllerCall(PendingRequest request) : GatherCall(request)
+{
+    public const string NoAnswer = "the metadata log's leader did not answer in time";
+
+    protected abstract void Refuse(int part, ErrorCode error, string message);
+
+    protected sealed override void Take(int part, IReply reply)
+    {
+        if (reply is ControllerRefused refused)
+        {
+            Refuse(part, refused.Error.ToErrorCode(), refused.Message);
+        }
+    }
+
+    protected sealed override void TimedOut(int part) => Refuse(part, ErrorCode.RequestTimedOut, NoAnswer);
+}
