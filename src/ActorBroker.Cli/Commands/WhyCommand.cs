@@ -94,15 +94,7 @@ internal sealed class WhyCommand
     private static DateTimeOffset? TimeOf(string option, string? text, DateTimeOffset now)
     {
         if (text is null) return null;
-        var unit = text switch
-        {
-            [.., 's'] => TimeSpan.FromSeconds(1),
-            [.., 'm'] => TimeSpan.FromMinutes(1),
-            [.., 'h'] => TimeSpan.FromHours(1),
-            [.., 'd'] => TimeSpan.FromDays(1),
-            _ => TimeSpan.Zero,
-        };
-        if (unit > TimeSpan.Zero && ushort.TryParse(text.AsSpan(..^1), NumberStyles.None, CultureInfo.InvariantCulture, out var count)) return now - (count * unit);
+        if (text is [.., not (>= '0' and <= '9')] && TextHeaders.Duration(text) is { } ago && ago < now - DateTimeOffset.MinValue.AddDays(1)) return now - ago;
         return DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeLocal, out var time)
             ? time
             : throw new UsageException($"{option} '{text}' is neither a duration, such as 10m, nor a time, such as 14:03 or 2026-01-31T12:00:00Z");
