@@ -24,8 +24,6 @@ internal sealed class Accumulator(ProducerSettings settings, IPartitioner partit
 
     public BufferBudget Budget { get; } = new(settings.BufferBytes);
 
-    public bool IsShut => _isShut;
-
     public ICollection<PartitionBuffer> Buffers => _buffers.Values;
 
     /// <summary>On the scheduler's monotonic clock.</summary>

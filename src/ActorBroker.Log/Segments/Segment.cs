@@ -95,8 +95,6 @@ internal sealed class Segment : IDisposable
         }
     }
 
-    public bool HasOpenFiles => _log is not null;
-
     public ILogFile Log
     {
         get
