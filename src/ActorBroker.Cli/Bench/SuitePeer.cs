@@ -1,5 +1,5 @@
 using System.Globalization;
-using ActorBroker.Cli.Commands;
+using ActorBroker.Cli.Input;
 using ActorBroker.Client;
 
 namespace ActorBroker.Cli.Bench;

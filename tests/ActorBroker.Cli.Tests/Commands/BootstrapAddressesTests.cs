@@ -1,4 +1,4 @@
-using ActorBroker.Cli.Commands;
+using ActorBroker.Cli.Input;
 
 namespace ActorBroker.Cli.Tests.Commands;
 

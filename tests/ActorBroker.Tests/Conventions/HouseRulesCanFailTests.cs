@@ -180,6 +180,10 @@ public sealed class HouseRulesCanFailTests
     [InlineData("src/ActorBroker/Unheard/A.cs", "", 1)]
     [InlineData("src/ActorBroker/A.cs", "using ActorBroker.Sessions;", 0)]
     [InlineData("src/ActorBroker.Log/A.cs", "using ActorBroker.Log.Files;", 0)]
+    [InlineData("src/ActorBroker.Cli/Bench/A.cs", "using ActorBroker.Cli.Commands;", 1)]
+    [InlineData("src/ActorBroker.Cli/Commands/A.cs", "using ActorBroker.Cli.Bench;", 0)]
+    [InlineData("src/ActorBroker.Connect/A.cs", "using ActorBroker.Connect.Sql;", 0)]
+    [InlineData("src/ActorBroker.WebConsole/Unheard/A.cs", "", 1)]
     public void An_import_upwards_is_found(string path, string code, int count) =>
         Assert.Equal(count, Layers.Find(new SourceFile(path, $"using System;\n{code}\n")).Count());
 

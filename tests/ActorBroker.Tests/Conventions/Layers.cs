@@ -19,6 +19,14 @@ public static class Layers
         "ActorBroker.Coordination", "ActorBroker.Groups", "ActorBroker.Transactions", "ActorBroker.Delays", "ActorBroker.Sessions", "ActorBroker.Testing",
     ];
 
+    /// <summary>The folders of other projects. What lies in no folder is the project's door: it uses all, and all use it.</summary>
+    private static readonly Dictionary<string, string[]> FoldersOf = new()
+    {
+        ["ActorBroker.Cli"] = ["Output", "Input", "Administration", "Security", "Backup", "Bench", "Commands", "Connectors", "DeadLetters", "Doctor", "Top", "Completion"],
+        ["ActorBroker.Connect"] = ["Schemas", "Running", "Files", "Http", "Postgres", "Lake", "Mirror", "Search", "Sql", "Testing"],
+        ["ActorBroker.WebConsole"] = ["Figures", "Http", "Records", "Api"],
+    };
+
     /// <summary>What a layer does without, besides.</summary>
     private static readonly (string Layer, string Names, string Reason)[] Without =
     [
@@ -30,6 +38,11 @@ public static class Layers
 
     public static IEnumerable<Finding> Find(SourceFile file)
     {
+        if (file.Path.Split('/') is [_, var project, var folder, _, ..] && FoldersOf.TryGetValue(project, out var folders))
+        {
+            return InProject(file, project, folders, Array.IndexOf(folders, folder));
+        }
+
         var space = Path.GetDirectoryName(file.Path["src/".Length..])!.Replace('/', '.').Replace('\\', '.');
         var layer = Array.FindIndex(Order, each => $"{space}.".StartsWith($"{each}.", StringComparison.Ordinal));
         if (layer < 0)
@@ -46,6 +59,11 @@ public static class Layers
 
         return file.IsIn(Broker) ? findings.Concat(Misplaced(file, space)) : findings;
     }
+
+    private static IEnumerable<Finding> InProject(SourceFile file, string project, string[] folders, int place) => place < 0
+        ? [new Finding(file.Path, 1, $"its folder has no place in {nameof(Layers)}.{nameof(FoldersOf)}: give it one.")]
+        : Names(file, $@"(?<![\w.]){Regex.Escape(project)}\.(\w+)[\w.]*").Where(name => Array.IndexOf(folders, name.Groups[1].Value) > place)
+            .Select(name => Wrong(file, name, $"{folders[place]} uses what is before it in {nameof(Layers)}.{nameof(FoldersOf)}"));
 
     private static MatchCollection Names(SourceFile file, string pattern) => Regex.Matches(file.Code, pattern);
 

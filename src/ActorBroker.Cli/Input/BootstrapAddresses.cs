@@ -1,6 +1,6 @@
 using ActorBroker.Client.Wire;
 
-namespace ActorBroker.Cli.Commands;
+namespace ActorBroker.Cli.Input;
 
 /// <summary>Reads <c>--bootstrap</c>.</summary>
 internal static class BootstrapAddresses
