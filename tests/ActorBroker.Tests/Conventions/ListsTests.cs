@@ -1,0 +1,34 @@
+using System.Reflection;
+using ActorBroker.Messages;
+using Akka.Configuration.Hocon;
+
+namespace ActorBroker.Tests.Conventions;
+
+/// <summary>Lists that are kept by hand have all that belongs in them, and nothing that is dead.</summary>
+public sealed class ListsTests
+{
+    [Fact]
+    public void Each_setting_of_a_node_is_named_by_code()
+    {
+        var sources = string.Concat(Repository.Sources.Where(file => file.IsIn("src/")).Select(file => file.Text));
+        string[] names = [.. SettingsIn(NodeConfig.Defaults.GetValue("broker").GetObject())];
+
+        Assert.Contains("partitions-max", names);
+        Assert.All(names, name => Assert.True(sources.Contains($"{name}\"", StringComparison.Ordinal), $"nothing reads {name}: remove it from reference.conf."));
+    }
+
+    [Fact]
+    public void Each_kind_of_event_can_be_asked_for_and_is_explained()
+    {
+        var kinds = typeof(EventKinds).GetFields(BindingFlags.Public | BindingFlags.Static).Select(field => (string)field.GetValue(null)!);
+        var page = Repository.Read("src/ActorBroker/History/README.md").Text;
+
+        Assert.Equal(kinds.Order(StringComparer.Ordinal), EventKinds.All.Order(StringComparer.Ordinal));
+        Assert.All(EventKinds.All, kind => Assert.Contains($"`{kind}`", page, StringComparison.Ordinal));
+    }
+
+    /// <summary>Without plug-ins, dispatchers and mailboxes, which Akka reads.</summary>
+    private static IEnumerable<string> SettingsIn(HoconObject section) => section.Items.Keys.Any(key => key is "class" or "type" or "mailbox-type")
+        ? []
+        : section.Items.SelectMany(item => item.Value.GetObject() is { } inner ? SettingsIn(inner) : [item.Key]);
+}
