@@ -1,0 +1,12 @@
+using ActorBroker.Cli.Connectors;
+
+namespace ActorBroker.Connect.Tests.Running;
+
+/// <summary>The tool does not load the connectors, and has a list of its own.</summary>
+public sealed class KindsTests
+{
+    [Fact]
+    public void Each_built_in_kind_has_its_command() => Assert.Equal(
+        new ConnectOptions().Kinds.Keys.Append("create").Order(StringComparer.Ordinal),
+        ConnectCreateCommand.All(io: null!).Select(command => command.Name).Order(StringComparer.Ordinal));
+}
