@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using ActorBroker.Client;
 using ActorBroker.Streams.Queries;
-using ActorBroker.Streams.Topologies;
+using ActorBroker.Streams.Tasks;
 
 namespace ActorBroker.Streams;
 

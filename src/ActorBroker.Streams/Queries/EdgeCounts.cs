@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using ActorBroker.Streams.Topologies;
+using ActorBroker.Streams.Tasks;
 
 namespace ActorBroker.Streams.Queries;
 

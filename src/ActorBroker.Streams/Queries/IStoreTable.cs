@@ -1,5 +1,5 @@
 using System.Text.Json;
-using ActorBroker.Streams.Topologies;
+using ActorBroker.Streams.Tasks;
 
 namespace ActorBroker.Streams.Queries;
 

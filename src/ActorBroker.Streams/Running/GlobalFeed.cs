@@ -2,7 +2,6 @@ using ActorBroker.Client;
 using ActorBroker.Messages;
 using ActorBroker.Streams.State;
 using ActorBroker.Streams.Tasks;
-using ActorBroker.Streams.Topologies;
 
 namespace ActorBroker.Streams.Running;
 

@@ -2,7 +2,6 @@ using ActorBroker.Client;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Streams.Tasks;
-using ActorBroker.Streams.Topologies;
 using Akka.Event;
 
 namespace ActorBroker.Streams.Running;

@@ -3,7 +3,7 @@ using ActorBroker.Client;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Streams.State;
-using ActorBroker.Streams.Topologies;
+using ActorBroker.Streams.Tasks;
 using Akka.Event;
 
 namespace ActorBroker.Streams.Running;

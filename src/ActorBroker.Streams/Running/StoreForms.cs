@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using ActorBroker.Client;
-using ActorBroker.Streams.Topologies;
+using ActorBroker.Streams.Tasks;
 using Akka.Event;
 
 namespace ActorBroker.Streams.Running;

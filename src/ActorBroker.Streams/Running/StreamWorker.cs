@@ -6,7 +6,6 @@ using ActorBroker.Messages;
 using ActorBroker.Streams.Queries;
 using ActorBroker.Streams.State;
 using ActorBroker.Streams.Tasks;
-using ActorBroker.Streams.Topologies;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Streams;

@@ -1,7 +1,6 @@
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Streams.Tasks;
-using ActorBroker.Streams.Topologies;
 
 namespace ActorBroker.Streams.Running;
 

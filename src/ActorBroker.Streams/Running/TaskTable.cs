@@ -4,7 +4,6 @@ using ActorBroker.Messages;
 using ActorBroker.Streams.Queries;
 using ActorBroker.Streams.State;
 using ActorBroker.Streams.Tasks;
-using ActorBroker.Streams.Topologies;
 
 namespace ActorBroker.Streams.Running;
 

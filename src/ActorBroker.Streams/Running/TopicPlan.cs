@@ -1,5 +1,5 @@
 using ActorBroker.Client;
-using ActorBroker.Streams.Topologies;
+using ActorBroker.Streams.Tasks;
 
 namespace ActorBroker.Streams.Running;
 

@@ -1,5 +1,3 @@
-using ActorBroker.Streams.Topologies;
-
 namespace ActorBroker.Streams.Tasks;
 
 /// <summary>Notices records of other producers whose keys are not where the topology looks for them: librdkafka shares keys out by another hash than all other clients.</summary>

@@ -1,6 +1,6 @@
 namespace ActorBroker.Streams.Tasks;
 
-/// <summary>The time of one operator in one task. See <see cref="Topologies.Lineage.HeldMs"/>.</summary>
+/// <summary>The time of one operator in one task. See <see cref="Lineage.HeldMs"/>.</summary>
 internal readonly record struct OperatorClock(TaskScope Scope, long HeldMs)
 {
     /// <summary>By which its windows close, in milliseconds since 1970; <see cref="long.MinValue"/>: it has not begun.</summary>

@@ -1,7 +1,6 @@
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Streams.State;
-using ActorBroker.Streams.Topologies;
 using Akka.Streams;
 
 namespace ActorBroker.Streams.Tasks;

@@ -3,7 +3,6 @@ using ActorBroker.Messages;
 using ActorBroker.Streams.Running;
 using ActorBroker.Streams.State;
 using ActorBroker.Streams.Tasks;
-using ActorBroker.Streams.Topologies;
 using Akka.Streams;
 
 namespace ActorBroker.Streams;

@@ -1,6 +1,5 @@
 using ActorBroker.Streams.State;
 using ActorBroker.Streams.Tasks;
-using ActorBroker.Streams.Topologies;
 using ActorBroker.Streams.Windows;
 using Akka.Streams.Dsl;
 

@@ -1,4 +1,4 @@
-using ActorBroker.Streams.Topologies;
+using ActorBroker.Streams.Tasks;
 
 namespace ActorBroker.Streams;
 

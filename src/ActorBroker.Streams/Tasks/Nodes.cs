@@ -1,7 +1,6 @@
 using ActorBroker.Streams.State;
-using ActorBroker.Streams.Tasks;
 
-namespace ActorBroker.Streams.Topologies;
+namespace ActorBroker.Streams.Tasks;
 
 /// <summary>A topic that a part reads.</summary>
 /// <param name="Open">Makes what takes its records in one task.</param>

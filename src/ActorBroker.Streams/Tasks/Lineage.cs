@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace ActorBroker.Streams.Topologies;
+namespace ActorBroker.Streams.Tasks;
 
 /// <summary>What the events of a stream have been through.</summary>
 /// <param name="Topics">By whose keys they have come to their task.</param>

@@ -1,4 +1,4 @@
-namespace ActorBroker.Streams.Topologies;
+namespace ActorBroker.Streams.Tasks;
 
 /// <summary>Operators that work on the same partition together: all between the topics that are read and those that are written. Each of its partitions is a task.</summary>
 /// <remarks>Streams that are joined or merged bring their parts together, which are one from then on.</remarks>
