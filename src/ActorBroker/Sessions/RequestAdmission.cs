@@ -13,12 +13,15 @@ internal static class RequestAdmission
     /// tells what is wrong with it.</summary>
     private const int StringBytesMax = 30_000;
 
+    private const short FirstMetadataWithReliableTopicIds = 12;
+
     /// <summary>Has the request handled, unless it is wrong whatever its kind.</summary>
     /// <param name="longestString">Bytes of the longest string in it.</param>
     public static void Admit(this PendingRequest request, RequestHandler handler, IRequest body, int longestString)
     {
         if (longestString <= StringBytesMax || RequestTable.IsForPeers(handler.Key))
         {
+            NameTopicsOnce(body, request.Header.Version);
             RequestAccess.Handle(request, handler, body);
             return;
         }
@@ -50,5 +53,19 @@ internal static class RequestAdmission
         }
 
         request.Reply(response);
+    }
+
+    /// <summary>Two kinds of request have room for a topic's name and for its id, which may be of two topics. An id that does not count is taken away here, so that
+    /// rights, audit log and handler all mean the same one: that of the id where there is one, else that of the name.</summary>
+    private static void NameTopicsOnce(IRequest body, short version)
+    {
+        if (body is DeleteTopicsRequest deletion)
+        {
+            deletion.Topics.ForEach(static topic => topic.TopicId = topic.Name is null ? topic.TopicId : Guid.Empty);
+        }
+        else if (body is MetadataRequest question && version < FirstMetadataWithReliableTopicIds)
+        {
+            question.Topics?.ForEach(static topic => topic.TopicId = topic.Name is null ? topic.TopicId : Guid.Empty);
+        }
     }
 }

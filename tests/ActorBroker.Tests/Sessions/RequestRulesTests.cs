@@ -211,6 +211,26 @@ public sealed class RequestRulesTests : KafkaKit
         Assert.DoesNotContain("secret", $"{answer.Responses[0].Name} {answer.Responses[0].ErrorMessage}", StringComparison.Ordinal);
     }
 
+    /// <summary>The id is one that there is not, or one of the client's own.</summary>
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task An_id_beside_a_name_does_not_let_a_client_delete_that_topic(bool isOwnId)
+    {
+        Topic("mine");
+        Topic("secret");
+        var topic = new DeleteTopicsRequest.DeleteTopicState { Name = "secret", TopicId = isOwnId ? Image.Topic("mine")!.Id : Guid.NewGuid() };
+
+        Assert.False(await IsServedAsync(new Row(new DeleteTopicsRequest { Topics = [topic] }, 6), [(AccessOperation.Delete, ResourceKind.Topic, "mine")]));
+    }
+
+    [Theory, InlineData(10, false), InlineData(11, true)]
+    public async Task An_id_beside_a_name_does_not_let_a_client_create_that_topic(short version, bool isOwnId)
+    {
+        Topic("mine");
+        var topic = new MetadataRequest.MetadataRequestTopic { Name = "new", TopicId = isOwnId ? Image.Topic("mine")!.Id : Guid.NewGuid() };
+
+        Assert.False(await IsServedAsync(new Row(new MetadataRequest { Topics = [topic], AllowAutoTopicCreation = true }, version), [(Describe, ResourceKind.Topic, "mine")]));
+    }
+
     private static Row OnCluster(IRequest request, short version, AccessOperation operation) => new(request, version, (operation, ResourceKind.Cluster, AccessRule.ClusterName));
 
     /// <returns>Whether the handler got it, and nothing was refused.</returns>

@@ -59,7 +59,7 @@ internal sealed class DeleteTopicsHandler() : RequestHandler<DeleteTopicsRequest
         {
             var answer = new DeleteTopicsResponse.DeletableTopicResult { Name = name, TopicId = topicId };
             _response.Responses.Add(answer);
-            if (name is null)
+            if (name is null || topicId != Guid.Empty)
             {
                 if (Request.Node.Metadata.Current.Topic(topicId) is not { } topic)
                 {

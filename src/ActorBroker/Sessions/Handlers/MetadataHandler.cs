@@ -12,7 +12,6 @@ namespace ActorBroker.Sessions.Handlers;
 internal sealed class MetadataHandler() : RequestHandler<MetadataRequest>(ApiKey.Metadata)
 {
     private const short FirstVersionWithAutoCreateFlag = 4;
-    private const short FirstVersionWithReliableTopicIds = 12;
 
     /// <summary>Nobody has to wait until the topic is there, or until somebody knows whether it is; who does finds it with the next question.</summary>
     private static readonly TimeSpan CreateTimeout = TimeSpan.FromSeconds(2);
@@ -92,7 +91,7 @@ internal sealed class MetadataHandler() : RequestHandler<MetadataRequest>(ApiKey
 
         private void AddTopic(ClusterImage image, MetadataRequest.MetadataRequestTopic wanted, ReplicaLists replicas)
         {
-            if (wanted.Name is null || (wanted.TopicId != Guid.Empty && Request.Header.Version >= FirstVersionWithReliableTopicIds))
+            if (wanted.Name is null || wanted.TopicId != Guid.Empty)
             {
                 _response.Topics.Add(image.Topic(wanted.TopicId) is { } byId
                     ? Describe(image, byId, replicas)
