@@ -231,6 +231,33 @@ public sealed class RequestRulesTests : KafkaKit
         Assert.False(await IsServedAsync(new Row(new MetadataRequest { Topics = [topic], AllowAutoTopicCreation = true }, version), [(Describe, ResourceKind.Topic, "mine")]));
     }
 
+    [Fact]
+    public async Task Who_asks_for_the_positions_of_a_group_twice_hears_of_no_more_topics()
+    {
+        using var client = Connect([(Describe, ResourceKind.Group, "g")], handler => new Answering(handler.Key, handler.Min, handler.Max, _ => new OffsetFetchResponse
+        {
+            Groups = [new() { GroupId = "g" }, new() { GroupId = "g", Topics = [new() { Name = "secret", Partitions = [new()] }] }],
+        }));
+
+        var answer = await client.AskAsync<OffsetFetchResponse>(new OffsetFetchRequest { Groups = [new() { GroupId = "g", Topics = [] }, new() { GroupId = "g", Topics = null }] }, 8);
+
+        Assert.Empty(answer.Groups.SelectMany(group => group.Topics));
+    }
+
+    /// <summary>A member that subscribes by a pattern names no topic, and has none before its next heartbeat.</summary>
+    [Fact]
+    public async Task Topics_that_a_member_is_yet_to_get_are_not_shown_to_whom_may_not_describe_them()
+    {
+        using var client = Connect([(Describe, ResourceKind.Group, "g")], handler => new Answering(handler.Key, handler.Min, handler.Max, _ => new ConsumerGroupDescribeResponse
+        {
+            Groups = [new() { GroupId = "g", Members = [new() { Assignment = new(), TargetAssignment = new() { TopicPartitions = [new() { TopicName = "secret" }] } }] }],
+        }));
+
+        var group = (await client.AskAsync<ConsumerGroupDescribeResponse>(new ConsumerGroupDescribeRequest { GroupIds = ["g"] }, 0)).Groups[0];
+
+        Assert.Equal((ErrorCode.TopicAuthorizationFailed, 0), (Error(group.ErrorCode), group.Members.Count));
+    }
+
     private static Row OnCluster(IRequest request, short version, AccessOperation operation) => new(request, version, (operation, ResourceKind.Cluster, AccessRule.ClusterName));
 
     /// <returns>Whether the handler got it, and nothing was refused.</returns>

@@ -119,30 +119,31 @@ internal static class RequestRules
     /// <summary>Positions in topics that a client has named are refused; where it asks for all, others are not shown.</summary>
     private static void HidePositions(NodeServices node, ClientRights rights, OffsetFetchRequest body, OffsetFetchResponse answer)
     {
+        var named = body.Groups.SelectMany(group => group.Topics ?? [], (group, topic) => (group.GroupId, topic.Name)).ToHashSet();    // a group may be there twice
         foreach (var group in answer.Groups)
         {
-            var isNamed = body.Groups.Find(asked => asked.GroupId == group.GroupId)?.Topics is not null;
-            foreach (var topic in group.Topics.Where(topic => On(Describe, node, topic.Name, topic.TopicId) is { } need && !need.IsMet(rights)).ToArray())
+            group.Topics.RemoveAll(topic => IsHidden(topic) && !named.Contains((group.GroupId, topic.Name)));
+            foreach (var topic in group.Topics.Where(IsHidden))
             {
-                if (!isNamed)
-                {
-                    group.Topics.Remove(topic);
-                }
-
                 topic.Partitions.ForEach(partition => (partition.ErrorCode, partition.CommittedOffset, partition.Metadata) = ((short)ErrorCode.TopicAuthorizationFailed, -1, ""));
             }
         }
+
+        bool IsHidden(OffsetFetchResponse.OffsetFetchResponseTopics topic) => On(Describe, node, topic.Name, topic.TopicId) is { } need && !need.IsMet(rights);
     }
 
     /// <summary>A group whose members read what a client must not know of is refused as a whole, as Kafka does it.</summary>
     private static void HideMembers(NodeServices node, ClientRights rights, ConsumerGroupDescribeRequest body, ConsumerGroupDescribeResponse answer)
     {
-        foreach (var group in answer.Groups.Where(group => group.Members.Exists(member => member.Assignment.TopicPartitions.Select(topic => topic.TopicName).Concat(member.SubscribedTopicNames)
-            .Any(name => !rights.Allows(Describe, Topic, name)))))
+        foreach (var group in answer.Groups.Where(group => group.Members.Exists(member => TopicsOf(member).Any(name => !rights.Allows(Describe, Topic, name)))))
         {
             (group.ErrorCode, group.ErrorMessage) = ((short)ErrorCode.TopicAuthorizationFailed, "its members read topics that you may not describe");
             group.Members.Clear();
         }
+
+        // One that is gone has no name.
+        static IEnumerable<string> TopicsOf(ConsumerGroupDescribeResponse.Member member) => member.Assignment.TopicPartitions.Concat(member.TargetAssignment.TopicPartitions)
+            .Select(topic => topic.TopicName).Where(name => name.Length > 0).Concat(member.SubscribedTopicNames);
     }
 
     private static RequestRule<T> Free<T>(ApiKey key)
