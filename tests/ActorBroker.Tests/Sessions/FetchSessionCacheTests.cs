@@ -68,6 +68,19 @@ public sealed class FetchSessionCacheTests
         Assert.Equal(ErrorCode.None, _sessions.Open(next, usesTopicIds: false, TimeSpan.Zero, "alice", out _));
     }
 
+    [Theory, InlineData(-1), InlineData(0)]
+    public void No_other_user_ends_a_session(int epoch)
+    {
+        var session = Open(0, partitions: 1)!;
+        var end = KafkaRequests.FetchAll("t", []);
+        (end.SessionId, end.SessionEpoch) = (session.Id, epoch);
+
+        _sessions.Open(end, usesTopicIds: false, TimeSpan.Zero, "eve", out _);
+        Assert.Equal(session.Id, _sessions.IdOf(session));
+        _sessions.Open(end, usesTopicIds: false, TimeSpan.Zero, "alice", out _);
+        Assert.Equal(0, _sessions.IdOf(session));
+    }
+
     private FetchSession? Open(int second, int partitions)
     {
         var request = KafkaRequests.FetchAll("t", new long[partitions]);

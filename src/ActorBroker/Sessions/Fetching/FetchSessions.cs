@@ -39,7 +39,11 @@ internal sealed class FetchSessions(int max, Func<Guid> newId)
         session = null;
         if (request.SessionEpoch is InitialEpoch or FinalEpoch)
         {
-            Remove(request.SessionId);
+            if (_all.TryGetValue(request.SessionId, out var ended) && ended.User == user)
+            {
+                Remove(ended.Id);
+            }
+
             session = request.SessionEpoch == InitialEpoch ? Create(request, usesTopicIds, now, user) : null;
             return ErrorCode.None;
         }
