@@ -264,7 +264,7 @@ internal sealed class ClientSessionActor : ReceiveActor, IWithTimers
 
         if (!_received.MakeRoom())
         {
-            _turn.Queue();
+            WaitForRoom();
             return;
         }
 
@@ -287,6 +287,18 @@ internal sealed class ClientSessionActor : ReceiveActor, IWithTimers
         }
 
         ReceiveMore();
+    }
+
+    /// <summary>Whose turn it is keeps all others waiting until its request is complete.</summary>
+    private void WaitForRoom()
+    {
+        if (Gate?.Peer is null && Login.IsStranger())
+        {
+            Close($"it has no login or no rights, and there is no room for its request of {_received.ClaimedLength} bytes now (broker.kafka.in-flight-bytes-total-max)");
+            return;
+        }
+
+        _turn.Queue();
     }
 
     private void ServeReceived()
@@ -321,12 +333,12 @@ internal sealed class ClientSessionActor : ReceiveActor, IWithTimers
         SendDone();
     }
 
-    /// <summary>Ends the connection when a request is too large for its kind, if possible before all of it is there.</summary>
+    /// <summary>Ends the connection when a request is too large for its kind or its client, if possible before all of it is there.</summary>
     private bool RefuseTooLarge(ApiKey? key, int bytes)
     {
-        if (key is not (null or ApiKey.Produce) && Gate?.Peer is null && bytes > Node.Settings.CommandBytesMax)
+        if (Gate?.Peer is null && Login.WhyTooLarge(key, bytes) is { } why)
         {
-            Close($"a {key} request of {bytes} bytes; the limit is {Node.Settings.CommandBytesMax} (broker.kafka.command-bytes-max)");
+            Close(why);
             return true;
         }
 
@@ -492,18 +504,16 @@ internal sealed class ClientSessionActor : ReceiveActor, IWithTimers
             isServing: _requests.Length > 0,
             taken: _sender.Count > 0 ? _connection.BytesTaken : null,
             isUnfinished: _isWaiting && _received.HasBytes,
-            holdsBuffer: _isWaiting && (_received.HoldsMemory || Standing.IsIdle));
+            holdsBuffer: _isWaiting && (_received.HoldsMemory || Standing.IsIdle),
+            owesLogin: Login.IsWanted && Gate?.Peer is null);
         switch (verdict)
         {
             case SessionVerdict.Idle:
                 _log.TellIdle();
                 Stop();
                 break;
-            case SessionVerdict.Unread:
-                Close($"nothing of an answer was taken for {Node.Settings.SendTimeout} (broker.kafka.send-timeout)");
-                break;
-            case SessionVerdict.Unfinished:
-                Close($"a request was not complete after {Node.Settings.RequestReceiveTimeout} (broker.kafka.request-receive-timeout)");
+            case var late when _clock.Explain(late) is { } why:
+                Close(why);
                 break;
             case SessionVerdict.Quiet:
                 _received.Release();
@@ -585,16 +595,6 @@ internal sealed class ClientSessionActor : ReceiveActor, IWithTimers
     private long Now() => MillisecondsAt(Node.Clock.GetTimestamp());
 
     private long MillisecondsAt(long timestamp) => (long)Node.Clock.GetElapsedTime(0, timestamp).TotalMilliseconds;
-
-    private sealed record Readable
-    {
-        public static readonly Readable Instance = new();
-    }
-
-    private sealed record Sent
-    {
-        public static readonly Sent Instance = new();
-    }
 
     private sealed record DeadlineTick;
 }

@@ -17,6 +17,9 @@ internal enum SessionVerdict
     /// <summary>A request takes longer to arrive than its timeout.</summary>
     Unfinished,
 
+    /// <summary>So does the login.</summary>
+    NoLogin,
+
     /// <summary>Nothing has come for a while: its receive buffer is better used elsewhere.</summary>
     Quiet,
 }
@@ -31,6 +34,7 @@ internal sealed class SessionClock(KafkaSettings settings)
 
     private readonly long _interval = (long)IntervalOf(settings).TotalMilliseconds;
     private long _checkAt = long.MaxValue;
+    private long _startedAt;
     private long _requestedAt;
     private long _receivedAt;
     private long _unfinishedAt;
@@ -51,7 +55,7 @@ internal sealed class SessionClock(KafkaSettings settings)
 
     public void Start(long now)
     {
-        _requestedAt = _receivedAt = now;
+        _startedAt = _requestedAt = _receivedAt = now;
         Volatile.Write(ref _checkAt, now + _interval);
     }
 
@@ -78,9 +82,15 @@ internal sealed class SessionClock(KafkaSettings settings)
     /// <param name="taken">Bytes that the client has taken since it connected, while an answer is being sent.</param>
     /// <param name="isUnfinished">A part of a request is there, and more is waited for.</param>
     /// <param name="holdsBuffer">It waits for bytes and has a buffer for them.</param>
-    public SessionVerdict Check(long now, bool isServing, long? taken, bool isUnfinished, bool holdsBuffer)
+    /// <param name="owesLogin">The client has to log in, and has not.</param>
+    public SessionVerdict Check(long now, bool isServing, long? taken, bool isUnfinished, bool holdsBuffer, bool owesLogin = false)
     {
         Volatile.Write(ref _checkAt, now + _interval);
+        if (owesLogin && now - _startedAt >= settings.RequestReceiveTimeout.TotalMilliseconds)
+        {
+            return SessionVerdict.NoLogin;
+        }
+
         if (taken != _taken)
         {
             (_taken, _takenAt) = (taken, now);
@@ -106,18 +116,31 @@ internal sealed class SessionClock(KafkaSettings settings)
             return SessionVerdict.Fine;
         }
 
-        return now - _requestedAt >= settings.IdleTimeout.TotalMilliseconds ? SessionVerdict.Idle : Rest(now, holdsBuffer);
+        return now - _requestedAt >= settings.IdleTimeout.TotalMilliseconds ? SessionVerdict.Idle : Rest(now, holdsBuffer, owesLogin);
     }
 
-    private SessionVerdict Rest(long now, bool holdsBuffer)
+    /// <summary>What the client was too slow at, for people; null: nothing.</summary>
+    public string? Explain(SessionVerdict verdict) => verdict switch
+    {
+        SessionVerdict.Unread => $"nothing of an answer was taken for {settings.SendTimeout} (broker.kafka.send-timeout)",
+        SessionVerdict.Unfinished => $"a request was not complete after {settings.RequestReceiveTimeout} (broker.kafka.request-receive-timeout)",
+        SessionVerdict.NoLogin => $"it had not logged in after {settings.RequestReceiveTimeout} (broker.kafka.request-receive-timeout)",
+        SessionVerdict.Fine or SessionVerdict.Idle or SessionVerdict.Quiet => null,
+    };
+
+    private SessionVerdict Rest(long now, bool holdsBuffer, bool owesLogin)
     {
         if (now - _receivedAt < BufferKept.TotalMilliseconds)
         {
             return SessionVerdict.Fine;
         }
 
-        _isQuiet = true;
-        Volatile.Write(ref _checkAt, _requestedAt + (long)Math.Ceiling(settings.IdleTimeout.TotalMilliseconds));
+        if (!owesLogin)
+        {
+            _isQuiet = true;
+            Volatile.Write(ref _checkAt, _requestedAt + (long)Math.Ceiling(settings.IdleTimeout.TotalMilliseconds));
+        }
+
         return holdsBuffer ? SessionVerdict.Quiet : SessionVerdict.Fine;
     }
 }

@@ -13,7 +13,7 @@ namespace ActorBroker.Sessions;
 /// <remarks>Owner: the session's actor.</remarks>
 internal sealed class SessionLogin(NodeServices node, IClientConnection connection)
 {
-    /// <summary>Of a connection that has not logged in.</summary>
+    /// <summary>Of a connection that has not logged in, or has no right at all.</summary>
     public const int RequestBytesMax = 64 * ByteSizes.KiB;
 
     private readonly IReadOnlyList<string> _mechanisms = node.Listener?.Mechanisms ?? [];
@@ -22,6 +22,7 @@ internal sealed class SessionLogin(NodeServices node, IClientConnection connecti
     private bool _areTokensRaw;
     private bool _isIn = node.Listener?.Mechanisms is not { Count: > 0 };
     private bool _hasLookedAtCertificate;
+    private string? _certificateRefusal;
     private ScramCredential? _password;
     private bool _isPasswordGone;
     private TimeSpan _until = TimeSpan.MaxValue;
@@ -41,6 +42,19 @@ internal sealed class SessionLogin(NodeServices node, IClientConnection connecti
     /// <summary>The next frame is a message of the mechanism, and no request: so do clients that have begun with version 0 of the handshake.</summary>
     public bool ExpectsToken => _areTokensRaw && _underWay is not null;
 
+    /// <summary>The client has not logged in, or may do nothing: it gets nothing that others would have to wait for.</summary>
+    /// <remarks>Not before its first bytes have come, and so its certificate.</remarks>
+    public bool IsStranger() => IsWanted || LookAtCertificate() is not null || Rights.HasNone();
+
+    /// <summary>Why a client's request is too large for its kind, or for this client; null: it is not.</summary>
+    /// <param name="request">Null: not known yet.</param>
+    public string? WhyTooLarge(ApiKey? request, int bytes) =>
+        request is not (null or ApiKey.Produce) && bytes > node.Settings.CommandBytesMax
+            ? $"a {request} request of {bytes} bytes; the limit is {node.Settings.CommandBytesMax} (broker.kafka.command-bytes-max)"
+        : bytes > RequestBytesMax && IsStranger()
+            ? _certificateRefusal ?? $"a request of {bytes} bytes; the limit is {RequestBytesMax} while {Rights.User} has no rights. An administrator gives them: actorbroker access allow"
+        : null;
+
     /// <summary>Why such a request is not served; null: it is.</summary>
     public string? WhyNot(ApiKey request)
     {
@@ -49,23 +63,9 @@ internal sealed class SessionLogin(NodeServices node, IClientConnection connecti
             return null;    // nodes prove by themselves who they are
         }
 
-        if (!_hasLookedAtCertificate)
+        if (LookAtCertificate() is { } refusal)
         {
-            _hasLookedAtCertificate = true;
-            if (_isIn && connection.Certificate is { } certificate)
-            {
-                if (CertificateNames.UserOf(certificate, node.Security.CertificateUser) is not { } name || node.Security.CertificateRules.UserOf(name) is not { } user)
-                {
-                    return $"its certificate names no user ({certificate.Subject}; broker.security.certificate-user, certificate-user-rules)";
-                }
-
-                if (node.Security.Desk?.IsAdministrator(user) == true)
-                {
-                    return NoPassword(user, "certificate");
-                }
-
-                Rights.User = user;
-            }
+            return refusal;
         }
 
         return request is ApiKey.ApiVersions or ApiKey.SaslHandshake or ApiKey.SaslAuthenticate ? null
@@ -141,6 +141,30 @@ internal sealed class SessionLogin(NodeServices node, IClientConnection connecti
     /// <summary>Names at an issuer or an authority are not chosen by whoever runs the cluster.</summary>
     private static string NoPassword(string administrator, string proof) =>
         $"its {proof} names {administrator}, who is one of broker.security.administrators and logs in by password alone";
+
+    /// <summary>Takes the user from the client's certificate, once.</summary>
+    /// <returns>Why that lets nobody in; null: nothing speaks against it.</returns>
+    private string? LookAtCertificate()
+    {
+        if (!_hasLookedAtCertificate && _isIn && connection.Certificate is { } certificate)
+        {
+            if (CertificateNames.UserOf(certificate, node.Security.CertificateUser) is not { } name || node.Security.CertificateRules.UserOf(name) is not { } user)
+            {
+                _certificateRefusal = $"its certificate names no user ({certificate.Subject}; broker.security.certificate-user, certificate-user-rules)";
+            }
+            else if (node.Security.Desk?.IsAdministrator(user) == true)
+            {
+                _certificateRefusal = NoPassword(user, "certificate");
+            }
+            else
+            {
+                Rights.User = user;
+            }
+        }
+
+        _hasLookedAtCertificate = true;
+        return _certificateRefusal;
+    }
 
     /// <summary>Whoever has come with a password is out once the user has it no longer: it may have been stolen.</summary>
     private bool IsPasswordGone()

@@ -14,6 +14,7 @@ internal sealed class ClientRights(AccessSettings settings, Func<AccessBook> boo
     private const int RememberedLettersMax = 249;
     private readonly Dictionary<(AccessOperation, ResourceKind, string), bool> _remembered = [];
     private AccessBook _known = AccessBook.Empty;
+    private (AccessBook? Book, bool HasNone) _lookedThrough;
     private string _user = Anonymous;
     private bool _isBound = settings.IsOn && !settings.SuperUsers.Contains(AccessRule.UserPrefix + Anonymous);
 
@@ -29,6 +30,7 @@ internal sealed class ClientRights(AccessSettings settings, Func<AccessBook> boo
             _user = value;
             _isBound = settings.IsOn && !settings.SuperUsers.Contains(Principal);
             _remembered.Clear();
+            _lookedThrough = default;
         }
     }
 
@@ -39,6 +41,18 @@ internal sealed class ClientRights(AccessSettings settings, Func<AccessBook> boo
 
     /// <summary>Null: it may do everything.</summary>
     public BoundClient? Bound => _isBound ? new BoundClient(Principal, host) : null;
+
+    /// <summary>No rule allows this client anything.</summary>
+    public bool HasNone()
+    {
+        if (_isBound && book() is var current && !ReferenceEquals(current, _lookedThrough.Book))
+        {
+            var principal = Principal;
+            _lookedThrough = (current, !current.Rules.Any(rule => rule.IsAllowed && rule.IsAbout(principal, host)));
+        }
+
+        return _lookedThrough.HasNone;
+    }
 
     public bool Allows(AccessOperation operation, ResourceKind resource, string name)
     {
