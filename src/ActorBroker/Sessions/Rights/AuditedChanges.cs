@@ -14,9 +14,13 @@ internal static class AuditedChanges
     /// <summary>No topic and no user has more.</summary>
     private const int LettersMax = 255;
 
+    /// <param name="autoCreate">A topic that is asked for is created.</param>
     /// <returns>Made as they are asked for. Null: the request changes nothing that is taken down.</returns>
-    public static IEnumerable<string>? Of(IRequest request, ClusterImage image) => request switch
+    public static IEnumerable<string>? Of(IRequest request, ClusterImage image, bool autoCreate) => request switch
     {
+        MetadataRequest { AllowAutoTopicCreation: true, Topics: { } topics } when autoCreate => topics
+            .Where(topic => topic is { Name: { } name } && topic.TopicId == Guid.Empty && image.Topic(name) is null && TopicNames.Validate(name) is null && !TopicNames.IsInternal(name))
+            .Select(topic => $"{topic.Name}: created by asking for it"),
         CreateTopicsRequest body => body.Topics.SelectMany(topic => topic.Configs.Select(config => Setting(topic.Name, config.Name, config.Value)).Prepend(Cut(topic.Name))),
         DeleteTopicsRequest body => body.TopicNames.Concat(body.Topics.Select(topic => image.Topic(topic.TopicId)?.Name ?? topic.Name ?? $"{topic.TopicId}")).Select(Cut),
         CreatePartitionsRequest body => body.Topics.Select(topic => $"{Cut(topic.Name)}: {topic.Count} partitions"),

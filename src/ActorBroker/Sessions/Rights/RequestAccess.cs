@@ -60,7 +60,7 @@ internal sealed class RequestAccess
 
     private static void HandleAllowed(PendingRequest request, RequestHandler handler, IRequest body)
     {
-        if (request.Node.Security.Audit is { } audit && AuditedChanges.Of(body, request.Node.Metadata.Current) is { } changes)
+        if (request.Node.Security.Audit is { } audit && AuditedChanges.Of(body, request.Node.Metadata.Current, request.Node.AutoCreate) is { } changes)
         {
             // What is not taken down is not done.
             var room = audit.RoomForChanges;

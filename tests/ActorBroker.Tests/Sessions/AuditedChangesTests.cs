@@ -1,0 +1,20 @@
+using ActorBroker.Kafka.Messages;
+using ActorBroker.Sessions.Rights;
+
+namespace ActorBroker.Tests.Sessions;
+
+/// <summary>Which requests are changes for the audit log.</summary>
+public sealed class AuditedChangesTests : KafkaKit
+{
+    [Fact]
+    public void A_topic_that_is_created_by_asking_for_it_is_taken_down()
+    {
+        Topic("old");
+        var request = new MetadataRequest { Topics = [new() { Name = "old" }, new() { Name = "new" }, new() { Name = "no name" }, new() { Name = "__consumer_offsets" }] };
+
+        Assert.Equal(["new: created by asking for it"], AuditedChanges.Of(request, Image, autoCreate: true));
+        Assert.Null(AuditedChanges.Of(request, Image, autoCreate: false));
+        request.AllowAutoTopicCreation = false;
+        Assert.Null(AuditedChanges.Of(request, Image, autoCreate: true));
+    }
+}
