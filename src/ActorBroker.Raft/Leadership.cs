@@ -272,9 +272,11 @@ internal sealed class Leadership
         _state.Emit(new AppendControl(offset, _state.Epoch, membership));
     }
 
+    /// <summary>Near the end, and past the record by which it knows that it is a member.</summary>
     private bool IsCaughtUp(ReplicaId learner) =>
         _replication.Find(learner) is { State: ProgressState.Replicate } follower
         && _state.Now - follower.HeardAt < _state.Options.ElectionTicksMin
+        && follower.MatchEnd > _state.Memberships.InForce.Offset
         && _state.Log.End - follower.MatchEnd <= _state.Options.CatchUpRecordsMax;
 
     private long HeardByMajority() => Quorum.Reached(OfVoters(static follower => follower.HeardAt, _state.Now));

@@ -20,6 +20,32 @@ public sealed class RaftRegressionTests
         Assert.Equal(2, Assert.Single(Drain(core).OfType<ReadEntries>()).FromOffset);
     }
 
+    /// <summary>The others finished the move without it, and it took itself for one that the group had forgotten.</summary>
+    [Fact]
+    public void A_learner_is_not_promoted_before_it_knows_that_it_is_one()
+    {
+        var (core, four) = (Leader(new RaftOptions()), new ReplicaId(4));
+        core.Propose(3);
+        Drain(core);
+
+        Assert.Equal(ChangeOutcome.Accepted, ChangeAfter(Two, 3, ChangeKind.AddLearner));
+        Assert.Equal(ChangeOutcome.NotCaughtUp, ChangeAfter(Two, 4, ChangeKind.Promote));
+        Step(core, new AppendResponse(four, One, core.Epoch, AppendOutcome.Diverged, 4, 0, EpochHistory.None, 0));    // it has nothing yet
+        Assert.Equal(ChangeOutcome.NotCaughtUp, ChangeAfter(four, 3, ChangeKind.Promote));
+        Assert.Equal(ChangeOutcome.Accepted, ChangeAfter(four, 4, ChangeKind.Promote));
+
+        ChangeOutcome ChangeAfter(ReplicaId follower, long acknowledged, ChangeKind kind)
+        {
+            Acknowledge(core, follower, acknowledged);
+            Drain(core);
+            core.Durable(core.LogEnd);
+            Drain(core);
+            var outcome = core.Change(new MembershipChange(kind, four));
+            Drain(core);
+            return outcome;
+        }
+    }
+
     [Fact]
     public void A_follower_whose_records_are_of_an_earlier_epoch_names_the_end_of_the_request_as_the_latest_point()
     {
