@@ -33,7 +33,7 @@ internal static partial class NodeLogs
         (cannot\ be\ reached|was\ away\ for\ too\ long|has\ not\ been\ heard|has\ not\ reached\ most\ of\ the\ others|went\ on\ without\ this\ one|has\ answered\ yet|has\ been\ alone|node\ [0-9]+\ is\ offline)
         | No\ leader\ yet\ for\ .*\ need\ a\ replica\ on\ a\ node\ that\ is\ not\ there
         | No\ space\ left\ on\ device | disk-watch | the\ disk\ is\ full\ or\ has\ failed
-        | refused:\ .*tall(y|ies)-.*\ (InvalidProducerEpoch|ProducerFenced)$    # the topology, whose transactions have 10 s, after a longer outage
+        | refused:\ .*tall(y|ies)-.*\ (InvalidProducerEpoch|ProducerFenced)(\ \(and\ .*)?$    # the topology, whose transactions have 10 s, after a longer outage
         | :\ stopped\ after\ a\ failure,    # which the line before it names
         | :\ cut\ [0-9]+\ bytes\ after\ offset
         | Scheduled\ sending\ of\ heartbeat\ was\ delayed

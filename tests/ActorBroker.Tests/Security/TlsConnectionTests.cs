@@ -59,6 +59,24 @@ public sealed class TlsConnectionTests : IDisposable
         Assert.True(socket.NoDelay);
     }
 
+    [Theory]
+    [InlineData("", null)]    // a load balancer looks whether the port is open
+    [InlineData("160301", null)]    // a client has found another node meanwhile
+    [InlineData("0000002a0012", "it does not speak TLS (security.protocol=SSL)")]
+    public async Task Who_hangs_up_is_not_refused_and_who_speaks_no_TLS_is(string said, string? refusal)
+    {
+        using var tcp = new TcpClient();
+        await tcp.ConnectAsync((IPEndPoint)_listener.LocalEndpoint);
+        using var node = new TlsConnection(
+            await _listener.AcceptSocketAsync(), (stream, end) => stream.AuthenticateAsServerAsync(_certificates.ForClients(ClientCertificates.None), end), TimeProvider.System);
+        await tcp.GetStream().WriteAsync(Convert.FromHexString(said));
+        tcp.Client.Shutdown(SocketShutdown.Send);
+
+        await node.WaitAsync();
+
+        Assert.Equal((ReceiveOutcome.End, refusal), (node.Receive(new byte[1]), node.Refusal));
+    }
+
     /// <summary>A certificate may say where its issuer's is to be had (RFC 5280, 4.2.2.1), and anybody can show one.</summary>
     [Fact]
     public void A_strangers_certificate_sends_the_node_nowhere()

@@ -6,7 +6,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace ActorBroker.Sessions.Transport;
 
-/// <summary>The other end of a TCP socket, behind TLS. The first wait is the handshake.</summary>
+/// <summary>The other end of a TCP socket, behind TLS. For a server, the first wait is the handshake.</summary>
 /// <param name="handshake">Begins as client or as server.</param>
 /// <param name="clock">Measures how long the handshake takes.</param>
 internal sealed class TlsConnection(Socket socket, Func<SslStream, CancellationToken, Task> handshake, TimeProvider clock) : IClientConnection
@@ -16,9 +16,13 @@ internal sealed class TlsConnection(Socket socket, Func<SslStream, CancellationT
     /// <summary>With its header and what encryption adds (RFC 5246, 6.2.3).</summary>
     private const int RecordBytesMax = TlsRecords.BytesMax + 2048 + 5;
 
+    /// <summary>What every client begins with: the type of a record (RFC 8446, 5.1).</summary>
+    private const byte Handshake = 22;
+
     private static readonly TimeSpan HandshakeMax = TimeSpan.FromSeconds(10);
 
     private readonly SslStream _stream = new(Under(socket));
+    private readonly byte[] _first = new byte[1];
     private byte[]? _buffer;
     private int _start;
     private int _end;
@@ -38,7 +42,7 @@ internal sealed class TlsConnection(Socket socket, Func<SslStream, CancellationT
 
     public X509Certificate2? Certificate => _isOpen ? _stream.RemoteCertificate as X509Certificate2 : null;
 
-    /// <summary>Shakes hands, unless that is done. Before anything is sent, or with the first wait.</summary>
+    /// <summary>Shakes hands, as a client does before anything is sent.</summary>
     /// <exception cref="IOException">It did not come about; the message says why.</exception>
     public async Task OpenAsync(CancellationToken cancel)
     {
@@ -65,7 +69,15 @@ internal sealed class TlsConnection(Socket socket, Func<SslStream, CancellationT
             if (!_isOpen)
             {
                 using var end = new CancellationTokenSource(HandshakeMax, clock);
-                await OpenAsync(end.Token).ConfigureAwait(false);
+                _isEnded = await socket.ReceiveAsync(_first, SocketFlags.Peek, end.Token).ConfigureAwait(false) == 0;
+                if (_isEnded || _first[0] != Handshake)
+                {
+                    (_isEnded, Refusal) = (true, _isEnded ? null : "it does not speak TLS (security.protocol=SSL)");
+                    return;
+                }
+
+                await handshake(_stream, end.Token).ConfigureAwait(false);
+                _isOpen = true;
             }
 
             await _stream.ReadAsync(Memory<byte>.Empty).ConfigureAwait(false);    // a connection that is quiet has no buffer
@@ -83,8 +95,9 @@ internal sealed class TlsConnection(Socket socket, Func<SslStream, CancellationT
         catch (Exception cause) when (IsLoss(cause))
         {
             _isEnded = true;
-            Loss ??= _isOpen ? Explain(cause) : cause.Message;
-            Refusal = _isOpen ? null : Loss;
+            Loss ??= Explain(cause);
+            // Who hangs up is not refused: clients do so with what they have dialled to begin with, and load balancers with all.
+            Refusal = !_isOpen && cause is (AuthenticationException or OperationCanceledException) ? Loss : null;
         }
     }
 
