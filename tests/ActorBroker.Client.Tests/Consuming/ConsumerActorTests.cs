@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Text;
 using ActorBroker.Log;
 using ActorBroker.Tests.Support;
 using Akka.Actor;
@@ -8,6 +9,7 @@ namespace ActorBroker.Client.Tests.Consuming;
 
 public sealed class ConsumerActorTests
 {
+    private const string Poison = "poison";
     private readonly ConcurrentQueue<(string Value, long Id, IActorRef From)> _got = new();
 
     [Fact]
@@ -127,6 +129,23 @@ public sealed class ConsumerActorTests
     }
 
     [Fact]
+    public async Task A_late_answer_to_a_delivery_before_a_restart_acknowledges_no_other_record()
+    {
+        await using var store = await RecordStore.StartAsync();
+        await store.CreateTopicAsync("t");
+        await store.AddAsync("t", 0, "a", "b", Poison);
+        var target = Target(store);
+        BeginPoisoned(store, target.Path);
+        await Eventually.TrueAsync(() => _got.Count >= 2);
+        Acknowledge(target, 0);
+
+        await Eventually.TrueAsync(() => _got.Count >= 4);
+
+        var ids = _got.Select(delivery => delivery.Id).ToArray();
+        Assert.Equal(ids.Distinct().Order(), ids);
+    }
+
+    [Fact]
     public async Task Options_that_make_no_sense_are_refused()
     {
         await using var store = await RecordStore.StartAsync();
@@ -147,6 +166,15 @@ public sealed class ConsumerActorTests
             RedeliverAfter = redeliverAfter ?? TimeSpan.FromHours(1),
             CommitInterval = commitInterval ?? TimeSpan.FromMilliseconds(5),
             Consumer = new ConsumerOptions<string, string> { GroupId = "g" },
+        }));
+
+    /// <summary>Under the guardian, which restarts it whenever it fails.</summary>
+    private static void BeginPoisoned(RecordStore store, ActorPath target, Picky? values = null) =>
+        store.System.ActorOf(ConsumerActor.Props(store.Client, new ConsumerActorOptions<string, string>
+        {
+            Target = target,
+            Topics = ["t"],
+            Consumer = new ConsumerOptions<string, string> { GroupId = "g", ValueDeserializer = values ?? new Picky(store.System) },
         }));
 
     private static Task CommittedAsync(RecordStore store, long offset) => Eventually.TrueAsync(async () =>
@@ -189,6 +217,23 @@ public sealed class ConsumerActorTests
     }
 
     private sealed record Restart(IActorRef ConsumerActor);
+
+    private sealed class Picky(ActorSystem system) : IDeserializer<string>
+    {
+        public ConcurrentQueue<TimeSpan> RefusedAt { get; } = new();
+
+        public string Deserialize(ReadOnlySpan<byte> bytes)
+        {
+            var text = Encoding.UTF8.GetString(bytes);
+            if (text == Poison)
+            {
+                RefusedAt.Enqueue(system.Scheduler.MonotonicClock);
+                throw new FormatException("as the test wants it");
+            }
+
+            return text;
+        }
+    }
 
     private sealed class Recorder : ReceiveActor
     {

@@ -6,7 +6,7 @@ namespace ActorBroker.Client.Tests.Consuming;
 
 public sealed class UnackedRecordsTests
 {
-    private readonly UnackedRecords<int, int> _unacked = new();
+    private readonly UnackedRecords<int, int> _unacked = new(new DeliveryIds());
 
     [Fact]
     public void A_position_moves_over_what_is_acknowledged_without_a_gap_each_partition_by_itself()

@@ -36,6 +36,7 @@ public static class ConsumerActor
             throw new ArgumentException("A consumer actor delivers at least once.", nameof(options));
         }
 
-        return Akka.Actor.Props.Create(() => new DeliveryActor<TKey, TValue>(client, options));
+        var ids = new DeliveryIds();
+        return Akka.Actor.Props.Create(() => new DeliveryActor<TKey, TValue>(client, options, ids));
     }
 }

@@ -15,7 +15,7 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
     private readonly ConsumerActorOptions<TKey, TValue> _options;
     private readonly Consumer<TKey, TValue> _consumer;
     private readonly ConsumerEnumerator<TKey, TValue> _records;
-    private readonly UnackedRecords<TKey, TValue> _unacked = new();
+    private readonly UnackedRecords<TKey, TValue> _unacked;
     private readonly HashSet<long> _handingBack = [];
     private readonly ILoggingAdapter _logging = Context.GetLogger();
     private readonly TimeSpan _revokePatience;
@@ -28,9 +28,10 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
     private Dictionary<TopicPartition, Offset>? _committing;
     private long _commits;
 
-    public DeliveryActor(BrokerClient client, ConsumerActorOptions<TKey, TValue> options)
+    public DeliveryActor(BrokerClient client, ConsumerActorOptions<TKey, TValue> options, DeliveryIds ids)
     {
         _options = options;
+        _unacked = new UnackedRecords<TKey, TValue>(ids);
         _hasGroup = !string.IsNullOrEmpty(options.Consumer.GroupId);
         var (self, me) = (Self, this);
         var consumer = options.Consumer with

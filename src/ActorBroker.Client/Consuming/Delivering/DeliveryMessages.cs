@@ -2,7 +2,7 @@ namespace ActorBroker.Client;
 
 /// <summary>From a <see cref="ConsumerActor"/> to its target: one record, to be answered with <see cref="Ack"/> once it is processed.
 /// It may come more than once, under the same number.</summary>
-/// <param name="DeliveryId">Rising, unique in the life of the consumer actor.</param>
+/// <param name="DeliveryId">Rising, unique in the life of the consumer actor, also over its restarts: what it delivers again after one has a new number.</param>
 public sealed record Delivered<TKey, TValue>(ConsumeResult<TKey, TValue> Record, long DeliveryId);
 
 /// <summary>To the sender of <see cref="Delivered{TKey, TValue}"/>: that record is processed and need not come again. In any order.</summary>

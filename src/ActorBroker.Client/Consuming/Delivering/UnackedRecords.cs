@@ -4,12 +4,11 @@ using ActorBroker.Messages;
 namespace ActorBroker.Client.Consuming;
 
 /// <summary>What is delivered and not acknowledged, and how far each partition is acknowledged without a gap. Pure.</summary>
-internal sealed class UnackedRecords<TKey, TValue>
+internal sealed class UnackedRecords<TKey, TValue>(DeliveryIds ids)
 {
     private readonly SortedDictionary<long, Delivery> _open = [];
     private readonly Dictionary<TopicPartition, Queue<Delivered<TKey, TValue>>> _inOrder = [];
     private readonly Dictionary<TopicPartition, Offset> _acknowledged = [];
-    private long _lastId;
 
     /// <summary>Records that wait for their acknowledgement.</summary>
     public int Count => _open.Count;
@@ -19,7 +18,7 @@ internal sealed class UnackedRecords<TKey, TValue>
 
     public Delivered<TKey, TValue> Add(ConsumeResult<TKey, TValue> record, TimeSpan now)
     {
-        var delivery = new Delivered<TKey, TValue>(record, ++_lastId);
+        var delivery = new Delivered<TKey, TValue>(record, ids.Next());
         _open.Add(delivery.DeliveryId, new Delivery(delivery, now));
         if (!_inOrder.TryGetValue(record.TopicPartition, out var queue))
         {
