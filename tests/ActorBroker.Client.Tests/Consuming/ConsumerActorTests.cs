@@ -146,6 +146,21 @@ public sealed class ConsumerActorTests
     }
 
     [Fact]
+    public async Task An_actor_that_is_restarted_at_once_does_not_fail_again_at_once()
+    {
+        await using var store = await RecordStore.StartAsync();
+        await store.CreateTopicAsync("t");
+        await store.AddAsync("t", 0, Poison);
+        var values = new Picky(store.System);
+
+        BeginPoisoned(store, Target(store).Path, values);
+        await Eventually.TrueAsync(() => values.RefusedAt.Count >= 4);
+
+        var times = values.RefusedAt.ToArray();
+        Assert.All(times.Zip(times.Skip(1)), two => Assert.InRange(two.Second - two.First, TimeSpan.FromMilliseconds(900), TimeSpan.MaxValue));
+    }
+
+    [Fact]
     public async Task Options_that_make_no_sense_are_refused()
     {
         await using var store = await RecordStore.StartAsync();

@@ -9,7 +9,7 @@ namespace ActorBroker.Client;
 /// in its partition are acknowledged; only that is committed. What is not acknowledged is delivered again, in order: when the target says
 /// <see cref="Ready"/>, when it has died and another one has taken its place, and after a timeout.
 /// </summary>
-/// <remarks>It fails where reading fails for good (<see cref="BrokerException"/>), so that its supervisor decides; a new incarnation goes on
+/// <remarks>It fails a second after reading has failed for good (<see cref="BrokerException"/>), so that its supervisor decides; a new incarnation goes on
 /// at the committed positions. When it stops, it commits what is acknowledged and leaves its group.</remarks>
 public static class ConsumerActor
 {

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.ExceptionServices;
 using ActorBroker.Client.Retrying;
 using ActorBroker.Log;
 using ActorBroker.Messages;
@@ -12,6 +13,10 @@ namespace ActorBroker.Client.Consuming;
 internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, IDisposable
 {
     private static readonly TimeSpan LookAgainAfter = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>Akka's supervisors restart at once, and what has failed for good fails again. Meanwhile the target may acknowledge what it has.</summary>
+    private static readonly TimeSpan FailAfter = TimeSpan.FromSeconds(1);
+
     private readonly ConsumerActorOptions<TKey, TValue> _options;
     private readonly Consumer<TKey, TValue> _consumer;
     private readonly ConsumerEnumerator<TKey, TValue> _records;
@@ -25,6 +30,7 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
     private IActorRef? _revoker;
     private ImmutableArray<TopicPartition> _revoked = [];
     private bool _isAsking;
+    private bool _isFailing;
     private Dictionary<TopicPartition, Offset>? _committing;
     private long _commits;
 
@@ -68,6 +74,7 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
         Receive<PullTick>(_ => Pull());
         Receive<RedeliverTick>(_ => OnRedeliverTick());
         Receive<CommitTick>(_ => Commit());
+        Receive<FailTick>(tick => ExceptionDispatchInfo.Throw(tick.Error));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -108,7 +115,7 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
 
     private void Pull()
     {
-        if (_isAsking || _target is null || _unacked.Count >= _options.MaxUnacked)
+        if (_isAsking || _isFailing || _target is null || _unacked.Count >= _options.MaxUnacked)
         {
             return;
         }
@@ -160,7 +167,8 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
         _isAsking = false;
         if (failed.Error is not BrokerException { IsRetriable: true })
         {
-            throw failed.Error as BrokerException ?? new BrokerException(SessionError.None, false, $"Reading failed: {failed.Error.Message}", failed.Error);
+            FailSoon("Reading failed", failed.Error);
+            return;
         }
 
         if (failed.Error is not BrokerUnavailableException)    // the client itself says that, once a minute
@@ -206,11 +214,22 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
 
         if (handed.Error is { } error)
         {
-            throw error as BrokerException ?? new BrokerException(SessionError.None, false, $"A record was not handed back: {error.Message}", error);
+            FailSoon("A record was not handed back", error);
+            return;
         }
 
         _handingBack.Remove(handed.DeliveryId);
         OnAck(new Ack(handed.DeliveryId));
+    }
+
+    private void FailSoon(string what, Exception cause)
+    {
+        if (!_isFailing)
+        {
+            _isFailing = true;
+            var error = cause as BrokerException ?? new BrokerException(SessionError.None, false, $"{what}: {cause.Message}", cause);
+            Timers.StartSingleTimer(nameof(FailTick), new FailTick(error), FailAfter);
+        }
     }
 
     // ---- the target
@@ -350,6 +369,8 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
     private sealed record Revoke(object By, PartitionsRevoked Revoked);
 
     private sealed record Committed(object By, long Number, Dictionary<TopicPartition, Offset> Positions, Exception? Error);
+
+    private sealed record FailTick(BrokerException Error);
 
     private sealed record LookTick;
 
