@@ -85,6 +85,7 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
     }
 
     /// <summary>Becomes a member of its group, which shares out the partitions of these topics. Topics that do not exist yet are read when they do.</summary>
+    /// <exception cref="ArgumentException">No topic can have one of the names.</exception>
     /// <exception cref="InvalidOperationException">It has no GroupId, or was assigned partitions, or is subscribed already.</exception>
     public void Subscribe(params IEnumerable<string> topics)
     {
@@ -92,6 +93,11 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
         if (all.IsEmpty)
         {
             throw new ArgumentException("There is no topic to subscribe to.", nameof(topics));
+        }
+
+        foreach (var topic in all)
+        {
+            TopicNameRule.Require(topic);
         }
 
         RequireGroup();

@@ -38,5 +38,9 @@ public sealed record ProcessingOptions<TKey, TValue>
             _ => null,
         };
         if (wrong is not null) throw new ArgumentException(wrong);
+        foreach (var topic in Topics)
+        {
+            TopicNameRule.Require(topic);
+        }
     }
 }

@@ -164,11 +164,16 @@ public sealed class ConsumerActorTests
     public async Task Options_that_make_no_sense_are_refused()
     {
         await using var store = await RecordStore.StartAsync();
-        var good = new ConsumerActorOptions<string, string> { Target = store.System.DeadLetters.Path, Topics = ["t"] };
+        var good = new ConsumerActorOptions<string, string> { Target = store.System.DeadLetters.Path, Topics = ["t"], Consumer = new() { GroupId = "g" } };
+        Assert.Throws<ArgumentException>(() => ConsumerActor.Props(store.Client, good with { Consumer = new() }));
+        Assert.Throws<ArgumentException>(() => ConsumerActor.Props(store.Client, good with { Topics = ["a,b"] }));
+        Assert.Throws<ArgumentException>(() => ConsumerActor.Props(store.Client, good with { Consumer = good.Consumer with { BufferBytes = 1 } }));
+        Assert.Throws<ArgumentException>(() => ConsumerActor.Props(
+            store.Client, new ConsumerActorOptions<string, Restart> { Target = good.Target, Topics = ["t"], Consumer = new() { GroupId = "g" } }));
         Assert.Throws<ArgumentException>(() => ConsumerActor.Props(store.Client, good with { Topics = [] }));
         Assert.Throws<ArgumentException>(() => ConsumerActor.Props(store.Client, good with { Partitions = [new(At("t"), Start.Latest)] }));
         Assert.Throws<ArgumentOutOfRangeException>(() => ConsumerActor.Props(store.Client, good with { MaxUnacked = 0 }));
-        Assert.Throws<ArgumentException>(() => ConsumerActor.Props(store.Client, good with { Consumer = new() { Delivery = Delivery.AtMostOnce } }));
+        Assert.Throws<ArgumentException>(() => ConsumerActor.Props(store.Client, good with { Consumer = good.Consumer with { Delivery = Delivery.AtMostOnce } }));
     }
 
     private static IActorRef Begin(

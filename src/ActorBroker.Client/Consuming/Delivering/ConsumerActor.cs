@@ -36,6 +36,19 @@ public static class ConsumerActor
             throw new ArgumentException("A consumer actor delivers at least once.", nameof(options));
         }
 
+        if (!options.Topics.IsEmpty && string.IsNullOrEmpty(options.Consumer.GroupId))
+        {
+            throw new ArgumentException("Topics are shared out by a group: set GroupId in Consumer, or name Partitions.", nameof(options));
+        }
+
+        // What the actor's constructor throws reaches nobody but the log.
+        foreach (var topic in options.Topics)
+        {
+            TopicNameRule.Require(topic);
+        }
+
+        _ = ConsumerSettings.Read(client.System.Settings.Config, client.Settings.ClientId, options.Consumer);
+        _ = (options.Consumer.KeyDeserializer ?? Deserializers.Default<TKey>(), options.Consumer.ValueDeserializer ?? Deserializers.Default<TValue>());
         var ids = new DeliveryIds();
         return Akka.Actor.Props.Create(() => new DeliveryActor<TKey, TValue>(client, options, ids));
     }
