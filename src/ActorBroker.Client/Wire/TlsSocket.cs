@@ -38,7 +38,17 @@ internal sealed class TlsSocket : IBrokerSocket
         }
     }
 
-    public async Task SendAsync(IReadOnlyList<ReadOnlyMemory<byte>> segments) => await TlsRecords.WriteAsync(segments, _record, bytes => _stream.WriteAsync(bytes)).ConfigureAwait(false);
+    public async Task SendAsync(IReadOnlyList<ReadOnlyMemory<byte>> segments)
+    {
+        try
+        {
+            await TlsRecords.WriteAsync(segments, _record, bytes => _stream.WriteAsync(bytes)).ConfigureAwait(false);
+        }
+        catch (ObjectDisposedException cause)
+        {
+            throw new IOException(cause.Message, cause);
+        }
+    }
 
     public async ValueTask<int> ReceiveAsync(Memory<byte> buffer)
     {
