@@ -42,7 +42,11 @@ internal sealed class RequestActor : ReceiveActor, IWithTimers
         Receive<ActorIdentity>(OnIdentity);
         Receive<OutOfReach>(OnOutOfReach);
         Receive<Terminated>(OnTerminated);
-        Receive<SilenceTick>(tick => EndAttempt(tick.Attempt, SessionError.None, $"no answer within {cluster.Settings.ConnectTimeout.TotalSeconds} s{(cluster.FirstContact.WasMade ? "" : ": is it a Kafka broker, without TLS?")}", mustPause: false));
+        Receive<SilenceTick>(tick =>
+        {
+            var question = cluster.FirstContact.WasMade ? "" : $": {KafkaConnection.AskOfSilence(cluster.Settings.Security)}";
+            EndAttempt(tick.Attempt, SessionError.None, $"no answer within {cluster.Settings.ConnectTimeout.TotalSeconds} s{question}", mustPause: false);
+        });
         Receive<AttemptTick>(_ => BeginAttempt());
         Receive<DeadlineTick>(_ => OnDeadline());
     }

@@ -53,9 +53,10 @@ internal sealed class KafkaConnection : IDisposable
         IBrokerNetwork network, BrokerAddress address, string clientId, ClientSecurity security, CancellationToken cancellationToken)
     {
         KafkaConnection? connection = null;
+        IBrokerSocket? socket = null;
         try
         {
-            var socket = await network.ConnectAsync(address, cancellationToken).ConfigureAwait(false);
+            socket = await network.ConnectAsync(address, cancellationToken).ConfigureAwait(false);
             connection = new KafkaConnection(
                 security.UsesTls ? await TlsSocket.OpenAsync(socket, address.Host, security, cancellationToken).ConfigureAwait(false) : socket, address, clientId);
             _ = connection.WriteAsync();
@@ -74,11 +75,17 @@ internal sealed class KafkaConnection : IDisposable
             throw cause switch
             {
                 ConnectionLostException => cause,
-                OperationCanceledException => new ConnectionLostException(connection is null ? "nobody answers" : $"it says nothing: is it a Kafka broker, with{(security.UsesTls ? "" : "out")} TLS?", cause: cause),
+
+                // A wait may be ended by disposing of its socket.
+                _ when cause is OperationCanceledException || cancellationToken.IsCancellationRequested =>
+                    new ConnectionLostException(socket is null ? "nobody answers" : $"it says nothing: {AskOfSilence(security)}", cause: cause),
                 _ => new ConnectionLostException(cause.Message, cause: cause),
             };
         }
     }
+
+    /// <summary>What to ask a person about an address that has never answered.</summary>
+    public static string AskOfSilence(ClientSecurity security) => $"is it a Kafka broker, with{(security.UsesTls ? "" : "out")} TLS?";
 
     /// <summary>Sends a request.</summary>
     /// <param name="done">Called once, on a thread of the connection: with the answer, or with why there is none. It must return soon.</param>
@@ -237,7 +244,7 @@ internal sealed class KafkaConnection : IDisposable
         var length = BinaryPrimitives.ReadInt32BigEndian(bytes);
         return length >= sizeof(int) && length <= (Volatile.Read(ref _hasAgreed) ? FrameBytesMax : FirstFrameBytesMax)
             ? length
-            : throw new InvalidAnswerException($"its answer claims {length} bytes: is it a Kafka listener? It has to be one without TLS");
+            : throw new InvalidAnswerException($"its answer claims {length} bytes: is it a Kafka listener? A client without TLS (security.protocol) needs one without TLS");
     }
 
     private void Answer(byte[] frame)

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using ActorBroker.Client.Tests.Support;
+using ActorBroker.Client.Wire;
 using Akka.Actor;
 
 namespace ActorBroker.Client.Tests.Wire;
@@ -57,6 +58,27 @@ public sealed class WrongAddressTests : IDisposable
         await serving;
     }
 
+    [Fact]
+    public async Task A_client_with_TLS_is_not_told_to_look_for_a_broker_without()
+    {
+        var serving = ServeAsync(_ => Task.CompletedTask);
+        using var system = Applications.Remote("actorbroker.client { request-timeout = 1h, first-contact-timeout = 200ms, security.protocol = ssl }", Address);
+
+        await AssertNamedAsync(system, "is it a Kafka broker, with TLS?");
+
+        _listener.Stop();
+        await serving;
+    }
+
+    [Fact]
+    public async Task A_wait_that_is_ended_by_disposing_of_its_socket_is_told_as_silence()
+    {
+        var lost = await Assert.ThrowsAsync<ConnectionLostException>(
+            () => KafkaConnection.OpenAsync(new DisposingNetwork(), BrokerAddress.Parse(Address)!, "app", ClientSecurity.None, new CancellationToken(canceled: true)));
+
+        Assert.Equal("nobody answers", lost.Message);
+    }
+
     private async Task AssertNamedAsync(ActorSystem system, string message)
     {
         foreach (var error in await Callers.FailAsync(system))
@@ -83,5 +105,10 @@ public sealed class WrongAddressTests : IDisposable
         {
             clients.ForEach(client => client.Dispose());
         }
+    }
+
+    private sealed class DisposingNetwork : IBrokerNetwork
+    {
+        public Task<IBrokerSocket> ConnectAsync(BrokerAddress address, CancellationToken cancellationToken) => throw new ObjectDisposedException(nameof(Socket));
     }
 }
