@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Security.Cryptography;
 using ActorBroker.Client.Wire;
 using Akka.Actor;
 using Akka.Configuration;
@@ -54,18 +55,20 @@ public sealed record ClientSettings(
     /// <summary>Something that gets tokens cannot be a setting: it comes with the client's setup.</summary>
     private static ClientSecurity ReadSecurity(ActorSystem system, ClientConfig at)
     {
-        if (ClientSetup.Of(system).Security is { } given)
-        {
-            return given;
-        }
-
+        var given = ClientSetup.Of(system).Security;
         try
         {
-            return ClientSecurity.Of(SecurityNames.ToDictionary(name => name.Full, name => at.Text(name.Short)));
+            var security = given?.Checked() ?? ClientSecurity.Of(SecurityNames.ToDictionary(name => name.Full, name => at.Text(name.Short)));
+            if (security.UsesTls)
+            {
+                _ = TlsSocket.OptionsFor("", security);    // reads its files, as each connection will
+            }
+
+            return security;
         }
-        catch (ArgumentException cause)
+        catch (Exception cause) when (cause is ArgumentException or IOException or UnauthorizedAccessException or CryptographicException)
         {
-            throw new ConfigurationException($"{at.Full("")[..^1]}: {cause.Message}.", cause);
+            throw new ConfigurationException($"{(given is null ? at.Full("")[..^1] : "ClientSetup.Security")}: {cause.Message.TrimEnd('.')}.", cause);
         }
     }
 
@@ -74,7 +77,8 @@ public sealed record ClientSettings(
         var points = at.Texts("contact-points");
         if (points.Count == 0)
         {
-            throw new ConfigurationException($"{at.Full("contact-points")} is empty: the client knows no broker to begin with. Set it, for example to [\"localhost:9092\"].");
+            var what = at.Text("contact-points") is { Length: > 0 } text ? $"= {text} is no list" : "is empty";
+            throw new ConfigurationException($"{at.Full("contact-points")} {what}: the client knows no broker to begin with. Set it, for example to [\"localhost:9092\"].");
         }
 
         return [.. points.Select(point => BrokerAddress.Parse(point)?.ToString()

@@ -1,3 +1,4 @@
+using ActorBroker.Client.Wire;
 using ActorBroker.Messages;
 using Akka.Actor;
 using Akka.Configuration;
@@ -48,6 +49,9 @@ public sealed class ClientSettingsTests
     [Theory]
     [InlineData("", "contact-points is empty")]
     [InlineData("contact-points = [\"akka.tcp://b@host:2551\"]", "\"akka.tcp://b@host:2551\" is no address of a broker")]
+    [InlineData("contact-points = \"a:9092\"", "contact-points = a:9092 is no list")]
+    [InlineData("contact-points = [\"a:9092\"], security { protocol = ssl, authorities = nowhere.crt }", "nowhere.crt")]
+    [InlineData("contact-points = [\"a:9092\"], security { protocol = ssl, certificate = nowhere.crt, certificate-key = nowhere.key }", "nowhere.crt")]
     [InlineData("contact-points = [\"b:0\"]", "\"b:0\" is no address of a broker")]
     [InlineData("contact-points = [\"b:90920\"]", "\"b:90920\" is no address of a broker")]
     [InlineData("contact-points = [\"\"]", "\"\" is no address of a broker")]
@@ -62,6 +66,17 @@ public sealed class ClientSettingsTests
 
         Assert.Contains(message, error.Message, StringComparison.Ordinal);
         Assert.Throws<ConfigurationException>(() => BrokerClient.Get(system));
+    }
+
+    [Fact]
+    public void A_login_from_code_is_checked_as_one_from_the_configuration()
+    {
+        var setup = new ClientSetup { Security = new() { Mechanism = "SCRAM", User = "shop" } };
+        using var system = ActorSystem.Create("app", BootstrapSetup.Create().WithConfig("""akka.loglevel = OFF, actorbroker.client.contact-points = ["a:9092"]""").And(setup));
+
+        var error = Assert.Throws<ConfigurationException>(() => BrokerClient.Get(system));
+
+        Assert.StartsWith("ClientSetup.Security: there is no mechanism SCRAM", error.Message, StringComparison.Ordinal);
     }
 
     private static ActorSystem System(string settings) => ActorSystem.Create(
