@@ -1,10 +1,15 @@
 using ActorBroker.Client.Tests.Consuming;
+using ActorBroker.Client.Tests.Support;
+using ActorBroker.Kafka;
+using ActorBroker.Kafka.Messages;
 
 namespace ActorBroker.Client.Tests;
 
 /// <summary>What cannot work says why.</summary>
 public sealed class RefusalTests
 {
+    private const string Patient = "actorbroker.client { connect-timeout = 20s, first-contact-timeout = 60s }";
+
     [Theory]
     [InlineData("orders,payments")]
     [InlineData("orders.*")]
@@ -20,5 +25,43 @@ public sealed class RefusalTests
 
         Assert.StartsWith($"'{name}' names no topic", reading.Message, StringComparison.Ordinal);
         Assert.Equal(reading.Message, processing.Message);
+    }
+
+    [Fact]
+    public async Task A_producer_that_may_write_nowhere_hears_that_and_not_that_its_node_is_away()
+    {
+        await using var node = await BrokerNode.StartAsync();
+        using var refused = node.Faults.Refuse(ApiKey.InitProducerId, ErrorCode.ClusterAuthorizationFailed);
+        using var system = Applications.Remote(Patient, node.Bootstrap);
+        await using var producer = BrokerClient.Get(system).CreateProducer<string, string>();
+
+        var error = await Assert.ThrowsAsync<ProduceException>(() => RecordStore.Outcome(producer.SendAsync(new("t", "k", "v"))));
+
+        Assert.Contains("that needs Write on a topic", error.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(ErrorCode.TopicAuthorizationFailed, "needs Write on it", "needs Describe on it")]
+    [InlineData(ErrorCode.InvalidTopicException, "1 to 249 letters", "1 to 249 letters")]
+    public async Task A_topic_that_metadata_refuses_is_told_with_what_it_takes(ErrorCode code, string ofWriting, string ofDescribing)
+    {
+        await using var node = await BrokerNode.StartAsync();
+        var network = new MeddlingNetwork
+        {
+            Meddle = (_, response) =>
+            {
+                (response as MetadataResponse)?.Topics.ForEach(topic => (topic.ErrorCode, topic.Partitions) = ((short)code, []));
+                return response;
+            },
+        };
+        using var system = Applications.Remote(network, Patient, node.Bootstrap);
+        var client = BrokerClient.Get(system);
+        await using var producer = client.CreateProducer<string, string>();
+
+        var writing = await Assert.ThrowsAsync<BrokerException>(() => RecordStore.Outcome(producer.SendAsync(new("t", "k", "v"))));
+        var describing = await Assert.ThrowsAsync<BrokerException>(() => client.Admin.DescribeTopicsAsync(["t"]));
+
+        Assert.Contains(ofWriting, writing.Message, StringComparison.Ordinal);
+        Assert.Contains(ofDescribing, describing.Message, StringComparison.Ordinal);
     }
 }

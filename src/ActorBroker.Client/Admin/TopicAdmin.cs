@@ -124,7 +124,7 @@ public static class TopicAdmin
     {
         if (topic.Partitions.Count == 0)
         {
-            Refusal.ThrowIf(topic.ErrorCode, $"Topic '{topic.Name}'");
+            Refusal.ThrowIf(topic.ErrorCode, $"Topic '{topic.Name}'", Refusal.OfTopic(topic.ErrorCode.ToSessionError(), "Describe on it, or a right to read or write it"));
         }
 
         return Description(topic);

@@ -143,7 +143,7 @@ internal sealed class StreamTable(
 
         if (link.Pause == TimeSpan.Zero)   // what follows are attempts to come back
         {
-            _logging.Warning("Consumer's session with node {0} at {1} is over: {2} {3}", closed.Node, cluster.AddressOf(closed.Node), closed.Error, closed.Reason);
+            _logging.Warning("Consumer's session with node {0} at {1} is over: {2}{3}", closed.Node, cluster.AddressOf(closed.Node), closed.Error == SessionError.None ? "" : $"{closed.Error}, ", closed.Reason);
         }
 
         foreach (var partition in all.Where(partition => partition.Stream != 0 && partition.Node == closed.Node).ToArray())

@@ -72,7 +72,8 @@ internal sealed class ProducerBatch(TopicPartition partition, BatchBuffer record
         var isLate = Deadline <= now;
         var error = LastError == SessionError.None && isLate ? SessionError.TimedOut : LastError;
         var why = isLate ? $"not written within {deliveryTimeout} (delivery-timeout)" : "not written";
-        var last = Attempts == 0 ? "no node that leads the partition could be reached" : $"{Words.Count(Attempts, "attempt")}, the last one: {(LastMessage.StartsWith(LastError.ToString(), StringComparison.Ordinal) ? "" : $"{LastError} ")}{LastMessage}";
+        var last = Attempts == 0 ? LastError == SessionError.NotAllowed ? $"the producer is not allowed: {LastMessage}" : "no node that leads the partition could be reached"
+            : $"{Words.Count(Attempts, "attempt")}, the last one: {(LastMessage.StartsWith(LastError.ToString(), StringComparison.Ordinal) ? "" : $"{LastError} ")}{LastMessage}";
         var maybe = MayBeWritten ? " They may be in the log all the same." : "";
         return new ProduceException(
             Partition, error, isLate || SessionErrors.IsRetriable(error), $"{Words.Count(RecordCount, "record")} for {Partition} {(RecordCount == 1 ? "was" : "were")} {why}; {last}.{maybe}")

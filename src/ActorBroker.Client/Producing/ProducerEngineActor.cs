@@ -281,7 +281,7 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
             return;
         }
 
-        _log.Info("The producer's session with node {0} is over: {1} {2}", link.Node, error, message);
+        _log.Info("The producer's session with node {0} is over: {1}{2}", link.Node, error == SessionError.None ? "" : $"{error}, ", message);
         Context.Unwatch(actor);
         Context.Stop(actor);
         var lanes = new HashSet<PartitionLane>(link.Line);

@@ -184,9 +184,10 @@ internal sealed class TopicLine<TKey, TValue>(string topic, RecordSender<TKey, T
         var isHopeless = error is not (SessionError.None or SessionError.UnknownTopicOrPartition) && !SessionErrors.IsRetriable(error);
         if (isHopeless || (!isHere && _shared.Accumulator.Now() - unknownSince > UnknownTimeMax))
         {
+            var why = Wire.Refusal.OfTopic(error, "Write on it, and Create if it does not exist yet");
             throw error is SessionError.None or SessionError.UnknownTopicOrPartition
                 ? new UnknownTopicOrPartitionException($"There is no {(partition is { } number && error == SessionError.None ? $"partition {number} of topic" : "topic")} {topic}.")
-                : SessionErrors.ToException(error, $"Topic {topic} cannot be written to: {error}.");
+                : SessionErrors.ToException(error, $"Topic {topic} cannot be written to: {error}{(why is null ? "" : $", {why}")}.");
         }
     }
 

@@ -78,6 +78,15 @@ internal static class Refusal
         }
     }
 
+    /// <summary>Words for a topic's error in metadata, where brokers have no room for any; null: there are none.</summary>
+    /// <param name="rights">That the caller needs, as in <c>Describe on it</c>.</param>
+    public static string? OfTopic(SessionError error, string rights) => error switch
+    {
+        SessionError.NotAllowed => $"this client needs {rights}",
+        SessionError.InvalidTopicName => "a topic name has 1 to 249 letters, digits, '.', '_' or '-', and internal topics are not for clients",
+        _ => null,
+    };
+
     /// <summary>For people: the protocol's own name, and what the broker says.</summary>
     public static string Explain(short code, string? message) => string.IsNullOrWhiteSpace(message) ? ((ErrorCode)code).ToString() : $"{(ErrorCode)code}{Separator}{message}";
 
