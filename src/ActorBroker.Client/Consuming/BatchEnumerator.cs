@@ -90,7 +90,7 @@ internal sealed class BatchEnumerator<TKey, TValue>(
     {
         foreach (var partition in _parts.Select(part => part.Chunk.Of.Partition).Distinct())
         {
-            engine.Tell(new SeekCommand(new TopicPartitionStart(partition, Start.Committed), new TaskCompletionSource()), ActorRefs.NoSender);
+            engine.Tell(new SeekCommand(new TopicPartitionStart(partition, Start.Committed), null), ActorRefs.NoSender);
         }
 
         _parts.Clear();

@@ -4,6 +4,7 @@ using ActorBroker.Client.Sessions;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using Akka.Actor;
+using Akka.Event;
 
 namespace ActorBroker.Client.Consuming;
 
@@ -137,4 +138,4 @@ internal sealed class CommitQueue(ClusterAccess cluster, ConsumerSettings settin
 }
 
 /// <summary>The commit under way has ended.</summary>
-internal sealed record CommitDone(BrokerException? Error);
+internal sealed record CommitDone(BrokerException? Error) : IDeadLetterSuppression;

@@ -326,7 +326,7 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
         var (partition, start) = seek.Start;
         if (_partitions.Find(partition) is not { IsGone: false } old)
         {
-            seek.Done.TrySetException(new InvalidOperationException($"{partition} is not assigned to this consumer."));
+            seek.Done?.TrySetException(new InvalidOperationException($"{partition} is not assigned to this consumer."));
             return;
         }
 

@@ -1,11 +1,12 @@
 using System.Collections.Immutable;
 using ActorBroker.Log;
 using ActorBroker.Messages;
+using Akka.Event;
 
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>From the application to its engine. Never leaves the process.</summary>
-internal interface IConsumerCommand;
+/// <summary>From the application to its engine. Never leaves the process. Who waits for an engine that has ended hears that otherwise.</summary>
+internal interface IConsumerCommand : IDeadLetterSuppression;
 
 /// <summary>Read these, and nothing else.</summary>
 internal sealed record AssignCommand(ImmutableArray<TopicPartitionStart> Partitions) : IConsumerCommand;
@@ -13,8 +14,8 @@ internal sealed record AssignCommand(ImmutableArray<TopicPartitionStart> Partiti
 /// <summary>Become a member of the group.</summary>
 internal sealed record SubscribeCommand(ImmutableArray<string> Topics) : IConsumerCommand;
 
-/// <param name="Done">When the new position is known.</param>
-internal sealed record SeekCommand(TopicPartitionStart Start, TaskCompletionSource Done) : IConsumerCommand;
+/// <param name="Done">When the new position is known; null: nobody waits.</param>
+internal sealed record SeekCommand(TopicPartitionStart Start, TaskCompletionSource? Done) : IConsumerCommand;
 
 /// <summary>These are not paused any more.</summary>
 internal sealed record ResumeCommand(ImmutableArray<TopicPartition> Partitions) : IConsumerCommand;

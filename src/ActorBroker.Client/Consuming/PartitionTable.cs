@@ -219,7 +219,7 @@ internal sealed class PartitionTable(
 }
 
 /// <summary>An answer of <see cref="PositionFinder"/>, or its failure.</summary>
-internal sealed record PositionsFound(ImmutableArray<AssignedPartition> For, ImmutableArray<FoundStart> Found, Exception? Error);
+internal sealed record PositionsFound(ImmutableArray<AssignedPartition> For, ImmutableArray<FoundStart> Found, Exception? Error) : IDeadLetterSuppression;
 
 /// <summary>Timer: look for positions again.</summary>
 internal sealed record ResolveTick;

@@ -1,3 +1,4 @@
+using Akka.Event;
 
 namespace ActorBroker.Client.Producing;
 
@@ -11,13 +12,13 @@ internal sealed record Wake
 internal sealed record FlushProducer(TaskCompletionSource Done);
 
 /// <summary>To the engine: end when everything is answered, at the latest after a time.</summary>
-internal sealed record CloseProducer(TimeSpan Timeout);
+internal sealed record CloseProducer(TimeSpan Timeout) : IDeadLetterSuppression;
 
 /// <summary>From a link to the engine: its session is over, or never came to be. The link stops.</summary>
 internal sealed record LinkLost(SessionError Error, string Message);
 
 /// <summary>To the engine, from itself: the view was renewed for the partition, or could not be.</summary>
-internal sealed record LeaderSought(PartitionLane Lane, Exception? Error);
+internal sealed record LeaderSought(PartitionLane Lane, Exception? Error) : IDeadLetterSuppression;
 
 /// <summary>To the engine, from its timer: the pause of the partition is over.</summary>
 internal sealed record LaneTick(PartitionLane Lane);

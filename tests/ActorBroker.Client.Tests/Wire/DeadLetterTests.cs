@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ActorBroker.Client.Consuming;
 using ActorBroker.Client.Sessions;
 using ActorBroker.Client.Tests.Support;
 using ActorBroker.Client.Wire;
@@ -42,6 +43,17 @@ public sealed class DeadLetterTests : IDisposable
         await Assert.ThrowsAsync<BrokerUnavailableException>(() => FakeCluster.Outcome(AskAsync()));
 
         await AssertSuppressedAsync<OutOfReach>();
+    }
+
+    [Fact]
+    public async Task A_consumer_that_is_disposed_of_again()
+    {
+        var consumer = BrokerClient.Get(_system).CreateConsumer<string, string>();
+
+        await consumer.DisposeAsync();
+        await consumer.DisposeAsync();
+
+        await AssertSuppressedAsync<CloseCommand>();
     }
 
     private Task<ClusterDescribed> AskAsync() => BrokerClient.Get(_system).Cluster.AskAnyAsync<ClusterDescribed>(new DescribeCluster([], false), TimeSpan.FromMinutes(1), default);
