@@ -34,7 +34,8 @@ public static class Nacking
         if (!receipt.Fail(failure))
         {
             throw new InvalidOperationException(
-                $"{record.Origin} counts as processed: hand a record back before the next one is asked for, and before a commit. To a consumer actor, answer with Nack.");
+                $"{record.Origin} counts as processed: hand a record back before the next one is asked for, and before a commit. "
+                + "To a consumer actor, answer with Nack. A source of Akka.Streams reads ahead: use ProcessAsync instead.");
         }
     }
 }
