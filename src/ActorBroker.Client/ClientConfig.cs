@@ -11,11 +11,15 @@ internal sealed class ClientConfig(Config config, string path)
 
     public string Full(string name) => $"{path}.{name}";
 
-    public string Text(string name) => Read(name, key => config.GetString(key, "")).Trim();
+    public string Text(string name) => Read(name, key => config.GetString(key, "") ?? throw new ConfigurationException("it is no text")).Trim();
 
     public bool Flag(string name) => Read(name, key => config.GetBoolean(key, false));
 
-    public IReadOnlyList<string> Texts(string name) => Read(name, key => config.GetStringList(key).ToArray());
+    public IReadOnlyList<string> Texts(string name) => Read(name, key =>
+    {
+        var texts = config.GetStringList(key).ToArray();
+        return texts.Length == 0 && !string.IsNullOrEmpty(config.GetString(key, "")) ? throw new ConfigurationException("it is no list: write it in [ ]") : texts;
+    });
 
     public int Count(string name, int min, int max) => Within(name, Read(name, key => config.GetInt(key, 0)), min, max);
 

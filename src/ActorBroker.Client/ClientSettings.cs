@@ -77,8 +77,7 @@ public sealed record ClientSettings(
         var points = at.Texts("contact-points");
         if (points.Count == 0)
         {
-            var what = at.Text("contact-points") is { Length: > 0 } text ? $"= {text} is no list" : "is empty";
-            throw new ConfigurationException($"{at.Full("contact-points")} {what}: the client knows no broker to begin with. Set it, for example to [\"localhost:9092\"].");
+            throw new ConfigurationException($"{at.Full("contact-points")} is empty: the client knows no broker to begin with. Set it, for example to [\"localhost:9092\"].");
         }
 
         return [.. points.Select(point => BrokerAddress.Parse(point)?.ToString()
