@@ -101,7 +101,7 @@ public sealed class WrongAddressTests : IDisposable
                 await serve(clients[^1]);
             }
         }
-        catch (Exception cause) when (cause is SocketException or ObjectDisposedException)
+        catch (Exception cause) when (cause is SocketException or InvalidOperationException)    // the listener was stopped, also between two accepts
         {
             clients.ForEach(client => client.Dispose());
         }
