@@ -78,6 +78,20 @@ internal static class Questions
         }
     }
 
+    /// <summary>The user lacks the right for it. Lists do not tell that from what is not there.</summary>
+    public static async Task<bool> IsNotAllowedAsync(this Task answer)
+    {
+        try
+        {
+            await answer;
+            return false;
+        }
+        catch (BrokerException failure) when (failure is not (BrokerTimeoutException or BrokerUnavailableException))
+        {
+            return failure.Error == SessionError.NotAllowed;
+        }
+    }
+
     /// <summary>A partition that the caller has named.</summary>
     /// <exception cref="UsageException">The topic does not have it.</exception>
     public static int Require(this TopicDescription topic, long partition) => partition < topic.Partitions.Length ? (int)partition

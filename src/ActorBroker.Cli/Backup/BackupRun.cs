@@ -48,7 +48,9 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
         DropDeleted(catalog);
         folder.DropStrayCopies();
         await TakeInventoryAsync(catalog, cancellationToken);
-        var update = new CatalogUpdate(catalog, io.Clock.GetUtcNow(), io.Error.WriteLine);
+        var hidden = await HiddenNames.FindAsync(admin, catalog, source, groups, cancellationToken);
+        foreach (var warning in hidden.Warnings(topics)) Tell(warning);
+        var update = new CatalogUpdate(catalog, io.Clock.GetUtcNow(), io.Error.WriteLine) { Hidden = hidden };
         for (var again = new Backoff(io.Clock, NewLeaderWithin); update.IsShorter(source) && await again.WaitAsync(cancellationToken);)
         {
             source = await SourceCluster.ReadAsync(admin, topics, groups, io.Clock, cancellationToken);

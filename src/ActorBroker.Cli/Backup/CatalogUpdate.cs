@@ -8,10 +8,13 @@ namespace ActorBroker.Cli.Backup;
 /// <param name="tell">Is told, in a line each, what the user might not expect.</param>
 internal sealed class CatalogUpdate(BackupCatalog catalog, DateTimeOffset now, Action<string> tell)
 {
+    /// <summary>Stays as it is.</summary>
+    public HiddenNames Hidden { get; init; } = new(new HashSet<string>(), new HashSet<string>());
+
     /// <summary>The entry of each topic that is to be copied.</summary>
     public IReadOnlyList<(SourceTopic Source, BackedUpTopic Entry)> Topics(SourceCluster cluster)
     {
-        foreach (var lost in catalog.Topics.Where(topic => topic.Gone is null && !cluster.Names.Contains(topic.Name)).ToArray())
+        foreach (var lost in catalog.Topics.Where(topic => topic.Gone is null && !cluster.Names.Contains(topic.Name) && !Hidden.Topics.Contains(topic.Name)).ToArray())
         {
             Leave(lost, $"topic {lost.Name} is gone from the cluster");
         }
@@ -30,7 +33,9 @@ internal sealed class CatalogUpdate(BackupCatalog catalog, DateTimeOffset now, A
         var groups = new SortedDictionary<string, BackedUpGroup>(StringComparer.Ordinal);
         foreach (var old in catalog.Groups)
         {
-            groups[old.Name] = chosen.Takes(old.Name) ? new BackedUpGroup(old.Name, new(old.Positions.Where(topic => kept.Contains(topic.Key)).ToDictionary())) : old;
+            groups[old.Name] = chosen.Takes(old.Name) && !Hidden.Groups.Contains(old.Name)
+                ? new BackedUpGroup(old.Name, new(old.Positions.Where(topic => kept.Contains(topic.Key)).ToDictionary()))
+                : old;
         }
 
         foreach (var (name, found) in positions)

@@ -16,7 +16,7 @@ internal sealed record SourceCluster(
 
     private static readonly TimeSpan NewsWithin = TimeSpan.FromSeconds(10);
 
-    /// <exception cref="CliException">A filter names what is not there.</exception>
+    /// <exception cref="CliException">A filter names what is not there, or the user may not read the settings of a topic.</exception>
     public static async Task<SourceCluster> ReadAsync(BrokerAdmin admin, NameFilter topics, NameFilter groups, TimeProvider clock, CancellationToken cancellationToken)
     {
         for (var again = new Backoff(clock, NewsWithin); ;)
@@ -45,6 +45,15 @@ internal sealed record SourceCluster(
 
         string[] names = [.. chosen.Select(topic => topic.Name)];
         var settings = names.Length == 0 ? new Dictionary<string, IReadOnlyList<ConfigEntry>>() : await admin.DescribeConfigsAsync(names, ct: cancellationToken);
+        foreach (var name in names.Where(name => !settings.ContainsKey(name)))
+        {
+            if (await admin.DescribeConfigsAsync(name, ct: cancellationToken).IsNotAllowedAsync())
+            {
+                throw new CliException($"not allowed to read the settings of topic {name}, without which it cannot be restored as it is: "
+                    + $"`actorbroker access allow USER describe-configs --topic {name}`, or choose others with --topics");
+            }
+        }
+
         TopicPartition[] partitions = [.. chosen.SelectMany(topic => topic.Numbers().Select(number => new TopicPartition(topic.Name, number)))];
         var ends = await admin.OffsetsAsync(partitions, OffsetSpec.Latest with { IsolationLevel = IsolationLevel.ReadCommitted }, ct: cancellationToken);
         var starts = await admin.OffsetsAsync(partitions, OffsetSpec.Earliest, ct: cancellationToken);
