@@ -1,3 +1,4 @@
+using ActorBroker.Cli.Administration;
 using ActorBroker.Client;
 using ActorBroker.Messages;
 using ActorBroker.Messages.Delivery;
@@ -21,6 +22,7 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, CliIo i
     {
         var cluster = await admin.DescribeClusterAsync(ct: cancellationToken);
         var (chosen, groups) = (choice.TopicsOf(folder.Catalog!), choice.GroupsOf(folder.Catalog!));
+        chosen = await WithoutAuditLogAsync(chosen, cluster, cancellationToken);
         await TakeInventoryAsync(chosen, cancellationToken);
         _statePath = folder.StateOf(cluster.ClusterId);
         _state = CheckedJson.Read(_statePath, BackupJson.Default.RestoreState) ?? await NewStateAsync(cluster.ClusterId, cancellationToken);
@@ -58,6 +60,16 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, CliIo i
         Save();    // before the first retention is set: what it deletes would be missed by the next run
         await RestoredMarks.WriteAsync(admin, topics, cancellationToken);    // behind that: a next run would take them for records of the backup
         return count;
+    }
+
+    /// <summary>A cluster with an audit log has that topic from the first login on, and again as soon as it is deleted.</summary>
+    private async Task<IReadOnlyList<BackedUpTopic>> WithoutAuditLogAsync(IReadOnlyList<BackedUpTopic> chosen, ClusterDescription cluster, CancellationToken cancellationToken)
+    {
+        var nodes = await admin.DescribeConfigsAsync([.. cluster.Nodes.Select(node => node.Id)], ct: cancellationToken).OrNothingAsync();
+        var name = nodes?.Values.SelectMany(settings => settings).FirstOrDefault(setting => setting.Name == "audit.topic")?.Value;
+        if (chosen.FirstOrDefault(topic => choice.NameOf(topic) == name) is not { } audit) return chosen;
+        Tell($"{audit.Label} is not restored, as this cluster writes its own audit log to {name}: --topics {audit.Label} --prefix old- puts it beside that");
+        return [.. chosen.Where(topic => topic != audit)];
     }
 
     private async Task<RestoreState> NewStateAsync(string cluster, CancellationToken cancellationToken)

@@ -75,6 +75,7 @@ internal static class NodeConfigs
     /// <summary>What this node was started with, and others need not have been.</summary>
     public static IEnumerable<NodeSetting> OfThisNode(NodeServices node)
     {
+        yield return Fixed("audit.topic", node.Security.Access.AuditTopic ?? "", "Where the node writes its audit log; empty: to no topic.");
         yield return Started("auto.create.topics.enable", node.AutoCreate ? "true" : "false", TopicSettingType.Boolean, "A topic that a client asks for is created.");
         var replicas = node.DefaultReplicas.In(node.Metadata.Current).ToString(CultureInfo.InvariantCulture);
         yield return Started("default.replication.factor", replicas, TopicSettingType.Int, "Replicas of each partition of a new topic.");

@@ -1,0 +1,92 @@
+using ActorBroker.Cli.Tests.Support;
+using ActorBroker.Tests.Support;
+
+namespace ActorBroker.Cli.Tests.Commands;
+
+/// <summary>Backups where there are logins, rights and an audit log.</summary>
+public sealed class BackupOfClosedTests : IAsyncLifetime, IDisposable
+{
+    private const string Password = "a long password";
+    private readonly TemporaryFolder _folder = new();
+    private BrokerNode _source = null!;
+
+    private string Backup => _folder["backup"];
+
+    public async Task InitializeAsync()
+    {
+        (await CliRun.OfAsync("security", "init", _folder["closed"])).Ok();
+        var common = File.ReadLines(_folder["closed", "client.properties"]).Where(line => line.Split('=')[0] is not ("sasl.username" or "sasl.password"));
+        File.WriteAllLines(_folder["night.properties"], [.. common, "sasl.username=night", $"sasl.password={Password}"]);
+        _source = await StartAsync("source");
+        (await AsAdminAsync(_source, "users set night", Password)).Ok();
+        (await AsAdminAsync(_source, "topics create orders --config retention.ms=-1")).Ok();
+        (await AsAdminAsync(_source, "produce orders", "a\nb\n")).Ok();
+    }
+
+    [Fact]
+    public async Task A_closed_cluster_is_restored_into_another_one_which_keeps_its_own_audit_log()
+    {
+        await Eventually.TrueAsync(() => Task.FromResult(_source.Topics.ContainsKey("audit")));
+        (await AsAdminAsync(_source, "backup FOLDER")).Ok();
+        await using var target = await StartAsync("target");
+
+        var restored = (await AsAdminAsync(target, "restore FOLDER")).Ok();
+
+        Assert.Contains("--topics audit --prefix old-", restored.Error, StringComparison.Ordinal);
+        Assert.Equal(["a", "b"], (await AsAdminAsync(target, "consume orders")).Ok().Lines);
+        (await AsAdminAsync(target, "restore FOLDER --topics audit --prefix old-")).Ok();
+        Assert.Contains("night", (await AsAdminAsync(target, "consume old-audit")).Ok().Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Who_may_not_read_the_settings_of_a_topic_is_told_so_and_gets_no_backup_without_them()
+    {
+        (await AsAdminAsync(_source, "access allow night reader --topic orders")).Ok();
+
+        var refused = (await AsNightAsync("backup FOLDER")).FailedWith(1);
+
+        Assert.Contains("describe-configs --topic orders", refused.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task What_its_user_may_not_see_is_not_taken_for_deleted()
+    {
+        (await AsAdminAsync(_source, "topics create payments")).Ok();
+        (await AsAdminAsync(_source, "topics create old")).Ok();
+        (await AsAdminAsync(_source, "produce payments", "c\n")).Ok();
+        (await AsAdminAsync(_source, "consume orders --group billing")).Ok();
+        (await AsAdminAsync(_source, "backup FOLDER --topics orders,payments,old")).Ok();
+        (await AsAdminAsync(_source, "topics delete old")).Ok();
+        (await AsAdminAsync(_source, "access allow night reader --topic o*")).Ok();
+        (await AsAdminAsync(_source, "access allow night describe-configs --topic o*")).Ok();
+
+        var pruned = (await AsNightAsync("backup FOLDER --prune --json")).Ok();
+
+        Assert.Contains("warning: topic payments is NOT backed up", pruned.Error, StringComparison.Ordinal);
+        Assert.Contains("warning: group billing is NOT backed up", pruned.Error, StringComparison.Ordinal);
+        Assert.Contains("topic old is gone", pruned.Error, StringComparison.Ordinal);
+        Assert.Equal(1, pruned.Json[^1].GetProperty("groups").GetInt32());
+        (await AsAdminAsync(_source, "restore FOLDER --topics payments --prefix old-")).Ok();
+        Assert.Equal(["c"], (await AsAdminAsync(_source, "consume old-payments")).Ok().Lines);
+    }
+
+    public async Task DisposeAsync() => await _source.DisposeAsync();
+
+    public void Dispose() => _folder.Dispose();
+
+    private Task<BrokerNode> StartAsync(string name) => BrokerNode.StartAsync(new BrokerNodeOptions
+    {
+        ConfigFile = _folder["closed", "node-1", "node.hocon"],
+        DataFolder = _folder[name],
+        KafkaPort = 0,
+        AkkaPort = 0,
+        HttpPort = -1,
+    });
+
+    private Task<CliRun> AsAdminAsync(BrokerNode node, string line, string input = "") => RunAsync(node, _folder["closed", "client.properties"], line, input);
+
+    private Task<CliRun> AsNightAsync(string line) => RunAsync(_source, _folder["night.properties"], line, "");
+
+    private Task<CliRun> RunAsync(BrokerNode node, string client, string line, string input) =>
+        CliRun.WithInputAsync(input, [.. line.Split(' ').Select(word => word == "FOLDER" ? Backup : word), "-b", node.Bootstrap, "-F", client]);
+}
