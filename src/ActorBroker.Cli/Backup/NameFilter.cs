@@ -16,6 +16,9 @@ internal sealed class NameFilter(string option, string? list)
     /// <summary>The list has this name as it is, not only a pattern that fits it.</summary>
     public bool Names(string name) => _patterns?.Contains(name, StringComparer.Ordinal) == true;
 
+    /// <summary>A part of the list that does not begin with <c>*</c> takes it.</summary>
+    public bool AsksFor(string name) => Array.Exists(_patterns ?? [], pattern => pattern[0] != '*' && FileSystemName.MatchesSimpleExpression(pattern, name, ignoreCase: false));
+
     /// <summary>The items that it takes, each part of the list at least one.</summary>
     /// <param name="what">What they are names of, and where: "topic of the cluster".</param>
     /// <exception cref="CliException">Nothing has such a name.</exception>

@@ -22,7 +22,7 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, CliIo i
     {
         var cluster = await admin.DescribeClusterAsync(ct: cancellationToken);
         var (chosen, groups) = (choice.TopicsOf(folder.Catalog!), choice.GroupsOf(folder.Catalog!));
-        chosen = await WithoutAuditLogAsync(chosen, cluster, cancellationToken);
+        chosen = await WithoutAuditLogAsync(WithoutHeldBack(chosen), cluster, cancellationToken);
         await TakeInventoryAsync(chosen, cancellationToken);
         _statePath = folder.StateOf(cluster.ClusterId);
         _state = CheckedJson.Read(_statePath, BackupJson.Default.RestoreState) ?? await NewStateAsync(cluster.ClusterId, cancellationToken);
@@ -60,6 +60,19 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, CliIo i
         Save();    // before the first retention is set: what it deletes would be missed by the next run
         await RestoredMarks.WriteAsync(admin, topics, cancellationToken);    // behind that: a next run would take them for records of the backup
         return count;
+    }
+
+    /// <returns>In the order in which they are made.</returns>
+    private IReadOnlyList<BackedUpTopic> WithoutHeldBack(IReadOnlyList<BackedUpTopic> chosen)
+    {
+        if (chosen.Any(choice.HoldsBack))
+        {
+            Tell(choice.Prefix.Length > 0
+                ? "connectors and schemas are not restored behind a prefix, where their own rights do not guard them, unless --topics names their topics"
+                : $"connectors are not restored, as they would start at once: when the old ones have stopped, restore them with --topics '{NodesTopics.OfConnectors}*'");
+        }
+
+        return [.. chosen.Where(topic => !choice.HoldsBack(topic)).OrderBy(topic => NodesTopics.StartsConnectors(topic.Name))];
     }
 
     /// <summary>A cluster with an audit log has that topic from the first login on, and again as soon as it is deleted.</summary>
@@ -218,7 +231,11 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, CliIo i
         if (there > 0) Tell($"going on behind {Words.Count(there, "record")} that an earlier run has written");
         Progress = new CopyProgress(io, parts.Sum(part => part.Stored.Records) - there);
         using var progress = Progress;
-        await Crowd.ForEachAsync(parts.Where(part => part.Stored.Records > part.Target.Records), (part, end) => part.WriteAsync(Progress.Add, end), cancellationToken);
+        foreach (var turn in topics.GroupBy(topic => NodesTopics.StartsConnectors(topic.State.Name)).OrderBy(turn => turn.Key))
+        {
+            var open = turn.SelectMany(topic => topic.Parts).Where(part => part.Stored.Records > part.Target.Records);
+            await Crowd.ForEachAsync(open, (part, end) => part.WriteAsync(Progress.Add, end), cancellationToken);
+        }
     }
 
     private void Save() => CheckedJson.Write(_statePath, _state, BackupJson.Default.RestoreState);

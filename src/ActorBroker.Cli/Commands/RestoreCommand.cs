@@ -8,7 +8,7 @@ namespace ActorBroker.Cli.Commands;
 internal sealed class RestoreCommand
 {
     private readonly Argument<string> _folder = new("FOLDER") { Description = "Where `backup` has put it." };
-    private readonly Option<string?> _topics = Opt.Text("--topics", "Only these topics; without it all that the cluster had at the last backup.", "NAME,PREFIX*");
+    private readonly Option<string?> _topics = Opt.Text("--topics", "Only these topics; without it all that the cluster had at the last backup, but those of connectors.", "NAME,PREFIX*");
     private readonly Option<string?> _groups = Opt.Text("--groups", "Positions of these groups only; without it all, '' for none.", "NAME,PREFIX*");
     private readonly Option<string?> _prefix = Opt.Text("--prefix", "Put this before the topics' names, to have them beside those that there are. Groups are left as they are then, unless --groups names them.", "TEXT");
     private readonly Option<string[]> _configs = Opt.Many("--config", "A setting for all restored topics, such as retention.ms=-1; NAME= is the cluster's default; may be repeated.", "NAME=VALUE");

@@ -1,0 +1,43 @@
+using ActorBroker.Cli.Tests.Support;
+using ActorBroker.Client;
+
+namespace ActorBroker.Cli.Tests.Commands;
+
+/// <summary>Nodes act on what connectors and the schema registry keep in topics, and guard these by their names.</summary>
+public sealed class BackupOfConnectorsTests : IAsyncLifetime
+{
+    private const string Descriptions = "__connect.main.descriptions", Positions = "__connect.main.positions.files.1";
+    private CopyBed _bed = null!;
+
+    public async Task InitializeAsync()
+    {
+        _bed = await CopyBed.StartAsync();
+        foreach (var topic in new[] { Descriptions, Positions, "__schemas", "orders" }) await _bed.CreateAsync(topic, 1, "a");
+        (await _bed.BackUpAsync()).Ok();
+    }
+
+    [Fact]
+    public async Task Connectors_come_back_only_when_they_are_named()
+    {
+        var restored = (await _bed.RestoreAsync()).Ok();
+
+        Assert.Equal(["__schemas", "orders"], await NamesAsync());
+        Assert.Contains("--topics '__connect.*'", restored.Error, StringComparison.Ordinal);
+
+        (await _bed.RestoreAsync("--topics", "__connect.*")).Ok();
+        await _bed.AssertSameAsync(Descriptions);
+        await _bed.AssertSameAsync(Positions);
+    }
+
+    [Fact]
+    public async Task A_prefix_does_not_make_ordinary_topics_of_guarded_ones()
+    {
+        (await _bed.RestoreAsync("--prefix", "old-", "--topics", "*")).Ok();
+
+        Assert.Equal(["old-orders"], await NamesAsync());
+    }
+
+    public async Task DisposeAsync() => await _bed.DisposeAsync();
+
+    private async Task<string[]> NamesAsync() => [.. (await _bed.TargetAdmin.ListTopicsAsync()).Select(topic => topic.Name)];
+}
