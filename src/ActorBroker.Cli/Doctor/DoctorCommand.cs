@@ -48,7 +48,7 @@ internal static class DoctorCommand
             CheckAsync("members of groups", () => load.Silent.Count == 0 ? groups.OfMembersAsync() : throw new CliException("a node does not answer")),
             CheckAsync("transactions", () => load.Silent.Count == 0 ? groups.OfTransactionsAsync() : throw new CliException("a node does not answer")),
             CheckAsync("dead letters", groups.OfDeadLettersAsync));
-        return [.. NodeChecks.Of(load, admin.Options.Security), .. TopicChecks.Of(load.State, configs), .. found.SelectMany(each => each)];
+        return [.. NodeChecks.Of(load, admin.Options.Security), .. TopicChecks.Of(load, configs), .. found.SelectMany(each => each)];
     }
 
     /// <summary>A check that cannot be made stops no other one, and does not pass for one that found nothing.</summary>

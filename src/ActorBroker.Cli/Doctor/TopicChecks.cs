@@ -13,14 +13,15 @@ internal static class TopicChecks
     private const string MinInSync = "min.insync.replicas";
 
     /// <param name="configs">By topic, as far as they were told.</param>
-    public static IEnumerable<Finding> Of(ClusterState state, IReadOnlyDictionary<string, IReadOnlyList<ConfigEntry>> configs)
+    public static IEnumerable<Finding> Of(ClusterLoad load, IReadOnlyDictionary<string, IReadOnlyList<ConfigEntry>> configs)
     {
+        var state = load.State;
         var names = state.Topics.Select(topic => topic.Name).ToHashSet();
         var moving = state.Moves.Select(move => move.Partition.Topic).ToHashSet();
         foreach (var topic in state.Topics)
         {
             var least = int.TryParse(Setting(topic, MinInSync), CultureInfo.InvariantCulture, out var number) ? number : 1;
-            foreach (var finding in OfService(state, topic, least, moving.Contains(topic.Name)).Concat(OfSettings(state, topic, least))) yield return finding;
+            foreach (var finding in OfService(load, topic, least, moving.Contains(topic.Name)).Concat(OfSettings(state, topic, least))) yield return finding;
             if (Setting(topic, DeliverySettingNames.RetryDelays) is { Length: > 0 } && RetryTopics.GroupOf(topic.Name) is { } group
                 && RetryTopics.DeadLettersOf(group) is var letters && !names.Contains(letters))
             {
@@ -38,8 +39,9 @@ internal static class TopicChecks
         string? Setting(TopicDescription topic, string name) => configs.GetValueOrDefault(topic.Name)?.FirstOrDefault(entry => entry.Name == name)?.Value;
     }
 
-    private static IEnumerable<Finding> OfService(ClusterState state, TopicDescription topic, int least, bool isMoving)
+    private static IEnumerable<Finding> OfService(ClusterLoad load, TopicDescription topic, int least, bool isMoving)
     {
+        var state = load.State;
         var led = topic.Partitions.Where(partition => partition.Leader != NodeId.None).ToArray();
         if (topic.Partitions.Except(led).ToArray() is [_, ..] offline)
         {
@@ -60,11 +62,14 @@ internal static class TopicChecks
                 "see which, and start its node if that is away", "topics", "describe", topic.Name);
         }
 
-        if (!isMoving && led.Count(partition => partition.Replicas is [var first, ..] && first != partition.Leader && partition.InSync.Contains(first)) is > 0 and var other)
+        if (!isMoving && led.Count(partition => partition.Replicas is [var first, ..] && first != partition.Leader && partition.InSync.Contains(first) && HasRoom(first)) is > 0 and var other)
         {
             yield return new(Advice, "leader-not-preferred", topic.Name, $"{Some(other)}: not led by the preferred node, so that the load is uneven",
                 "hand them back now", "topics", "elect", topic.Name);
         }
+
+        // A node whose disk is full hands its partitions over on purpose.
+        bool HasRoom(NodeId node) => load.Figures.GetValueOrDefault(node)?.Disk?.IsFull != true;
 
         string Some(int count) => count == topic.Partitions.Length ? topic.Name : $"{count} of {topic.Partitions.Length} partitions of {topic.Name}";
     }

@@ -56,7 +56,15 @@ public sealed class DoctorTests
     {
         var configs = new Dictionary<string, IReadOnlyList<ConfigEntry>> { ["t"] = [new("min.insync.replicas", $"{least}", ConfigSource.Topic)] };
 
-        Assert.Equal(found, Text(TopicChecks.Of(Loads.Of(Loads.Topic("t", leader, replicas, inSync)).State, configs)));
+        Assert.Equal(found, Text(TopicChecks.Of(Loads.Of(Loads.Topic("t", leader, replicas, inSync)), configs)));
+    }
+
+    [Fact]
+    public void A_node_whose_disk_is_full_is_not_to_get_its_partitions_back()
+    {
+        var load = Loads.Of(Loads.Topic("t", leader: 2)).With(new NodeFigures(new DiskFigures(1_000, 1, true), 0, [], []));
+
+        Assert.Empty(TopicChecks.Of(load, new Dictionary<string, IReadOnlyList<ConfigEntry>>()));
     }
 
     [Fact]
