@@ -57,7 +57,9 @@ public class LogLines : MinimalLogger
     private static string Source(string source) => source.Split('/') switch
     {
         [_, "", _, "user", "broker", var part, ..] => part,
+        [_, "", _, "user", ['$', ..], ..] => "client",    // the node's own consumers, producers and connectors have no names
         [_, "", _, _, var part, ..] => part,
+        [var system] when system.StartsWith("ActorSystem(", StringComparison.Ordinal) => "node",
         _ => source.Split(' ')[0].Split('.')[^1],
     };
 }

@@ -13,6 +13,8 @@ public sealed class LogLinesTests
     [InlineData("akka://ActorBroker/user/broker", "broker    ")]
     [InlineData("akka://ActorBroker/user/cluster", "cluster   ")]
     [InlineData("Cluster (akka://ActorBroker)", "Cluster   ")]
+    [InlineData("akka://ActorBroker/user/$a/files", "client    ")]
+    [InlineData("ActorSystem(ActorBroker)", "node      ")]
     [InlineData("mine", "mine      ")]
     [InlineData("Akka.Remote.Detector", "Detector  ")]
     public void A_line_has_time_level_source_and_message(string source, string shown) =>
