@@ -5,5 +5,10 @@ global:
 rule_files: [alerts.yml]
 scrape_configs:
   - job_name: actorbroker
+    # A closed cluster: actorbroker users set prometheus; actorbroker access allow prometheus describe --cluster
+    # basic_auth: { username: prometheus, password_file: /etc/prometheus/actorbroker.password }
+    # With broker.http.tls = on:
+    # scheme: https
+    # tls_config: { ca_file: /etc/prometheus/authority.crt }
     static_configs:
       - targets: ["127.0.0.1:9644", "127.0.0.1:9645", "127.0.0.1:9646"]
