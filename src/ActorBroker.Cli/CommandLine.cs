@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Help;
 using System.CommandLine.Invocation;
 using System.CommandLine.Parsing;
 using ActorBroker.Cli.Administration;
@@ -37,8 +38,9 @@ internal static class CommandLine
             }
 
             var parsed = root.Parse(args.Count == 0 ? ["--help"] : args);
-            var isWrong = parsed.Errors.Count > 0 && parsed.Action is null or ParseErrorAction;
-            if (isWrong) throw new UsageException(WhatIsWrong(parsed));
+            var mistyped = parsed.Action is HelpAction ? null : MistypedOption(parsed, args);
+            var isWrong = mistyped is not null || (parsed.Errors.Count > 0 && parsed.Action is null or ParseErrorAction);
+            if (isWrong) throw new UsageException(WhatIsWrong(parsed, mistyped));
             using var text = new StreamWriter(io.Output, leaveOpen: true);
             var invocation = new InvocationConfiguration { Output = text, Error = io.Error, EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = CleanUpMax };
             return await parsed.InvokeAsync(invocation, cancellationToken);
@@ -130,11 +132,20 @@ internal static class CommandLine
         TopicsDeleteCommand.Create(io),
     };
 
+    /// <summary>The parser takes an option that it does not know for a name, where one may stand: it would be created, deleted or given rights.</summary>
+    private static string? MistypedOption(ParseResult parsed, IReadOnlyList<string> args)
+    {
+        var names = parsed.CommandResult.Children
+            .Where(result => result is ArgumentResult or OptionResult { Option.AllowMultipleArgumentsPerToken: true })
+            .SelectMany(result => result.Tokens, (_, token) => token.Value);
+        return args.TakeWhile(word => word != "--").Intersect(names).FirstOrDefault(word => word is ['-', '-', ..] or ['-', >= 'A']);
+    }
+
     /// <summary>Says what there is instead, so that a slip is mended without a look at the help.</summary>
-    private static string WhatIsWrong(ParseResult parsed)
+    private static string WhatIsWrong(ParseResult parsed, string? mistyped)
     {
         var command = parsed.CommandResult.Command;
-        var unknown = parsed.UnmatchedTokens is [var first, ..] ? first : null;
+        var unknown = mistyped ?? (parsed.UnmatchedTokens is [var first, ..] ? first : null);
         IEnumerable<Symbol> known = command.Subcommands.Count > 0 && unknown?.StartsWith('-') != true
             ? command.Subcommands
             : command.Options.Union([SharedOptions.Bootstrap, SharedOptions.ClientConfig, SharedOptions.Json, SharedOptions.Timeout]);

@@ -29,6 +29,18 @@ public sealed class NoBrokerTests
         Assert.Contains("--bootstrap", run.Error, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("topics delete -- --odd")]
+    [InlineData("groups delete -odd")]
+    [InlineData("produce t --key-separator --- --null-value -x")]
+    [InlineData("groups reset-offsets g --by -1 --topic=--odd")]
+    public async Task Names_and_values_with_dashes_get_as_far_as_asking_for_a_broker(string line)
+    {
+        var run = (await CliRun.OfAsync(["--bootstrap", "127.0.0.1:1", .. line.Split(' ')])).FailedWith(1);
+
+        Assert.Contains("no broker answers", run.Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Who_listens_and_says_nothing_is_no_broker_or_wants_TLS()
     {
