@@ -1,5 +1,6 @@
 using System.CommandLine;
 using ActorBroker.Cli.Administration;
+using ActorBroker.Cli.Input;
 using ActorBroker.Cli.Output;
 using ActorBroker.Client;
 using ActorBroker.Log;
@@ -13,7 +14,7 @@ internal sealed class ConsumeCommand
     private readonly Argument<string> _topic = SharedOptions.Topic();
     private readonly Option<string?> _from = Opt.Text("--from", "Where to begin: beginning (the default), end, or an offset.", "beginning|end|OFFSET");
     private readonly Option<long?> _offset = Opt.Number("--offset", "Begin at this offset.", "N", 0, long.MaxValue);
-    private readonly Option<string?> _timestamp = Opt.Text("--timestamp", "Begin at the first record of this time: ISO 8601, or milliseconds since 1970.", "TIME");
+    private readonly Option<string?> _timestamp = Opt.Text("--timestamp", $"Begin at the first record of this time. {Times.TimestampHelp}", "TIME");
     private readonly Option<long?> _partition = Opt.Number("--partition", "Read this partition only.", "N", 0, int.MaxValue);
     private readonly Option<long?> _count = Opt.Number("--count", "Stop after so many records.", "N", 0, long.MaxValue);
     private readonly Option<bool> _follow = Opt.Flag("--follow", "Wait for new records; without it reading stops where the topic ended at the start.");
@@ -33,7 +34,7 @@ internal sealed class ConsumeCommand
 
     private async Task RunAsync(CommandContext context)
     {
-        var start = ConsumeStart.Parse(context.Get(_from), context.Get(_offset), context.Get(_timestamp));
+        var start = ConsumeStart.Parse(context.Get(_from), context.Get(_offset), context.Get(_timestamp), context.Io.Clock.GetUtcNow());
         var topic = context.Get(_topic);
         if (context.IsJson && context.Get(_format) is not null) throw new UsageException("--json and --format are two ways to print: give one of them");
         IRecordWriter writer = context.IsJson

@@ -1,5 +1,6 @@
 using System.Globalization;
 using ActorBroker.Cli.Administration;
+using ActorBroker.Cli.Input;
 using ActorBroker.Client;
 
 namespace ActorBroker.Cli.Commands;
@@ -11,12 +12,12 @@ internal sealed record ConsumeStart(ConsumeStart.Kind From, long Value = 0)
 
     /// <param name="option">That <paramref name="from"/> was given with.</param>
     /// <exception cref="UsageException">Neither a word known nor a number.</exception>
-    public static ConsumeStart Parse(string? from, long? offset, string? timestamp, string option = "--from")
+    public static ConsumeStart Parse(string? from, long? offset, string? timestamp, DateTimeOffset now, string option = "--from")
     {
         var given = (from is null ? 0 : 1) + (offset is null ? 0 : 1) + (timestamp is null ? 0 : 1);
         if (given > 1) throw new UsageException("--from, --offset and --timestamp say where to begin: give one of them");
         if (offset is { } number) return new ConsumeStart(Kind.Offset, number);
-        if (timestamp is not null) return new ConsumeStart(Kind.Time, ParseTime(timestamp));
+        if (timestamp is not null) return new ConsumeStart(Kind.Time, Times.Timestamp(timestamp, now));
         return from switch
         {
             null or "beginning" => new ConsumeStart(Kind.Beginning),
@@ -24,16 +25,6 @@ internal sealed record ConsumeStart(ConsumeStart.Kind From, long Value = 0)
             _ when long.TryParse(from, NumberStyles.None, CultureInfo.InvariantCulture, out var value) => new ConsumeStart(Kind.Offset, value),
             _ => throw new UsageException($"{option} '{from}' is not beginning, end or an offset from 0 on"),
         };
-    }
-
-    /// <summary>Milliseconds since 1970, or ISO 8601; without a zone it is UTC.</summary>
-    public static long ParseTime(string text)
-    {
-        if (long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var milliseconds)) return milliseconds;
-        const DateTimeStyles Utc = DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal;
-        return DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, Utc, out var time)
-            ? time.ToUnixTimeMilliseconds()
-            : throw new UsageException($"--timestamp '{text}' is not ISO 8601, such as 2026-01-31T12:00:00Z, nor milliseconds since 1970");
     }
 
     /// <summary>The first offset of each partition. An offset outside a partition means its nearer end, unless it is the only one.</summary>

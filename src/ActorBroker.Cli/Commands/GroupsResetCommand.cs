@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using ActorBroker.Cli.Administration;
+using ActorBroker.Cli.Input;
 using ActorBroker.Cli.Output;
 using ActorBroker.Client;
 using ActorBroker.Log;
@@ -19,7 +20,7 @@ internal static class GroupsResetCommand
         var name = new Argument<string>("GROUP") { Description = "Name of the group. It must have no members." };
         var topics = Opt.Many("--topic", "Only this topic; may be repeated. Default: all that the group has committed offsets of.", "TOPIC");
         var to = Opt.Text("--to", "Where to go on: beginning, end or an offset.", "WHERE");
-        var time = Opt.Text("--timestamp", "Where to go on: the first record from this time on. ISO 8601, or milliseconds since 1970.", "TIME");
+        var time = Opt.Text("--timestamp", $"Where to go on: the first record from this time on. {Times.TimestampHelp}", "TIME");
         var by = Opt.Number("--by", "So many records forward, or back (negative).", "N", -long.MaxValue, long.MaxValue);
         var execute = Opt.Flag("--execute", "Do it. Without this, only what would be done is shown.");
         return new Command("reset-offsets", "Say where a group goes on reading.") { name, topics, to, time, by, execute }.Does(io, async context =>
@@ -30,7 +31,7 @@ internal static class GroupsResetCommand
                 throw new UsageException("--to, --timestamp and --by say where to go on: give one of them");
             }
 
-            var start = ConsumeStart.Parse(context.Get(to), null, context.Get(time), to.Name);
+            var start = ConsumeStart.Parse(context.Get(to), null, context.Get(time), context.Io.Clock.GetUtcNow(), to.Name);
             var committed = await context.Admin.GroupOffsetsAsync(group, ct: context.Cancellation);
             string[] wanted = context.Get(topics) is { Length: > 0 } named ? named : [.. committed.Keys.Select(partition => partition.Topic).Distinct().Order(StringComparer.Ordinal)];
             if (wanted.Length == 0) throw new CliException($"group '{group}' has committed no offsets: name a topic with --topic");

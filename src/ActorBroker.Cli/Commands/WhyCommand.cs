@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json.Nodes;
+using ActorBroker.Cli.Input;
 using ActorBroker.Cli.Output;
 using ActorBroker.Client;
 using ActorBroker.Messages;
@@ -10,7 +11,7 @@ namespace ActorBroker.Cli.Commands;
 /// <summary><c>why</c>, and <c>why group</c>, <c>partition</c>, <c>topic</c>, <c>client</c>, <c>node</c></summary>
 internal sealed class WhyCommand
 {
-    private readonly Option<string?> _since = Opt.Text("--since", "From this time on: so long ago (90s, 10m, 2h, 7d), or ISO 8601.", "TIME");
+    private readonly Option<string?> _since = Opt.Text("--since", $"From this time on. {Times.LocalHelp}", "TIME");
     private readonly Option<string?> _until = Opt.Text("--until", "Before this time.", "TIME");
     private readonly Option<string?> _kinds = Opt.Text("--kind", $"Only these, with commas between them: {string.Join(", ", EventKinds.All)}.", "KIND[,KIND]");
     private readonly Option<long> _limit = Opt.Number("--limit", "The newest so many.", "N", 1, 100_000, 50);
@@ -40,8 +41,8 @@ internal sealed class WhyCommand
             var now = io.Clock.GetLocalNow();
             var filter = filterOf(context) with
             {
-                Since = TimeOf(_since.Name, context.Get(_since), now),
-                Until = TimeOf(_until.Name, context.Get(_until), now),
+                Since = Times.Local(_since.Name, context.Get(_since), now),
+                Until = Times.Local(_until.Name, context.Get(_until), now),
                 Kinds = KindsOf(context.Get(_kinds)),
                 Limit = (int)context.Get(_limit),
             };
@@ -88,15 +89,5 @@ internal sealed class WhyCommand
         return kinds.Except(EventKinds.All).FirstOrDefault() is { } unknown
             ? throw new UsageException($"--kind {unknown} is not one of {string.Join(", ", EventKinds.All)}")
             : kinds;
-    }
-
-    /// <summary>A time without a zone is local, as those that are printed.</summary>
-    private static DateTimeOffset? TimeOf(string option, string? text, DateTimeOffset now)
-    {
-        if (text is null) return null;
-        if (text is [.., not (>= '0' and <= '9')] && TextHeaders.Duration(text) is { } ago && ago < now - DateTimeOffset.MinValue.AddDays(1)) return now - ago;
-        return DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeLocal, out var time)
-            ? time
-            : throw new UsageException($"{option} '{text}' is neither a duration, such as 10m, nor a time, such as 14:03 or 2026-01-31T12:00:00Z");
     }
 }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text;
 using ActorBroker.Cli.Commands;
+using ActorBroker.Cli.Input;
 using ActorBroker.Client;
 using ActorBroker.Messages.Delivery;
 
@@ -15,7 +16,7 @@ internal sealed class DeadLetterOptions
 
     public Option<string?> Key { get; } = Opt.Text("--key", "Only letters with this key.", "KEY");
 
-    public Option<string?> Since { get; } = Opt.Text("--since", "Only letters that were given up since then: 2h, or 2026-01-31T12:00:00Z.", "TIME");
+    public Option<string?> Since { get; } = Opt.Text("--since", $"Only letters that were given up since then. {Times.LocalHelp}", "TIME");
 
     public Option<bool> Replayed { get; } = Opt.Flag("--replayed", "Also letters that were replayed before.");
 
@@ -46,12 +47,7 @@ internal sealed class DeadLetterOptions
     {
         Reason = context.Get(Reason),
         Key = context.Get(Key) is { } key ? Encoding.UTF8.GetBytes(key) : null,
-        Since = context.Get(Since) is { } since ? TimeOf(since, context.Io.Clock.GetUtcNow().ToUnixTimeMilliseconds()) : null,
+        Since = Times.Local(Since.Name, context.Get(Since), context.Io.Clock.GetUtcNow()),
         WithReplayed = context.Get(Replayed),
     };
-
-    private static DateTimeOffset TimeOf(string text, long nowMs) =>
-        DeliveryTimes.TryParseTime(text, out var ms) && ms <= nowMs + TimeSpan.MillisecondsPerDay ? DateTimeOffset.FromUnixTimeMilliseconds(ms)
-        : DeliveryTimes.TryParseDuration(text, out var agoMs) ? DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(0, nowMs - agoMs))
-        : throw new UsageException($"--since '{text}' is no time that has passed: write 30m, 2h, 1d, or 2026-01-31T12:00:00Z");
 }

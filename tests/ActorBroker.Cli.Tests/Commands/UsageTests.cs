@@ -1,4 +1,4 @@
-using ActorBroker.Cli.Commands;
+using ActorBroker.Cli.Input;
 using ActorBroker.Cli.Tests.Support;
 
 namespace ActorBroker.Cli.Tests.Commands;
@@ -38,6 +38,8 @@ public sealed class UsageTests
     [InlineData("consume t --from middle", "--from 'middle'")]
     [InlineData("consume t --from end --offset 3", "give one of them")]
     [InlineData("consume t --timestamp yesterday", "--timestamp 'yesterday'")]
+    [InlineData("consume t --timestamp 1700000000000000000", "--timestamp '1700000000000000000'")]
+    [InlineData("dead-letters list g --since 10", "--since '10' is neither a duration")]
     [InlineData("consume t --format %z", "%z")]
     [InlineData("consume t --json --format %v", "give one of them")]
     [InlineData("consume t --partition -1", "--partition -1")]
@@ -76,5 +78,18 @@ public sealed class UsageTests
     [InlineData("1970-01-01T00:00:01Z", 1000)]
     [InlineData("1970-01-01T00:00:01", 1000)]
     [InlineData("1970-01-01T02:00:01.5+02:00", 1500)]
-    public void A_time_is_milliseconds_or_iso(string text, long expected) => Assert.Equal(expected, ConsumeStart.ParseTime(text));
+    public void A_time_is_milliseconds_or_iso(string text, long expected) => Assert.Equal(expected, Times.Timestamp(text, DateTimeOffset.UnixEpoch));
+
+    [Theory]
+    [InlineData("2h", 1_700_000_000_000)]
+    [InlineData("1700000000000", 1_700_000_000_000)]
+    [InlineData("2023-11-14T22:13:20Z", 1_700_000_000_000)]
+    [InlineData("999999d", 0)]
+    public void All_options_take_the_same_times(string text, long expected)
+    {
+        var now = DateTimeOffset.FromUnixTimeMilliseconds(1_700_007_200_000);
+
+        Assert.Equal(expected, Times.Timestamp(text, now));
+        Assert.Equal(expected, Times.Local("--since", text, now)?.ToUnixTimeMilliseconds());
+    }
 }

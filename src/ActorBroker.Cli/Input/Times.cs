@@ -1,0 +1,42 @@
+using System.Globalization;
+using ActorBroker.Messages.Delivery;
+
+namespace ActorBroker.Cli.Input;
+
+/// <summary>Reads the options that name a time.</summary>
+internal static class Times
+{
+    public const string LocalHelp = Forms + "local.";
+    public const string TimestampHelp = Forms + "UTC.";
+    private const string Forms = "So long ago (90s, 10m, 2h, 7d), ISO 8601, or milliseconds since 1970; without a zone it is ";
+
+    /// <summary>March 1973. A smaller number is a duration that lacks its unit, or in seconds.</summary>
+    private const long MillisecondsMin = 100_000_000_000;
+
+    /// <summary>Of <c>--since</c> and <c>--until</c>.</summary>
+    /// <exception cref="UsageException">It is no time.</exception>
+    public static DateTimeOffset? Local(string option, string? text, DateTimeOffset now) =>
+        text is null ? null : Parse(option, text, now, DateTimeStyles.AssumeLocal, MillisecondsMin);
+
+    /// <summary>Of <c>--timestamp</c>, in milliseconds since 1970: a record may have any number of them.</summary>
+    /// <exception cref="UsageException">It is no time.</exception>
+    public static long Timestamp(string text, DateTimeOffset now) => Parse("--timestamp", text, now, DateTimeStyles.AssumeUniversal, 0).ToUnixTimeMilliseconds();
+
+    private static DateTimeOffset Parse(string option, string text, DateTimeOffset now, DateTimeStyles zone, long millisecondsMin)
+    {
+        if (long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var ms))
+        {
+            if (ms >= millisecondsMin && ms <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()) return DateTimeOffset.FromUnixTimeMilliseconds(ms);
+        }
+        else if (DeliveryTimes.TryParseDuration(text, out var agoMs))
+        {
+            return DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(0, now.ToUnixTimeMilliseconds() - agoMs));
+        }
+        else if (DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, zone, out var time))
+        {
+            return time;
+        }
+
+        throw new UsageException($"{option} '{text}' is neither a duration, such as 10m, nor a time, such as 14:03, 2026-01-31T12:00:00Z or milliseconds since 1970");
+    }
+}
