@@ -30,7 +30,8 @@ internal sealed class DeadLetterOptions
     public static DeadLetterId IdOf(string text) =>
         DeadLetterId.Parse(text) ?? throw new UsageException($"'{text}' names no letter: write PARTITION@OFFSET, as `actorbroker dead-letters list NAME` shows it");
 
-    /// <summary>The dead-letter topic that a name stands for. A topic whose name says nothing of dead letters is only meant where there is no such one.</summary>
+    /// <summary>The dead-letter topic that a name stands for. A topic whose name says nothing of dead letters, as a stream's may, is only meant where there is no such one,
+    /// and if it begins with a letter.</summary>
     /// <exception cref="CliException">There is none, or two.</exception>
     public static async Task<string> TopicAsync(CommandContext context, string name)
     {
@@ -39,7 +40,9 @@ internal sealed class DeadLetterOptions
         {
             [var one] => one,
             [var one, var other] => throw new CliException($"there are {one} and {other}: name one of them"),
-            _ => topics.Contains(name) ? name : throw new CliException($"'{name}' has no dead-letter topic: see `actorbroker dead-letters list`"),
+            _ when !topics.Contains(name) => throw new CliException($"'{name}' has no dead-letter topic: see `actorbroker dead-letters list`"),
+            _ when DeadLetterAdmin.IsDeadLetterTopic(name) || !await HasOtherRecordsAsync(context, name) => name,
+            _ => throw new CliException($"the records of topic '{name}' are no dead letters: name the group, stream or connector that reads it; see `actorbroker dead-letters list`"),
         };
     }
 
@@ -50,4 +53,8 @@ internal sealed class DeadLetterOptions
         Since = Times.Local(Since.Name, context.Get(Since), context.Io.Clock.GetUtcNow()),
         WithReplayed = context.Get(Replayed),
     };
+
+    private static async Task<bool> HasOtherRecordsAsync(CommandContext context, string topic) =>
+        await context.Admin.ReadDeadLettersAsync(topic, new DeadLetterFilter { WithReplayed = true }, context.Cancellation).FirstOrDefaultAsync(context.Cancellation)
+            is { Origin: null, Time: null };
 }

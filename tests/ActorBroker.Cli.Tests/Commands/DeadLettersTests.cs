@@ -82,6 +82,19 @@ public sealed class DeadLettersTests(BrokerFixture broker) : IClassFixture<Broke
         Assert.Equal("a 1 retry.origin=orders-1@17,retry.attempt=1", again);
     }
 
+    [Fact]
+    public async Task A_topic_of_another_name_has_letters_only_if_its_records_say_so()
+    {
+        (await broker.RunAsync("topics", "create", "plain")).Ok();
+        (await broker.RunAsync("topics", "create", "rejects")).Ok();
+        (await broker.RunAsync("one\n", ["produce", "plain"])).Ok();
+        await WriteAsync("rejects", "a:1\n", "no stock");
+
+        Assert.Contains("are no dead letters", (await broker.RunAsync("dead-letters", "list", "plain")).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains("are no dead letters", (await broker.RunAsync("dead-letters", "replay", "plain", "--all", "--to", "rejects")).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Equal(["0@0"], await IdsAsync("rejects"));
+    }
+
     private async Task WriteAsync(string topic, string lines, string reason, params string[] more) => (await broker.RunAsync(lines,
     [
         "produce", topic, "--key-separator", ":", .. more, "--header", $"dead-letter.reason={reason}", "--header", "dead-letter.origin=orders-1@17",
