@@ -135,7 +135,7 @@ internal sealed class TopText(Palette palette, int width)
             state.Offline.Count() is > 0 and var offline ? palette.Paint($"{offline} offline", Tone.Bad) : null,
             state.UnderReplicated.Count() is > 0 and var lagging ? palette.Paint($"{lagging} under-replicated", Tone.Warning) : null,
         ];
-        var size = $"{Words.Count(view.Nodes.Count, "node")}, {Words.Count(view.Topics.Count, "topic")}, {Words.Count(state.PartitionCount, "partition")}";
+        var size = $"{Words.Count(view.Nodes.Count, "node")}, {Words.Count(view.Topics.Count, "topic")}, {Words.Count(view.Topics.Sum(topic => topic.Partitions), "partition")}";
         return $"{palette.Paint(size, Tone.Head)}: {string.Join(", ", troubles.OfType<string>().DefaultIfEmpty(palette.Paint("all in sync", Tone.Good)))}";
     }
 

@@ -38,6 +38,17 @@ public sealed class TopViewTests
     }
 
     [Fact]
+    public void The_partitions_that_are_counted_are_those_of_the_topics_that_are_counted()
+    {
+        var load = At(0, 1, 0);
+        load = load with { State = load.State with { Topics = [.. load.State.Topics, Loads.Topic("__consumer_offsets") with { IsInternal = true }] } };
+
+        var lines = new TopText(default, 80).Lines(TopView.Of(load, null, null, TimeProvider.System), [], 100);
+
+        Assert.Equal("3 nodes, 2 topics, 2 partitions: all in sync", lines.First());
+    }
+
+    [Fact]
     public void A_node_that_has_started_again_and_a_broker_without_figures_give_no_nonsense()
     {
         var (before, now) = (At(0, written: 500, read: 0), At(1, written: 800, read: 0));
