@@ -16,7 +16,7 @@ export const deadLetterTopicsPage = view => [
     ? empty('No dead letters.', 'They are in topics called GROUP.dead-letters, or NAME-dead-letters.')
     : table('Dead letters', [
       { title: 'Topic', look: 'grow', cell: topic => h('a', { href: href(path`dead-letters/${topic.name}`) }, topic.name) },
-      { title: 'Waiting', look: 'number', cell: topic => topic.count ? badge(number(topic.count) + (topic.hasMore ? '+' : ''), 'warning') : muted('0') },
+      { title: 'Letters', look: 'number', cell: topic => topic.count ? badge(number(topic.count) + (topic.hasMore ? '+' : ''), 'warning') : muted('0') },
       { title: 'Replayed', look: 'number', cell: topic => number(topic.replayed) },
     ], topics.sort((a, b) => b.count - a.count))), everyMs),
 ];

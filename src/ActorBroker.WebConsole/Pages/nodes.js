@@ -40,7 +40,7 @@ export function nodesPage(view) {
 }
 
 const nodeCard = (view, node) => h('section.card.node',
-  h('div.card-bar', h('h2', `Node ${node.id}`), h('div.chips', node.isController && badge('controller', 'accent'), stateOf(node))),
+  h('div.card-bar', h('h2', `Node ${node.id}`), h('div.chips', node.isController && badge('metadata leader', 'accent'), stateOf(node))),
   h('div.stack.inset',
     h('code.muted', node.address, node.rack && ` · rack ${node.rack}`),
     facts(['Leads', number(node.leaders)], ['Replicas', number(node.replicas)], ['Data', size(node.bytes)],

@@ -102,6 +102,7 @@ public sealed class SearchTests(Stage stage)
     [InlineData("POST", "topics/asked/records", """{"headers": [null]}""", 400, "header")]
     [InlineData("POST", "topics/asked/copy/asked", "{}", 400, "another topic")]
     [InlineData("POST", "topics/asked", "{}", 409, "asked")]
+    [InlineData("POST", "topics/asked", "{}", 409, "was not created: Topic asked exists already")]
     [InlineData("POST", "topics/a%2Fb", "{}", 400, "only ASCII")]
     [InlineData("PATCH", "topics/asked/settings", """{"retention.ms": "soon"}""", 400, "retention.ms")]
     [InlineData("PUT", "groups/any/offsets/asked", """{"5": 1}""", 400, "from 0 to 0")]
