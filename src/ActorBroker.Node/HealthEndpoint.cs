@@ -108,7 +108,7 @@ internal sealed class HealthEndpoint : IAsyncDisposable
         {
             await endpoint.DisposeAsync().ConfigureAwait(false);
             throw new NodeStartException(
-                $"cannot listen for health checks on {settings.HttpHost}:{settings.HttpPort}: {cause.Message} Choose another port (--http-port, broker.http.port).", cause);
+                $"cannot listen for HTTP (web console, /health, /metrics) on {settings.HttpHost}:{settings.HttpPort}: {cause.Message} Choose another port (--http-port, broker.http.port).", cause);
         }
     }
 

@@ -11,7 +11,7 @@ internal static class GroupsRetryCommand
     public static Command Create(CliIo io)
     {
         var name = new Argument<string>("GROUP") { Description = "Name of the group; it need not exist yet." };
-        var delays = Opt.Text("--delays", "Before the first retry, the second one, and so on: 1s,30s,5m.", "LIST");
+        var delays = Opt.Text("--delays", "Before the first retry, the second one, and so on: 1s,30s,5m. Without a unit, milliseconds.", "LIST");
         var attempts = Opt.Number("--attempts", "How often a record comes again before it is a dead letter; with --delays, once for each of them if nothing is said.", "N", 0, 1000);
         var backoff = Opt.Text("--backoff", "By which each delay behind the last one of the list grows: 1 to 100.", "FACTOR");
         var topics = Opt.Many("--topic", "That the group reads: its new topics are made to fit. Else those that it has positions in.", "TOPIC");

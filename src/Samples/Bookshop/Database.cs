@@ -18,10 +18,12 @@ internal sealed class Database(int port) : IAsyncDisposable
 
     public string Address { get; } = $"Host=127.0.0.1;Port={port};Database=postgres;Username=postgres;GSS Encryption Mode=Disable";
 
+    private string LogFile => Path.Combine(_folder, "log");
+
     public async Task StartAsync(CancellationToken ct)
     {
         await RunAsync("initdb", "--no-sync", "--auth=trust", "--username=postgres", "--encoding=UTF8", "--locale=C");
-        await RunAsync("pg_ctl", "start", "--log", Path.Combine(_folder, "log"), "-o", $"-p {port} -h 127.0.0.1 -c wal_level=logical -c unix_socket_directories=");
+        await RunAsync("pg_ctl", "start", "--log", LogFile, "-o", $"-p {port} -h 127.0.0.1 -c wal_level=logical -c unix_socket_directories=");
         await AskAsync("CREATE TABLE orders (id int PRIMARY KEY, visit text, title text, country text, total numeric)", [], ct);
     }
 
@@ -62,7 +64,8 @@ internal sealed class Database(int port) : IAsyncDisposable
         await process.WaitForExitAsync();
         if (process.ExitCode != 0)
         {
-            throw new ShopException($"PostgreSQL's {program} has failed; is port {port} free? {string.Concat(said)}");
+            var logged = File.Exists(LogFile) ? await File.ReadAllTextAsync(LogFile) : "";    // it goes with the folder
+            throw new ShopException($"PostgreSQL's {program} has failed. Is port {port} free, or is another shop open? {string.Concat(said)}{logged}");
         }
     }
 }
