@@ -87,7 +87,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Group {{ $labels.group }} does not go on in {{ $labels.topic }}: {{ $value }} records wait"
-          description: "Its consumers are away, or do not commit."
+          description: "Its consumers are away, or do not commit. In a quiet topic, a lag of a few may be offsets without records, after a move or an election."
 
       - alert: ConnectorStuck
         expr: actorbroker_connector_stuck > 0
