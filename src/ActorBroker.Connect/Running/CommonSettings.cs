@@ -1,4 +1,6 @@
 using System.IO.Enumeration;
+using ActorBroker.Client;
+using ActorBroker.Messages.Delivery;
 
 namespace ActorBroker.Connect.Running;
 
@@ -17,13 +19,21 @@ internal sealed class CommonSettings(ConnectorSettings settings, string name, bo
 
     public string WithoutSecrets(string text) => settings.WithoutSecrets(text);
 
-    /// <summary>Whether a sink reads a topic. No pattern leads to what is a broker's own, or round in a circle of dead letters.</summary>
-    public bool Reads(string topic) => topic != DeadLetterTopic && (_topics.Contains(topic) || (
-        !OwnNames.HasPrefix(topic) && !topic.EndsWith(OwnNames.DeadLettersSuffix, StringComparison.Ordinal)
-        && !topic.EndsWith("dead-letters" + OwnNames.ReplayedSuffix, StringComparison.Ordinal)
-        && _topics.Any(pattern => FileSystemName.MatchesSimpleExpression(pattern, topic, ignoreCase: false))));
+    /// <summary>Whether a sink reads a topic. Never its own dead letters: they would go round in a circle.</summary>
+    public bool Reads(string topic) => topic != DeadLetterTopic && (_topics.Contains(topic) || (!NeedsWholeName(topic) && _topics.Any(pattern => Fits(pattern, topic))));
 
-    /// <summary>The names and patterns of a sink that none of these topics fits.</summary>
-    public string[] Unmatched(IEnumerable<string> topics) =>
-        [.. _topics.Where(pattern => !topics.Any(topic => FileSystemName.MatchesSimpleExpression(pattern, topic, ignoreCase: false)))];
+    /// <summary>What is to be said of a sink's names and patterns that none of these topics fits; null: there are none.</summary>
+    public string? AlarmFor(IEnumerable<string> topics) => _topics.Where(pattern => !topics.Any(topic => Fits(pattern, topic))).ToArray() switch
+    {
+        [] => null,
+        var missing when missing.FirstOrDefault(pattern => pattern.Contains('*', StringComparison.Ordinal) && NeedsWholeName(pattern)) is { } futile =>
+            $"{futile} finds nothing: name each topic of retries, of dead letters or of the cluster's own in full",
+        var missing => $"there is no topic {string.Join(", ", missing)} yet",
+    };
+
+    private static bool Fits(string pattern, string topic) => FileSystemName.MatchesSimpleExpression(pattern, topic, ignoreCase: false);
+
+    /// <summary>The cluster's own topics, and those whose records are copies of what was in another one, or marks about such copies.</summary>
+    private static bool NeedsWholeName(string topic) => OwnNames.HasPrefix(topic) || RetryTopics.GroupOf(topic) is not null
+        || DeadLetterAdmin.IsDeadLetterTopic(topic) || topic.EndsWith("dead-letters" + OwnNames.ReplayedSuffix, StringComparison.Ordinal);
 }

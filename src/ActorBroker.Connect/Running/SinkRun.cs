@@ -24,7 +24,7 @@ internal sealed class SinkRun(WorkerSite site, SinkConnector sink, CommonSetting
     public static async Task<ConnectorLag> MeasureAsync(BrokerAdmin admin, CommonSettings common, IReadOnlyDictionary<string, string> positions, CancellationToken ct)
     {
         var topics = await TopicsAsync(admin, common, ct);
-        var alarm = common.Unmatched(topics.Select(topic => topic.Name)) is [_, ..] missing ? $"there is no topic {string.Join(", ", missing)} yet" : null;
+        var alarm = common.AlarmFor(topics.Select(topic => topic.Name));
         var partitions = PartitionsOf(topics);
         if (partitions.Length == 0) return new(0, "records", alarm);
         var starts = await admin.OffsetsAsync(partitions, OffsetSpec.Earliest, ct: ct);

@@ -25,6 +25,24 @@ public sealed class SettingsTests
     }
 
     [Theory]
+    [InlineData("billing.retry")]
+    [InlineData("billing.dead-letters")]
+    [InlineData("billing.dead-letters.replayed")]
+    [InlineData("other-dead-letters")]
+    [InlineData("other-dead-letters.replayed")]
+    [InlineData("__schemas")]
+    public void A_sink_reads_retries_and_dead_letters_only_by_their_whole_names(string topic)
+    {
+        Assert.False(Sink("*").Reads(topic));
+        Assert.False(Sink("billing.*,other*").Reads(topic));
+        Assert.True(Sink($"*,{topic}").Reads(topic));
+        Assert.True(Sink("*").Reads("billing.retry-rates"));
+        Assert.False(Sink("*,sink-dead-letters").Reads("sink-dead-letters"));
+
+        static CommonSettings Sink(string topics) => new(Batches.Context(".", $"topics={topics}").Settings, "sink", isSink: true);
+    }
+
+    [Theory]
     [InlineData("{env:PATH}", "begin with CONNECT_")]
     [InlineData("{file:../node.key}", "is outside")]
     [InlineData("../connect-secrets/key", "is outside")]
