@@ -59,7 +59,7 @@ internal sealed class ConnectorLog(WorkerSite site, ConnectorDescription descrip
         if (all.Count > 0)
         {
             await using var transaction = await _producer.BeginTransactionAsync(ct);
-            await Task.WhenAll(all.Select(record => _producer.SendAsync(record, ct))).WaitAsync(ct);
+            await SendAsync(all, ct);
             await transaction.CommitAsync(ct);
         }
 
@@ -67,6 +67,22 @@ internal sealed class ConnectorLog(WorkerSite site, ConnectorDescription descrip
     }
 
     public ValueTask DisposeAsync() => _producer.DisposeAsync();
+
+    /// <summary>The producer waits for a topic that was deleted until its records time out. A new run makes it again, and knows that it is new.</summary>
+    private async Task SendAsync(List<ProducerRecord<byte[], byte[]>> records, CancellationToken ct)
+    {
+        Task sent = Task.WhenAll(records.Select(record => _producer.SendAsync(record, ct)));
+        while (true)
+        {
+            await sent.WaitAsync(site.Options.MeasureInterval, site.Options.Clock, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            if (sent.IsCompleted) break;
+            ct.ThrowIfCancellationRequested();
+            var present = (await site.Client.Admin.ListTopicsAsync(ct: ct)).Select(topic => topic.Name);
+            if (records.Select(record => record.Topic).Except(present).FirstOrDefault() is { } gone) throw new ConnectorException($"topic {gone} was deleted: it is made again, without what it had");
+        }
+
+        await sent;
+    }
 
     private async Task<ProducerRecord<byte[], byte[]>> DeadLetterAsync(Rejection rejection, CancellationToken ct)
     {

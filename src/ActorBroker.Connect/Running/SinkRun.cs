@@ -29,7 +29,12 @@ internal sealed class SinkRun(WorkerSite site, SinkConnector sink, CommonSetting
         if (partitions.Length == 0) return new(0, "records", alarm);
         var starts = await admin.OffsetsAsync(partitions, OffsetSpec.Earliest, ct: ct);
         var ends = await admin.OffsetsAsync(partitions, CommittedEnd, ct: ct);
-        return new(partitions.Sum(each => Math.Max(0, ends[each].Offset - (OffsetOf(positions, $"{each}") ?? starts[each].Offset))), "records", alarm);
+
+        // The positions in a topic that was created again are those of other records.
+        var same = topics.Where(topic => positions.GetValueOrDefault(IdOf(topic)) == $"{topic.Id}").Select(topic => topic.Name).ToHashSet();
+        return new(partitions.Sum(each => Math.Max(0, ends[each].Offset - NextOf(each))), "records", alarm);
+
+        Offset NextOf(TopicPartition partition) => (same.Contains(partition.Topic) ? OffsetOf(positions, $"{partition}") : null) ?? starts[partition].Offset;
     }
 
     public async Task RunAsync(CancellationToken ct)
@@ -60,13 +65,15 @@ internal sealed class SinkRun(WorkerSite site, SinkConnector sink, CommonSetting
     private static Offset? OffsetOf(IReadOnlyDictionary<string, string> positions, string name) =>
         positions.TryGetValue(name, out var text) ? new Offset(long.Parse(text, CultureInfo.InvariantCulture)) : null;
 
+    private static string IdOf(TopicDescription topic) => $"topic {topic.Name}";
+
     private static string Writing(TopicPartition partition) => $"writing {partition}";
 
     private async Task<TopicPartition[]> FindPartitionsAsync(CancellationToken ct)
     {
         var topics = await TopicsAsync(site.Client.Admin, common, ct);
         Dictionary<string, string?> ids = [];
-        foreach (var (name, id) in topics.Select(topic => ($"topic {topic.Name}", $"{topic.Id}")))
+        foreach (var (name, id) in topics.Select(topic => (IdOf(topic), $"{topic.Id}")))
         {
             if (!log.Positions.TryGetValue(name, out var known)) ids[name] = id;
             else if (known != id) throw new ConnectorException($"{name} was deleted and created again, so that its offsets mean other records: {WayBack}");

@@ -89,6 +89,36 @@ public sealed class WorkerTests
     }
 
     [Fact]
+    public async Task A_topic_that_is_deleted_under_a_connector_is_made_again_before_its_records_time_out()
+    {
+        await using var bed = await ConnectBed.StartAsync(options => options.WithKind("calling", _ => new CallingSink(batch => Assert.Empty(batch.Rows()))));
+        await bed.ProduceAsync("items", ("a", "poison"));
+        var connector = await bed.CreateAsync("sink", "calling", "topics=items");
+        await bed.StatusAsync(connector, status => status.DeadLetters == 1);
+
+        await bed.Client.Admin.DeleteTopicAsync("sink-dead-letters");
+        await bed.ProduceAsync("items", ("b", "poison"));
+
+        await bed.StatusAsync(connector, status => status.DeadLetters == 2);
+        Assert.Equal("b", Assert.Single(await bed.ReadAsync("sink-dead-letters", 1)).Key);
+    }
+
+    [Fact]
+    public async Task A_sink_lags_by_all_records_of_a_topic_that_was_created_again()
+    {
+        await using var bed = await ConnectBed.StartAsync(options => options.WithKind("calling", _ => new CallingSink(_ => { })));
+        await bed.ProduceAsync("items", ("a", "{}"), ("b", "{}"), ("c", "{}"));
+        var connector = await bed.CreateAsync("sink", "calling", "topics=items");
+        await bed.StatusAsync(connector, status => status.Records == 3);
+        connector = await bed.PauseAsync(connector);
+
+        await bed.Client.Admin.DeleteTopicAsync("items");
+        await bed.ProduceAsync("items", ("d", "{}"), ("e", "{}"));
+
+        await bed.StatusAsync(connector, status => status.Lag?.Amount == 2);
+    }
+
+    [Fact]
     public async Task The_command_line_leads_a_connector_through_its_life()
     {
         await using var bed = await StartAsync();
