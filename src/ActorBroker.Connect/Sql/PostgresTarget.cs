@@ -1,3 +1,4 @@
+using System.Data;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorBroker.Connect.Postgres;
@@ -11,6 +12,9 @@ internal sealed class PostgresTarget(ConnectorContext context) : ISqlTarget
 {
     /// <summary>The comment of a column that gets its type with its first value.</summary>
     private const string OnlyNulls = "no value so far";
+
+    /// <summary>The server's limit, for which dropped columns count, too. Left to find that itself, it takes a statement for each column before.</summary>
+    private const int ColumnsMax = 1600;
     public const string Search = "_search";
     private readonly Database _database = new(AddressOf(context, "to"));
     private readonly IReadOnlyList<string> _searched = context.Settings.List("search");
@@ -39,6 +43,7 @@ internal sealed class PostgresTarget(ConnectorContext context) : ISqlTarget
         var present = (await QueryAsync(
             "SELECT attname, format_type(atttypid, atttypmod), col_description(attrelid, attnum) FROM pg_attribute WHERE attrelid = to_regclass($1) AND attnum > 0", ct, table))
             .ToDictionary(row => row[0]!, row => (Type: row[1]!, Comment: row[2]));
+        if (present.Keys.Union(columns.Keys).Count() is var count and > ColumnsMax) throw new DataException($"the table would have {count} columns, and PostgreSQL takes {ColumnsMax}");
         foreach (var (name, given) in columns)
         {
             var needed = _searched.Contains(name) ? FieldType.Text : given;

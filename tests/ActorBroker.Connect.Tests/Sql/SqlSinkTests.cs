@@ -48,6 +48,20 @@ public sealed class SqlSinkTests(PostgresServer server) : IClassFixture<Postgres
         Assert.Equal([2, 3], await WriteAsync(2, records[2..]));
     }
 
+    [SkippableTheory, MemberData(nameof(Both))]
+    public async Task A_row_with_too_many_fields_is_rejected_before_a_column_is_added(bool isPostgres)
+    {
+        _database = isPostgres ? await server.CreateAsync() : null;
+        await using var sink = Sink();
+        await sink.OpenAsync(default);
+        var batch = Batches.At(0, (One, $"{{{string.Join(',', Enumerable.Range(0, 2500).Select(n => $"\"c{n}\":0"))}}}"), (Two, "{}"));
+
+        await sink.WriteAsync(batch, default);
+
+        Assert.StartsWith("the table would have 2502 columns", Assert.Single(batch.Rejected).Value, StringComparison.Ordinal);
+        Assert.Equal("2", await RunAsync("SELECT id FROM items"));
+    }
+
     [SkippableFact]
     public async Task Words_are_found_by_their_stems_in_the_fields_that_are_searched()
     {
