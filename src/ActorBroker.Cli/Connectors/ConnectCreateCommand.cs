@@ -12,6 +12,7 @@ internal static class ConnectCreateCommand
 {
     private static readonly Option<bool> Replace = Opt.Flag("--replace", "A connector of that name gets these settings, and keeps its positions.");
     private static readonly (string, string) Topics = ("topics", "Topics to read, with commas between them; * stands for any letters.");
+    private static readonly (string, string) TopicsOrAll = ("topics", "Topics to copy, with commas between them; * stands for any letters. Else all.");
     private static readonly (string, string) Topic = ("topic", "Topic to write to.");
     private static readonly (string, string) Server = ("to", "Address of the server, like http://localhost:9200.");
 
@@ -21,7 +22,7 @@ internal static class ConnectCreateCommand
             ("from", "The database: 'Host=db;Database=shop;Username=me;Password={env:CONNECT_PASSWORD}'."), ("tables", "Like public.orders,public.users.")),
         Kind(io, "files", "CSV, JSON lines and logs into a topic.", ("from", "A file, folder or pattern in the worker's folder `connect`."), Topic),
         Kind(io, "http-poll", "What an address answers into a topic.", ("from", "The address."), Topic),
-        Kind(io, "mirror", "Topics, their settings and groups' positions from another cluster.", ("from", "Its brokers, HOST:PORT."), Topics),
+        Kind(io, "mirror", "Topics, their settings and groups' positions from another cluster.", ("from", "Its brokers, HOST:PORT."), TopicsOrAll),
         Kind(io, "sql", "Topics into tables of PostgreSQL, with full-text search if wanted, or of SQLite.", Topics, ("to", "sqlite:FILE, or 'Host=db;Database=search;Username=me'.")),
         Kind(io, "elasticsearch", "Topics into indexes of Elasticsearch.", Topics, Server),
         Kind(io, "opensearch", "Topics into indexes of OpenSearch.", Topics, Server),
@@ -33,11 +34,12 @@ internal static class ConnectCreateCommand
     private static Command Kind(CliIo io, string kind, string help, params (string Name, string Help)[] settings)
     {
         var name = Opt.Text("--name", $"Name of the connector; else {kind}.", "NAME");
-        var options = settings.ToDictionary(each => each.Name, each => new Option<string>($"--{each.Name}") { Description = each.Help, Required = true });
+        var options = settings.ToDictionary(each => each.Name, each => new Option<string>($"--{each.Name}") { Description = each.Help, Required = each != TopicsOrAll });
         var command = new Command(kind, help);
         foreach (var option in (Option[])[.. options.Values, name, ConnectorDesk.Set, Replace]) command.Add(option);
         return command.Does(io, async context => await (await ConnectorDesk.OpenAsync(context)).CreateAsync(
-            new(context.Get(name) ?? kind, kind, options.ToDictionary(each => each.Key, each => context.Get(each.Value))), context.Get(Replace)));
+            new(context.Get(name) ?? kind, kind, options.Where(each => context.Get(each.Value) is not null).ToDictionary(each => each.Key, each => context.Get(each.Value))),
+            context.Get(Replace)));
     }
 
     private static Command FromFile(CliIo io)

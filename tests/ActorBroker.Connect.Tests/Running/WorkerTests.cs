@@ -134,6 +134,7 @@ public sealed class WorkerTests
         (await RunAsync("positions", "counter", "--reset", "--set", "count=1")).Ok();
         Assert.Equal("""{"n":0}{"n":1}{"n":2}{"n":0}""", string.Concat((await bed.ReadAsync("all-t", 4)).Select(record => record.Value)));
         Assert.Contains("is not created", (await RunAsync("lake", "--topics", "t", "--to", "/etc")).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains("leads to this cluster itself", (await RunAsync("mirror", "--from", bed.Node.Bootstrap)).FailedWith(1).Error, StringComparison.Ordinal);
         Assert.Matches("^counter +numbers +running", Assert.Single((await RunAsync("status")).Ok().Lines[1..]));
         (await RunAsync("delete", "counter")).Ok();
         Assert.DoesNotContain(bed.Node.Topics.Keys, topic => topic.Contains(".positions.", StringComparison.Ordinal));
