@@ -15,6 +15,12 @@ internal static class JsonText
     public static JsonObject? ObjectOf(ReadOnlySpan<byte> bytes, out string problem)
     {
         problem = "the value is no JSON object";
+        if (bytes is [0, _, _, _, _, ..])
+        {
+            problem += ": it begins as those of a schema registry's serializers do, and only plain JSON is taken here";
+            return null;
+        }
+
         try
         {
             if (!Utf8.IsValid(bytes)) return null;
