@@ -30,7 +30,7 @@ internal static class SourceCheck
         {
             if (await FindAsync(database, name, slot, ct) is not [var row])
             {
-                missing.Add($"there is no table {name} (a name with capitals or blanks needs double quotes)");
+                missing.Add($"there is no table {name} (a name with capitals or blanks needs double quotes; one that was dropped or renamed has to leave the setting tables)");
                 continue;
             }
 
