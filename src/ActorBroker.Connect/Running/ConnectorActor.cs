@@ -15,7 +15,7 @@ internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
     private readonly WorkerSite _site;
     private readonly ConnectorDescription _description;
     private readonly ConnectorJobs _jobs;
-    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly ILoggingAdapter _log = Logging.GetLogger(Context.System, "connect");
     private readonly CancellationTokenSource _end = new();
     private readonly Producer<string, string> _producer;
     private ImmutableDictionary<string, string>? _positions;

@@ -12,7 +12,7 @@ internal sealed class WorkerActor : ReceiveActor, IWithTimers, IDisposable
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(2);
     private readonly WorkerSite _site;
-    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly ILoggingAdapter _log = Logging.GetLogger(Context.System, "connect");
     private readonly CancellationTokenSource _end = new();
     private readonly Dictionary<string, (string Revision, IActorRef Actor)> _running = [];
     private Dictionary<string, ConnectorDescription> _wanted = [];
