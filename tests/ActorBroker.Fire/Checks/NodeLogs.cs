@@ -34,6 +34,7 @@ internal static partial class NodeLogs
         | No\ leader\ yet\ for\ .*\ need\ a\ replica\ on\ a\ node\ that\ is\ not\ there
         | No\ space\ left\ on\ device | disk-watch | the\ disk\ is\ full\ or\ has\ failed
         | refused:\ .*tall(y|ies)-.*\ (InvalidProducerEpoch|ProducerFenced)(\ \(and\ .*)?$    # the topology, whose transactions have 10 s, after a longer outage
+        | Consumer's\ session\ with\ node\ [0-9]+\ at\ [^\ ]+\ is\ over:\ (the\ connection\ ended|[0-9.:]+\ )    # a connector has lost a node
         | :\ stopped\ after\ a\ failure,    # which the line before it names
         | :\ cut\ [0-9]+\ bytes\ after\ offset
         | Scheduled\ sending\ of\ heartbeat\ was\ delayed
