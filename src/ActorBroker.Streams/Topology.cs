@@ -188,7 +188,7 @@ public sealed partial class Topology
     /// <returns>What writes it, for messages.</returns>
     internal string AddSink(string topic, Part part, int suffixBytes)
     {
-        RequireTopicName(topic);
+        TopicNameRule.Require(topic);
         Sinks.Add(topic);
         Outlets.Add((part, topic));
         Partitioner.Note(topic, suffixBytes);
@@ -216,15 +216,6 @@ public sealed partial class Topology
         part.NeedKeysTogether(name);
         Tell($"{what} {name}", part);
         return store;
-    }
-
-    /// <exception cref="ArgumentException">No topic can have that name.</exception>
-    internal static void RequireTopicName(string name)
-    {
-        if (name is null or "." or ".." || !TopicForm().IsMatch(name))
-        {
-            throw new ArgumentException($"'{name}' names no topic: 1 to 249 letters, digits, '.', '_' and '-' do.", nameof(name));
-        }
     }
 
     internal Serde<T> SerdeOf<T>()
@@ -260,7 +251,7 @@ public sealed partial class Topology
 
     private void Take(string name, string rule)
     {
-        RequireTopicName(name);
+        TopicNameRule.Require(name);
         if (!_names.Add(name))
         {
             throw new ArgumentException($"There is a '{name}' in topology {Name} already: {rule}.");
@@ -269,7 +260,4 @@ public sealed partial class Topology
 
     [GeneratedRegex(@"^[a-zA-Z0-9._-]{1,100}\z")]
     private static partial Regex NameForm();
-
-    [GeneratedRegex(@"^[a-zA-Z0-9._-]{1,249}\z")]
-    private static partial Regex TopicForm();
 }

@@ -43,7 +43,7 @@ internal static class ErrorText
     {
         ErrorCode.UnknownTopicOrPartition => "it does not exist: see `actorbroker topics list`, or create it with `actorbroker topics create`",
         ErrorCode.TopicAlreadyExists => "it exists already: choose another name, or delete it with `actorbroker topics delete`",
-        ErrorCode.InvalidTopicException => "a topic name has 1 to 249 letters, digits, '.', '_' or '-', and internal topics are not for clients",
+        ErrorCode.InvalidTopicException => TopicNameRule.Refusal,
         ErrorCode.InvalidPartitions => "the number of partitions must be at least 1, and can only grow",
         ErrorCode.InvalidReplicationFactor => "the replication factor must be at least 1 and at most the number of brokers",
         ErrorCode.MessageTooLarge => "a batch is above the topic's max.message.bytes: lower --batch-bytes, or raise that setting",

@@ -13,7 +13,7 @@ internal sealed record RestoreChoice(NameFilter Topics, NameFilter Groups, strin
     /// <summary>It is restored only for who asks for it. Connectors would start, and reach the databases and addresses of the original, also in a trial;
     /// and behind a prefix their settings, and schemas, are there for whoever may read any topic.</summary>
     public bool HoldsBack(BackedUpTopic topic) =>
-        (NodesTopics.IsOfConnectors(topic.Name) || (topic.Name == NodesTopics.Schemas && Prefix.Length > 0)) && !Topics.AsksFor(topic.Label);
+        (NodesTopics.IsOfConnectors(topic.Name) || (topic.Name == OwnNames.Schemas && Prefix.Length > 0)) && !Topics.AsksFor(topic.Label);
 
     /// <exception cref="CliException">The list names what the backup does not have.</exception>
     public IReadOnlyList<BackedUpGroup> GroupsOf(BackupCatalog catalog) => HasGroups ? Groups.Among(catalog.Groups, group => group.Name, "group of the backup") : [];

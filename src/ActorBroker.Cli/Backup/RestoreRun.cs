@@ -69,7 +69,7 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, CliIo i
         {
             Tell(choice.Prefix.Length > 0
                 ? "connectors and schemas are not restored behind a prefix, where their own rights do not guard them, unless --topics names their topics"
-                : $"connectors are not restored, as they would start at once: when the old ones have stopped, restore them with --topics '{NodesTopics.OfConnectors}*'");
+                : $"connectors are not restored, as they would start at once: when the old ones have stopped, restore them with --topics '{OwnNames.ConnectPrefix}*'");
         }
 
         return [.. chosen.Where(topic => !choice.HoldsBack(topic)).OrderBy(topic => NodesTopics.StartsConnectors(topic.Name))];

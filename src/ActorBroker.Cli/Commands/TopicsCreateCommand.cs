@@ -11,7 +11,7 @@ internal static class TopicsCreateCommand
 
     public static Command Create(CliIo io)
     {
-        var name = new Argument<string>("NAME") { Description = "1 to 249 letters, digits, '.', '_' or '-'." };
+        var name = new Argument<string>("NAME") { Description = $"{TopicNameRule.Text}." };
         var partitions = Opt.Number("--partitions", "How many partitions; without it as the broker has it configured.", "N", 1, int.MaxValue);
         var replicas = Opt.Number("--replication-factor", "How many brokers keep each partition; without it as the broker has it configured.", "N", 1, short.MaxValue);
         var configs = Opt.Many("--config", "A setting of the topic, such as retention.ms=3600000; may be repeated.", "NAME=VALUE");

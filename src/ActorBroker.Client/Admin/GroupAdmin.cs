@@ -1,5 +1,4 @@
 using ActorBroker.Client.Groups;
-using ActorBroker.Client.Sessions;
 using ActorBroker.Client.Wire;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;

@@ -1,6 +1,4 @@
 using System.Collections.Immutable;
-using ActorBroker.Client.Processing;
-using ActorBroker.Log;
 using ActorBroker.Messages;
 
 namespace ActorBroker.Client;
@@ -25,14 +23,4 @@ public sealed record GroupMember(
     string MemberId, string InstanceId, string ClientId, string ClientHost, ImmutableArray<string> Topics, ImmutableArray<TopicPartition> Partitions)
 {
     public override string ToString() => $"{(InstanceId.Length > 0 ? InstanceId : MemberId)} at {ClientHost}: {string.Join(", ", Partitions)}";
-}
-
-/// <summary>How far a group has come in a partition.</summary>
-/// <param name="Offset">Of the next record to read.</param>
-/// <param name="Epoch">Leadership of the last record read; <see cref="LeaderEpoch.None"/> when unknown.</param>
-/// <param name="Metadata">What the consumer wanted to be kept with it.</param>
-public sealed record CommittedOffset(Offset Offset, LeaderEpoch Epoch, string Metadata)
-{
-    /// <summary>The same position in a copy of the partition, whose offsets are others. What this library has noted about offsets is left out.</summary>
-    public static CommittedOffset InCopy(Offset offset, string metadata) => new(offset, LeaderEpoch.None, ProgressNote.IsOne(metadata) ? "" : metadata);
 }

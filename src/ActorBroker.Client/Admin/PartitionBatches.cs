@@ -1,4 +1,3 @@
-using ActorBroker.Client.Consuming;
 using ActorBroker.Client.Wire;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;

@@ -1,4 +1,3 @@
-using ActorBroker.Client.Sessions;
 using ActorBroker.Client.Wire;
 using ActorBroker.Messages;
 using Akka.Actor;

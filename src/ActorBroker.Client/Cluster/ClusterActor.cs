@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
-using ActorBroker.Client.Sessions;
+using ActorBroker.Client.Wire;
 using Akka.Actor;
 using Akka.Event;
 
@@ -178,7 +178,7 @@ internal sealed class ClusterActor : ReceiveActor, IWithTimers
     private void OnWaiterTick(WaiterTick tick) => Complete(
         waiter => waiter.Id == tick.Id,
         waiter => waiter.Fail(new BrokerUnavailableException(_trouble
-            ?? $"No node described the cluster within {_cluster.Settings.RequestTimeout}; known are {string.Join(", ", _cluster.Contacts.InOrder(_cluster.View))}.")));
+            ?? $"No node described the cluster within {_cluster.Settings.RequestTimeout}; known are {string.Join(", ", _cluster.Contacts.InOrder(_cluster.View.Nodes.Values))}.")));
 
     private void OnAbandon(Abandon abandon)
     {

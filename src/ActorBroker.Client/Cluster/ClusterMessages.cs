@@ -1,4 +1,4 @@
-using ActorBroker.Client.Sessions;
+using ActorBroker.Client.Wire;
 using Akka.Actor;
 
 namespace ActorBroker.Client.Cluster;

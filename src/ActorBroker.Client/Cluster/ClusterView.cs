@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using ActorBroker.Client.Sessions;
+using ActorBroker.Client.Wire;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using ActorBroker.Client.Sessions;
 using ActorBroker.Client.Wire;
 using Akka.Actor;
 using Akka.Event;
@@ -107,7 +106,7 @@ internal sealed class RequestActor : ReceiveActor, IWithTimers
     {
         if (_inRound >= _round.Length)
         {
-            _round = _cluster.Contacts.InOrder(_cluster.View, _group);
+            _round = _cluster.Contacts.InOrder(_cluster.View.Nodes.Values, _group);
             (_inRound, _isRoundSilent) = (0, true);
         }
 

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Client.Cluster;
-using ActorBroker.Client.Sessions;
+using ActorBroker.Client.Wire;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using Akka.Actor;

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using ActorBroker.Client.Retrying;
+using ActorBroker.Client.Wire;
 using ActorBroker.Log;
 
 namespace ActorBroker.Client.Consuming;

@@ -1,4 +1,5 @@
 using ActorBroker.Client.Consuming;
+using ActorBroker.Client.Groups;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using Akka.Actor;

@@ -1,4 +1,4 @@
-using ActorBroker.Client.Sessions;
+using ActorBroker.Client.Wire;
 using ActorBroker.Messages;
 using Akka.Actor;
 using Akka.Event;

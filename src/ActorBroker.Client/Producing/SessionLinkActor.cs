@@ -1,4 +1,3 @@
-using ActorBroker.Client.Sessions;
 using ActorBroker.Client.Wire;
 using Akka.Actor;
 

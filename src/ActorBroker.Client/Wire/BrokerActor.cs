@@ -1,5 +1,3 @@
-using ActorBroker.Client.Cluster;
-using ActorBroker.Client.Sessions;
 using Akka.Actor;
 
 namespace ActorBroker.Client.Wire;

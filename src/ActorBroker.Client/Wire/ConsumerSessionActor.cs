@@ -1,4 +1,3 @@
-using ActorBroker.Client.Sessions;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Log;

@@ -83,7 +83,7 @@ internal static class Refusal
     public static string? OfTopic(SessionError error, string rights) => error switch
     {
         SessionError.NotAllowed => $"this client needs {rights}",
-        SessionError.InvalidTopicName => "a topic name has 1 to 249 letters, digits, '.', '_' or '-', and internal topics are not for clients",
+        SessionError.InvalidTopicName => TopicNameRule.Refusal,
         _ => null,
     };
 

@@ -3,8 +3,7 @@ namespace ActorBroker.Topics;
 /// <summary>What a topic may be called. A name becomes part of a folder's name, so this is also what keeps files in their place.</summary>
 public static class TopicNames
 {
-    /// <summary>Kafka's limit: with a partition number it still fits a file name of 255 bytes.</summary>
-    public const int LengthMax = 249;
+    public const int LengthMax = TopicNameRule.LengthMax;
 
     public const string ConsumerOffsets = "__consumer_offsets";
 
@@ -18,33 +17,7 @@ public static class TopicNames
     public const string ClusterEvents = Messages.CausalEvent.Topic;
 
     /// <summary>What is wrong with the name; null when nothing is.</summary>
-    public static string? Validate(string? name)
-    {
-        if (string.IsNullOrEmpty(name))
-        {
-            return "a topic needs a name";
-        }
-
-        if (name.Length > LengthMax)
-        {
-            return $"a topic name has at most {LengthMax} characters, this one has {name.Length}";
-        }
-
-        if (name is "." or "..")
-        {
-            return "a topic cannot be called . or ..";
-        }
-
-        foreach (var c in name)
-        {
-            if (!char.IsAsciiLetterOrDigit(c) && c is not ('.' or '_' or '-'))
-            {
-                return "a topic name has only ASCII letters, digits, '.', '_' and '-'";
-            }
-        }
-
-        return null;
-    }
+    public static string? Validate(string? name) => TopicNameRule.ProblemWith(name);
 
     /// <summary>For a message about what somebody has sent, which may be anything.</summary>
     internal static string Shorten(string? text) => Words.Cut(text ?? "", LengthMax);

@@ -1,6 +1,6 @@
 using ActorBroker.Client.Cluster;
-using ActorBroker.Client.Sessions;
 using ActorBroker.Client.Tests.Support;
+using ActorBroker.Client.Wire;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 

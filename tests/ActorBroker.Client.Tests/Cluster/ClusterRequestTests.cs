@@ -1,5 +1,5 @@
-using ActorBroker.Client.Sessions;
 using ActorBroker.Client.Tests.Support;
+using ActorBroker.Client.Wire;
 
 namespace ActorBroker.Client.Tests.Cluster;
 
@@ -29,7 +29,7 @@ public sealed class ClusterRequestTests
         await SimulatedWorld.Outcome(Nodes(world));
 
         Assert.Equal(TimeSpan.Zero, world.Got[0].At);
-        Assert.Equal([SimulatedWorld.Here, SimulatedWorld.Gone], world.Cluster.Contacts.InOrder(world.Cluster.View).ToArray());
+        Assert.Equal([SimulatedWorld.Here, SimulatedWorld.Gone], world.Cluster.Contacts.InOrder(world.Cluster.View.Nodes.Values).ToArray());
     }
 
     [Fact]
@@ -212,8 +212,8 @@ public sealed class ClusterRequestTests
         Assert.Equal([0, 50], world.Got.Select(got => (int)got.At.TotalMilliseconds));
 
         world.Cluster.Contacts.Remember(SimulatedWorld.Gone);
-        Assert.Equal([SimulatedWorld.Here, SimulatedWorld.Gone], world.Cluster.Contacts.InOrder(world.Cluster.View, "g").ToArray());
-        Assert.Equal([SimulatedWorld.Gone, SimulatedWorld.Here], world.Cluster.Contacts.InOrder(world.Cluster.View, "other").ToArray());
+        Assert.Equal([SimulatedWorld.Here, SimulatedWorld.Gone], world.Cluster.Contacts.InOrder(world.Cluster.View.Nodes.Values, "g").ToArray());
+        Assert.Equal([SimulatedWorld.Gone, SimulatedWorld.Here], world.Cluster.Contacts.InOrder(world.Cluster.View.Nodes.Values, "other").ToArray());
     }
 
     private static int Asked(SimulatedWorld world) => world.Got.Count(got => got.Request is HeartbeatGroup);

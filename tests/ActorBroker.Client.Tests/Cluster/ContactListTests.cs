@@ -1,4 +1,4 @@
-using ActorBroker.Client.Cluster;
+using ActorBroker.Client.Wire;
 
 namespace ActorBroker.Client.Tests.Cluster;
 
@@ -10,10 +10,10 @@ public sealed class ContactListTests
     {
         var contacts = new ContactList(["a", "b", "c"]);
         contacts.Remember("b");
-        Assert.Equal("b a c", string.Join(' ', contacts.InOrder(ClusterView.Empty)));
+        Assert.Equal("b a c", string.Join(' ', contacts.InOrder([])));
         contacts.Doubt("b");
-        Assert.Equal("a c b", string.Join(' ', contacts.InOrder(ClusterView.Empty)));
+        Assert.Equal("a c b", string.Join(' ', contacts.InOrder([])));
         contacts.Remember("c");
-        Assert.Equal("c a b", string.Join(' ', contacts.InOrder(ClusterView.Empty)));
+        Assert.Equal("c a b", string.Join(' ', contacts.InOrder([])));
     }
 }

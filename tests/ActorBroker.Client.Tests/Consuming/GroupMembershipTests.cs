@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using ActorBroker.Client.Consuming;
 using ActorBroker.Client.Groups;
-using ActorBroker.Client.Sessions;
+using ActorBroker.Client.Wire;
 using ActorBroker.Messages;
 
 namespace ActorBroker.Client.Tests.Consuming;

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using ActorBroker.Client.Tests.Support;
+using ActorBroker.Client.Wire;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Log;
 using ActorBroker.Messages;
@@ -30,7 +31,7 @@ public sealed class LostConnectionTests
 
         var said = Heartbeats();
         network.Meddle = (request, response) => request is MetadataRequest ? null : response;    // breaks the connection of heartbeats, too
-        await Assert.ThrowsAnyAsync<BrokerException>(() => client.Cluster.AskAnyAsync<Sessions.ClusterDescribed>(new Sessions.DescribeCluster(["t"], false), TimeSpan.FromSeconds(1), default));
+        await Assert.ThrowsAnyAsync<BrokerException>(() => client.Cluster.AskAnyAsync<ClusterDescribed>(new DescribeCluster(["t"], false), TimeSpan.FromSeconds(1), default));
         network.Meddle = (_, response) => response;
         await Eventually.TrueAsync(() => Heartbeats() > said, within: TimeSpan.FromSeconds(4));    // the next one is due in forty
         Assert.Equal(["+2"], told);

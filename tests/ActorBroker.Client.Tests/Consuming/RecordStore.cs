@@ -1,6 +1,6 @@
 using System.Text;
-using ActorBroker.Client.Sessions;
 using ActorBroker.Client.Tests.Support;
+using ActorBroker.Client.Wire;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using Akka.Actor;

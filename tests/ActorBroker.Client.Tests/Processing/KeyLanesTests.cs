@@ -1,3 +1,4 @@
+using ActorBroker.Client.Groups;
 using ActorBroker.Client.Processing;
 using ActorBroker.Log;
 using ActorBroker.Messages;

@@ -1,5 +1,5 @@
-using ActorBroker.Client.Sessions;
 using ActorBroker.Client.Tests.Support;
+using ActorBroker.Client.Wire;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using Akka.Actor;

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using ActorBroker.Client.Sessions;
 using ActorBroker.Client.Wire;
 using ActorBroker.Log;
 using ActorBroker.Messages;

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using ActorBroker.Client.Sessions;
+using ActorBroker.Client.Wire;
 using Akka.Actor;
 using Akka.Configuration;
 

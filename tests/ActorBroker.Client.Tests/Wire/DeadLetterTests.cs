@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using ActorBroker.Client.Consuming;
-using ActorBroker.Client.Sessions;
 using ActorBroker.Client.Tests.Support;
 using ActorBroker.Client.Wire;
 using ActorBroker.Kafka.Messages;

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Client.Groups;
-using ActorBroker.Client.Sessions;
+using ActorBroker.Client.Wire;
 using ActorBroker.Messages;
 
 namespace ActorBroker.Client.Consuming;

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using ActorBroker.Log;
 
-namespace ActorBroker.Client.Processing;
+namespace ActorBroker.Client.Groups;
 
 /// <summary>A key that has records which are not done.</summary>
 /// <param name="First">Its records before this offset are done, and none from it on.</param>

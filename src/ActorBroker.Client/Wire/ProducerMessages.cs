@@ -1,7 +1,7 @@
 using ActorBroker.Log;
 using ActorBroker.Messages;
 
-namespace ActorBroker.Client.Sessions;
+namespace ActorBroker.Client.Wire;
 
 /// <summary>Request: open a producer's session on this node. Answered by <see cref="ProducerOpened"/>, whose sender is the session.</summary>
 /// <remarks>The session belongs to the sender: both watch each other, and one ends with the other.</remarks>

@@ -1,9 +1,10 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using ActorBroker.Client.Wire;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Messages;
 
-namespace ActorBroker.Client.Wire;
+namespace ActorBroker.Client;
 
 /// <summary>Puts single questions to the brokers of a cluster: finds who has to answer, and asks again what may pass. Without an actor system:
 /// an answer is there before one would be.</summary>

@@ -1,6 +1,4 @@
-using ActorBroker.Client.Sessions;
-
-namespace ActorBroker.Client.Cluster;
+namespace ActorBroker.Client.Wire;
 
 /// <summary>When a request is sent again. A request that has an effect each time it is carried out is sent again only when it is
 /// known not to have been.</summary>

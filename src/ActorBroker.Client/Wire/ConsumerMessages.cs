@@ -2,7 +2,7 @@ using ActorBroker.Kafka.Messages;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 
-namespace ActorBroker.Client.Sessions;
+namespace ActorBroker.Client.Wire;
 
 /// <summary>Request: open a consumer's session on this node. Answered by <see cref="ConsumerOpened"/>, whose sender is the session.</summary>
 /// <remarks>The session belongs to the sender: both watch each other, and one ends with the other.</remarks>

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 
-namespace ActorBroker.Client.Sessions;
+namespace ActorBroker.Client.Wire;
 
 /// <summary>What the client's engines say to a broker, and hear from it. <c>Wire</c> puts it into the Kafka protocol. Immutable.</summary>
 /// <remarks>Either side may end while one is on its way, and the other hears of that: no reason for a line in an application's log.</remarks>

@@ -1,7 +1,7 @@
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Log;
 
-namespace ActorBroker.Client.Consuming;
+namespace ActorBroker.Client.Wire;
 
 /// <summary>Tells which batches of one answer belong to aborted transactions, from the list that the broker sends with them (KIP-98).</summary>
 internal sealed class AbortedTransactions(IEnumerable<FetchResponse.AbortedTransaction> aborted)

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 
-namespace ActorBroker.Client.Sessions;
+namespace ActorBroker.Client.Wire;
 
 /// <summary>Request: become, or stay, a member of a group. Answered by <see cref="GroupJoined"/>, perhaps only when the others have rejoined.</summary>
 /// <param name="MemberId">"" for a new member.</param>

@@ -1,9 +1,8 @@
 using System.Collections.Immutable;
-using ActorBroker.Client.Wire;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 
-namespace ActorBroker.Client.Sessions;
+namespace ActorBroker.Client.Wire;
 
 /// <summary>Request: describe the cluster and topics. Any node. Answered by <see cref="ClusterDescribed"/>.</summary>
 /// <param name="Topics">Null: all topics.</param>

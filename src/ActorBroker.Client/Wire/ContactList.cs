@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 
-namespace ActorBroker.Client.Cluster;
+namespace ActorBroker.Client.Wire;
 
 /// <summary>In which order nodes are tried: the one that answered last, the others of the view, the contact points. For a group: first
 /// the one that coordinated it when it was last asked. Last comes one that may be cut off from the others, and knows nothing new.</summary>
@@ -17,9 +17,9 @@ internal sealed class ContactList(ImmutableArray<string> contactPoints)
 
     /// <summary>Addresses, each once; at least one.</summary>
     /// <param name="group">The group that the request is about; null: none.</param>
-    public ImmutableArray<string> InOrder(ClusterView view, string? group = null)
+    public ImmutableArray<string> InOrder(IEnumerable<ClusterNode> nodes, string? group = null)
     {
-        var all = view.Nodes.Values.OrderBy(node => node.Id.Value).Select(node => node.Address)
+        var all = nodes.OrderBy(node => node.Id.Value).Select(node => node.Address)
             .Concat(contactPoints).Distinct(StringComparer.Ordinal).ToList();
         if (_doubtful is { } doubtful && all.Remove(doubtful))
         {
