@@ -75,7 +75,7 @@ public sealed class FullDiskTests : IDisposable
 
         await Eventually.GetAsync(() => ProduceAsync(client, ledger, Bytes), error => error == ErrorCode.KafkaStorageError);
         await LogCheck.RunAsync(client, ledger, _patience.Token);
-        await IsSaidAsync("producers are refused until 2.5 MB are free");
+        await IsSaidAsync("producers are refused until 2.5 MiB are free");
 
         disk.MakeRoom();
         await Eventually.GetAsync(() => ProduceAsync(client, ledger, Bytes), error => error == ErrorCode.None);

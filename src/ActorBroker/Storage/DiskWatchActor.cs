@@ -68,8 +68,8 @@ internal sealed class DiskWatchActor : ReceiveActor, IWithTimers
         _events?.Add(new CausalEvent(EventKinds.Node, $"node {_events.Node} {what}", cause) { Nodes = [_events.Node.Value] });
 
     private static string Size(long bytes) => bytes >= ByteSizes.GiB
-        ? string.Create(CultureInfo.InvariantCulture, $"{(double)bytes / ByteSizes.GiB:0.#} GB")
-        : string.Create(CultureInfo.InvariantCulture, $"{(double)bytes / ByteSizes.MiB:0.#} MB");
+        ? string.Create(CultureInfo.InvariantCulture, $"{(double)bytes / ByteSizes.GiB:0.#} GiB")
+        : string.Create(CultureInfo.InvariantCulture, $"{(double)bytes / ByteSizes.MiB:0.#} MiB");
 
     private sealed record CheckTick;
 }

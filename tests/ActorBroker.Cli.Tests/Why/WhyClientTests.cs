@@ -90,7 +90,7 @@ public sealed class WhyClientTests(WhyNode fixture) : IClassFixture<WhyNode>
         await Eventually.TrueAsync(() => Node.Health().Disk is not null);
         fixture.Files.Room = (100L << 30, 50L << 30);
 
-        await Node.ExpectAsync("node 1", "node 1 refuses producers: its disk has 1 MB left, and 1 GB is the least", "node 1 serves producers again: its disk has 50 GB left");
+        await Node.ExpectAsync("node 1", "node 1 refuses producers: its disk has 1 MiB left, and 1 GiB is the least", "node 1 serves producers again: its disk has 50 GiB left");
     }
 
     [Fact]

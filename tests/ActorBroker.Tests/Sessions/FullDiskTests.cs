@@ -27,7 +27,7 @@ public sealed class FullDiskTests
 
         var refused = await client.ProduceBatchAsync("t", 0, KafkaRequests.Batch("refused"));
         Assert.Equal((ErrorCode.KafkaStorageError, -1), ((ErrorCode)refused.ErrorCode, refused.BaseOffset));
-        Assert.Equal("t-0: the node's disk has less than 953.7 MB left, and takes no more records until 1.2 GB are free", refused.ErrorMessage);
+        Assert.Equal("t-0: the node's disk has less than 953.7 MiB left, and takes no more records until 1.2 GiB are free", refused.ErrorMessage);
         Assert.Equal(["before"], await client.ConsumeAsync("t", 0));
         await client.CreateTopicAsync("small");
         Assert.Equal(0, (await client.AskAsync<DeleteRecordsResponse>(
