@@ -143,7 +143,8 @@ internal sealed class StreamTable(
 
         if (link.Pause == TimeSpan.Zero)   // what follows are attempts to come back
         {
-            _logging.Warning("Consumer's session with node {0} at {1} is over: {2}{3}", closed.Node, cluster.AddressOf(closed.Node), closed.Error == SessionError.None ? "" : $"{closed.Error}, ", closed.Reason);
+            var place = cluster.AddressOf(closed.Node) is { } address ? $" at {address}" : "";    // the view may have dropped it already
+            _logging.Warning("Consumer's session with node {0}{1} is over: {2}{3}", closed.Node, place, closed.Error == SessionError.None ? "" : $"{closed.Error}, ", closed.Reason);
         }
 
         foreach (var partition in all.Where(partition => partition.Stream != 0 && partition.Node == closed.Node).ToArray())
