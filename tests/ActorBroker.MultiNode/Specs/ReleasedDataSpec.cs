@@ -2,6 +2,7 @@ using System.IO.Compression;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using ActorBroker.Client;
+using ActorBroker.Client.Connectors;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.MultiNode.Conducting;
@@ -14,10 +15,13 @@ namespace ActorBroker.MultiNode.Specs;
 public sealed class ReleasedDataSpec
 {
     private const string Prefix = "release-";
+    private const string Candidate = $"{Prefix}1.0.0-rc.1.zip";
+    private const string Reminders = "reminders";
     private const int Partitions = 2;
     private const int Orders = 40;
     private static readonly TopicPartition Payments = new("payments", 0);
     private static readonly QuotaEntity Reports = new("client-id", "reports");
+    private static readonly AccessRule Rule = new(ResourceKind.Topic, "orders", false, "User:shop", "*", AccessOperation.Write, true);
 
     public static TheoryData<string> Releases => [.. typeof(ReleasedDataSpec).Assembly.GetManifestResourceNames().Where(name => name.StartsWith(Prefix, StringComparison.Ordinal))];
 
@@ -32,6 +36,7 @@ public sealed class ReleasedDataSpec
             using var folder = new GuardedFolder();
             var data = Path.Combine(folder.Path, "data");
             await WithNodeAsync(data, WriteAsync);
+            await WithNodeAsync(data, WriteNewerAsync);
             var zip = Path.Combine(Path.GetDirectoryName(ThisFile())!, "..", "Data", name);
             File.Delete(zip);
             ZipFile.CreateFromDirectory(data, zip, CompressionLevel.SmallestSize, includeBaseDirectory: false);
@@ -50,6 +55,10 @@ public sealed class ReleasedDataSpec
         await ZipFile.ExtractToDirectoryAsync(typeof(ReleasedDataSpec).Assembly.GetManifestResourceStream(release)!, data);
         await WithNodeAsync(data, VerifyAsync);
         await WithNodeAsync(data, VerifyAsync);    // as this version has stored it
+        if (release != Candidate)
+        {
+            await WithNodeAsync(data, VerifyNewerAsync);
+        }
     }
 
     private static async Task WithNodeAsync(string data, Func<BrokerClient, BrokerAdmin, Task> work)
@@ -84,7 +93,8 @@ public sealed class ReleasedDataSpec
 
     private static async Task VerifyAsync(BrokerClient client, BrokerAdmin admin)
     {
-        Assert.Equal(["orders", "payments", "state"], (await admin.ListTopicsAsync()).Select(topic => topic.Name).Order(StringComparer.Ordinal));
+        var topics = (await admin.ListTopicsAsync()).Select(topic => topic.Name).Where(name => name != Reminders && !name.StartsWith("__connect.", StringComparison.Ordinal));
+        Assert.Equal(["orders", "payments", "state"], topics.Order(StringComparer.Ordinal));
         Assert.Equal("-1", (await admin.DescribeConfigsAsync("orders")).Single(config => config.Name == "retention.ms").Value);
         Assert.Equal(1e6, Assert.Single(await admin.ListQuotasAsync()).Limits["consumer_byte_rate"]);
         Assert.Equal([8, 12], (await admin.GroupOffsetsAsync("billing")).OrderBy(each => each.Key.Partition).Select(each => each.Value.Offset.Value));
@@ -98,6 +108,29 @@ public sealed class ReleasedDataSpec
         Assert.All(before, record => Assert.Equal("paid", record.Value));
         await PayAsync(client, "paid", isCommitted: true);
         Assert.Equal(before.Count + 1, (await ReadAsync(client, [Payments])).Count);
+    }
+
+    /// <summary>What the release candidate could not store. The record still waits when the node stops.</summary>
+    private static async Task WriteNewerAsync(BrokerClient client, BrokerAdmin admin)
+    {
+        await admin.SetPasswordAsync("shop", "pencil");
+        await admin.AddAccessAsync([Rule]);
+        await new ConnectorCatalog(client).PutAsync(new ConnectorDescription("archive", "lake", new Dictionary<string, string> { ["topics"] = "orders" }));
+        await admin.CreateTopicAsync(new NewTopic(Reminders, Configs: new Dictionary<string, string> { ["retention.ms"] = "-1" }));
+        await using var producer = client.CreateProducer<string, string>();
+        await producer.SendAsync(new ProducerRecord<string, string>(Reminders, "alice", "pay").DeliverAfter(TimeSpan.FromSeconds(20)));
+        Assert.Empty(await ReadAsync(client, [new(Reminders, 0)]));
+    }
+
+    private static async Task VerifyNewerAsync(BrokerClient client, BrokerAdmin admin)
+    {
+        Assert.Equal("shop", Assert.Single(await admin.ListUsersAsync()).Key);
+        Assert.Equal(Rule, Assert.Single(await admin.ListAccessAsync()));
+        Assert.Equal("orders", (await new ConnectorCatalog(client).ListAsync())["archive"].Settings["topics"]);
+        using var patience = new CancellationTokenSource(Cluster.Patience);
+        await using var consumer = client.CreateConsumer(new ConsumerOptions<string, string>());
+        consumer.Assign([new TopicPartitionStart(new TopicPartition(Reminders, 0), Start.Earliest)]);
+        Assert.Equal("pay", (await consumer.FirstAsync(patience.Token)).Value);
     }
 
     private static async Task PayAsync(BrokerClient client, string value, bool isCommitted)
