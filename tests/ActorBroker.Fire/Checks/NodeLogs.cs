@@ -34,6 +34,8 @@ internal static partial class NodeLogs
         | No\ leader\ yet\ for\ .*\ need\ a\ replica\ on\ a\ node\ that\ is\ not\ there
         | No\ space\ left\ on\ device | disk-watch | the\ disk\ is\ full\ or\ has\ failed
         | refused:\ .*tall(y|ies)-.*\ (InvalidProducerEpoch|ProducerFenced)(\ \(and\ .*)?$    # the topology, whose transactions have 10 s, after a longer outage
+        | refused:\ (lines|__connect)[^\ ]*\ InvalidProducerEpoch | This\ producer\ can\ write\ no\ more    # a connector's, also when its coordinator had a wrong time of day
+        | its\ TLS\ handshake\ took\ longer    # cut off, or frozen, in the middle of it
         | Consumer's\ session\ with\ node\ .*\ is\ over:\ (the\ connection\ ended|a\ fetch\ was\ not\ answered|[0-9.:]+\ )    # connectors are clients, and lose nodes as all do,
         | WARN\ +(client|connect)\ .*(within\ [0-9:]+|for\ [0-9]+\ s\ now|[Ff]enced|NotAvailable)    # wait in vain while most are away, and are replaced meanwhile
         | :\ stopped\ after\ a\ failure,    # which the line before it names
