@@ -25,6 +25,9 @@ internal sealed class PeerLane
     private static readonly TimeSpan SilentMax = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ConnectWithin = TimeSpan.FromSeconds(2);
 
+    /// <summary>With more round trips, and signatures to make and check: on a busy machine each attempt would be given up, and begun again.</summary>
+    private static readonly TimeSpan ConnectWithTlsWithin = TimeSpan.FromSeconds(5);
+
     private readonly PeerIdentity _self;
     private readonly int _node;
     private readonly IActorRef _link;
@@ -288,7 +291,7 @@ internal sealed class PeerLane
 
     private async Task<Opened> OpenAsync(byte[] ticket, PeerPlace place)
     {
-        using var end = new CancellationTokenSource(ConnectWithin, _clock);
+        using var end = new CancellationTokenSource(place.IsTls ? ConnectWithTlsWithin : ConnectWithin, _clock);
         var connection = await _self.Network.ConnectAsync(place, end.Token).ConfigureAwait(false);
         try
         {
