@@ -110,10 +110,12 @@ internal sealed class Cluster : IAsyncDisposable
         Links.Set(this[id].Role, this[other].Role, direction, fault);
 
     /// <summary>Lets faults happen to nodes that speak TLS with each other. On Linux.</summary>
-    public void ExpectEncryptedLinks() => Links.OpenerOf = socket =>
+    public void ExpectEncryptedLinks() => Links.OpenerOf = (dialled, socket) =>
     {
         var roles = Nodes.Where(node => node.Process.IsRunning).ToDictionary(node => node.Process.ProcessId, node => node.Role);
-        return SocketOwner.Among(roles.Keys, socket) is { } id ? roles[id] : null;
+
+        // A node that is dead is dialled dozens of times a second, and looking each time would take a core.
+        return roles.ContainsValue(dialled) && SocketOwner.Among(roles.Keys, socket) is { } id ? roles[id] : null;
     };
 
     /// <summary>Nothing gets through between each of these nodes and each of the others.</summary>

@@ -19,8 +19,8 @@ internal sealed class LinkProxy : IDisposable
     private readonly ConcurrentBag<TcpListener> _listeners = [];
     private readonly CancellationTokenSource _end = new();
 
-    /// <summary>Names the node that has opened a connection, where its first bytes do not; null: they do.</summary>
-    public Func<Socket, string?>? OpenerOf { get; set; }
+    /// <summary>Names the node that has opened a connection to the one that is given, where its first bytes do not; null: they do.</summary>
+    public Func<string, Socket, string?>? OpenerOf { get; set; }
 
     /// <summary>Begins to listen for a node.</summary>
     /// <param name="port">Where the node itself listens, or will.</param>
@@ -96,7 +96,7 @@ internal sealed class LinkProxy : IDisposable
                 count += read;
             }
             while (read > 0 && OpenerOf is null && !originOf(head.AsSpan(0, count), out origin));
-            origin ??= OpenerOf?.Invoke(opener);
+            origin ??= OpenerOf?.Invoke(node, opener);
         }
         catch (Exception gone) when (gone is OperationCanceledException or SocketException)
         {
