@@ -84,9 +84,8 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
         {
             var path = folder.FolderOf(part.topic, part.number);
             var torn = await PartitionInventory.TakeAsync(path, part.partition, isThorough: false, Tell, end);
-            if (torn == 0) return;
             PartitionInventory.Cut(path, part.partition);
-            Tell($"{part.topic.Name}-{part.number}: cut off {Words.Size(torn)} that an interrupted backup had half written");
+            if (torn > 0) Tell($"{part.topic.Name}-{part.number}: cut off {Words.Size(torn)} that an interrupted backup had half written");
         }, cancellationToken);
     }
 

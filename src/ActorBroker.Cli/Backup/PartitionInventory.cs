@@ -40,7 +40,7 @@ internal static class PartitionInventory
         return torn;
     }
 
-    /// <summary>Cuts off what is behind the last whole batch.</summary>
+    /// <summary>Cuts off what is behind the last whole batch, and deletes files that have none, empty ones too.</summary>
     public static void Cut(string folder, BackedUpPartition partition)
     {
         foreach (var from in Starts(folder).ToArray())
@@ -49,11 +49,12 @@ internal static class PartitionInventory
             if (partition.Files.Find(file => file.From == from) is not { } file)
             {
                 File.Delete(path);
-                continue;
             }
-
-            using var handle = File.OpenHandle(path, access: FileAccess.Write);
-            if (RandomAccess.GetLength(handle) > file.Bytes) RandomAccess.SetLength(handle, file.Bytes);
+            else if (new FileInfo(path).Length > file.Bytes)
+            {
+                using var handle = File.OpenHandle(path, access: FileAccess.Write);
+                RandomAccess.SetLength(handle, file.Bytes);
+            }
         }
     }
 

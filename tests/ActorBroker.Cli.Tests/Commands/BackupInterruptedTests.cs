@@ -45,6 +45,23 @@ public sealed class BackupInterruptedTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_file_that_was_made_and_never_written_to_does_not_stop_the_next_backup()
+    {
+        using (var first = _bed.Source.Faults.Drop(ApiKey.Fetch, topic: "large"))
+        {
+            await InterruptAsync(first, "backup", _bed.Folder, "--bootstrap", _bed.Source.Bootstrap);
+        }
+
+        _bed.Source.Faults.CutConnections();
+        await File.WriteAllBytesAsync(Path.Combine(Directory.CreateDirectory(PartitionFolder).FullName, "00000000000000000000.log"), []);
+
+        (await _bed.BackUpAsync()).Ok();
+
+        (await _bed.RestoreAsync()).Ok();
+        await _bed.AssertSameAsync("large");
+    }
+
+    [Fact]
     public async Task After_a_kill_in_the_middle_the_next_restore_writes_no_record_twice_and_leaves_none_out()
     {
         (await _bed.BackUpAsync()).Ok();
@@ -139,14 +156,9 @@ public sealed class BackupInterruptedTests : IAsyncLifetime
         return error.ToString();
     }
 
-    private string[] Files
-    {
-        get
-        {
-            var folder = Path.Combine(_bed.Folder, "topics", "large@1", "0");
-            return Directory.Exists(folder) ? Directory.GetFiles(folder) : [];
-        }
-    }
+    private string PartitionFolder => Path.Combine(_bed.Folder, "topics", "large@1", "0");
+
+    private string[] Files => Directory.Exists(PartitionFolder) ? Directory.GetFiles(PartitionFolder) : [];
 
     private long BytesWritten => Files.Sum(file => new FileInfo(file).Length);
 }
