@@ -57,7 +57,8 @@ internal sealed class DeliveryRules
             return $"has {DeliveryHeaders.Cancel} and no key: records are cancelled by their key";
         }
 
-        var asked = new Hold(Destination.Partition, atMs, Math.Max(afterMs, _settings.DelayMs), wishes.Cancels);
+        var delayMs = wishes.After.IsNull && _settings.DelayMs == 0 ? Hold.NoDelay : Math.Max(afterMs, _settings.DelayMs);
+        var asked = new Hold(Destination.Partition, atMs, delayMs, wishes.Cancels);
         if (wishes is { Cancels: true, HasTime: false })
         {
             hold = asked with { Destination = Destination.Nowhere };
@@ -109,7 +110,7 @@ internal sealed class DeliveryRules
         if (wishes.GivesUp || attempt >= _retryDelaysMs.Length)
         {
             MakeDeadLetter(wishes, attempt + 1);
-            hold = new Hold(Destination.DeadLetters, 0, 0, asked.Cancels);
+            hold = new Hold(Destination.DeadLetters, 0, Hold.NoDelay, asked.Cancels);
         }
         else
         {
