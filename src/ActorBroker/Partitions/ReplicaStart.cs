@@ -41,6 +41,12 @@ internal sealed record ReplicaStart(HardState? State, int Incarnation)
                 : Lost;
         }
 
+        if (assign.Move is { IsWithdrawal: true } && !assign.Replicas.Contains(self))
+        {
+            // The move that was to bring it was taken back before this node heard of it: it has had nothing, and gets nothing.
+            return new(null, 0);
+        }
+
         if (assign.IsFirstEpoch)
         {
             // Nobody has led this partition before that one does, in the epoch that everybody knows.
