@@ -14,15 +14,9 @@ namespace ActorBroker.Node;
 /// <param name="name">Of the actor system, and so of the client.</param>
 internal sealed class OwnClient(Config config, string bootstrap, string name) : IAsyncDisposable
 {
-    private const string Small = """
-        akka {
-          stdout-logger-class = "ActorBroker.Observability.NodeLogLines, ActorBroker"
-          log-dead-letters = off
-          log-dead-letters-during-shutdown = off
-          scheduler.tick-duration = 25ms
-          actor.internal-dispatcher.executor = default-executor
-          coordinated-shutdown { run-by-actor-system-terminate = off, terminate-actor-system = off, run-by-clr-shutdown-hook = off }
-        }
+    private const string Small = $$"""
+        {{SmallSystem.Settings}}
+        akka { stdout-logger-class = "ActorBroker.Observability.NodeLogLines, ActorBroker", scheduler.tick-duration = 25ms }
         """;
 
     private readonly Lock _lock = new();

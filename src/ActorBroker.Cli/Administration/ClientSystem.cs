@@ -9,23 +9,13 @@ namespace ActorBroker.Cli.Administration;
 /// <summary>The actor system of <see cref="BrokerClient"/>, for the commands that move records.</summary>
 internal static class ClientSystem
 {
-    /// <summary>Nobody reads a log, and a short call does not pay for a long start and end.</summary>
-    private const string Settings = """
-        akka {
-          loglevel = OFF
-          stdout-loglevel = OFF
-          log-dead-letters = off
-          actor.internal-dispatcher.executor = default-executor
-          coordinated-shutdown { run-by-actor-system-terminate = off, terminate-actor-system = off, run-by-clr-shutdown-hook = off }
-        }
-        """;
-
-    /// <summary>Begins it beside what the caller does.</summary>
+    /// <summary>Begins it beside what the caller does. Nobody reads its log.</summary>
     public static async Task<BrokerClient> StartAsync(AdminOptions options)
     {
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         var config = ConfigurationFactory.ParseString($$"""
-            {{Settings}}
+            {{SmallSystem.Settings}}
+            akka { loglevel = OFF, stdout-loglevel = OFF }
             {{ClientSettings.Path}} {
               contact-points = [{{string.Join(", ", options.ContactPoints.Select(address => $"\"{address}\""))}}]
               request-timeout = {{options.RequestTimeout.TotalSeconds}}s

@@ -17,15 +17,9 @@ internal sealed class AkkaTlsTransport : Transport
     /// <summary>As Akka.Remote's own defaults name it.</summary>
     private const string TcpTransport = "Akka.Remote.Transport.DotNetty.TcpTransport, Akka.Remote";
 
-    private const string Small = """
-        akka {
-          loggers = []
-          stdout-loglevel = OFF
-          log-dead-letters = off
-          scheduler.tick-duration = 500ms
-          actor.internal-dispatcher.executor = default-executor
-          coordinated-shutdown { run-by-actor-system-terminate = off, terminate-actor-system = off, run-by-clr-shutdown-hook = off }
-        }
+    private const string Small = $$"""
+        {{SmallSystem.Settings}}
+        akka { loggers = [], stdout-loglevel = OFF, scheduler.tick-duration = 500ms }
         """;
 
     private readonly ActorSystem _standIn;
