@@ -48,8 +48,7 @@ internal sealed class TlsConnection(Socket socket, Func<SslStream, CancellationT
     {
         try
         {
-            await handshake(_stream, cancel).ConfigureAwait(false);
-            _isOpen = true;
+            await ShakeHandsAsync(cancel).ConfigureAwait(false);
         }
         catch (Exception cause) when (IsLoss(cause))
         {
@@ -76,8 +75,7 @@ internal sealed class TlsConnection(Socket socket, Func<SslStream, CancellationT
                     return;
                 }
 
-                await handshake(_stream, end.Token).ConfigureAwait(false);
-                _isOpen = true;
+                await ShakeHandsAsync(end.Token).ConfigureAwait(false);
             }
 
             await _stream.ReadAsync(Memory<byte>.Empty).ConfigureAwait(false);    // a connection that is quiet has no buffer
@@ -142,6 +140,12 @@ internal sealed class TlsConnection(Socket socket, Func<SslStream, CancellationT
     /// <summary>Whoever waits notices, and gives the buffer back; a buffer that somebody may still fill is left to the garbage collector.</summary>
     public void Dispose() => _stream.Dispose();
 
+    private async Task ShakeHandsAsync(CancellationToken cancel)
+    {
+        await handshake(_stream, cancel).ConfigureAwait(false);
+        _isOpen = true;
+    }
+
     private async ValueTask WriteAsync(ReadOnlyMemory<byte> bytes)
     {
         await _stream.WriteAsync(bytes).ConfigureAwait(false);
@@ -161,6 +165,7 @@ internal sealed class TlsConnection(Socket socket, Func<SslStream, CancellationT
         _ when _isOpen => cause.InnerException is SocketException lost ? lost.SocketErrorCode.ToString() : cause.Message,
         OperationCanceledException => $"its TLS handshake took longer than {HandshakeMax.TotalSeconds} s",
         AuthenticationException => $"no TLS connection came about: {cause.InnerException?.Message ?? cause.Message}",
-        _ => $"it ended before there was a TLS connection, or does not speak TLS (security.protocol=SSL): {cause.Message}",
+        _ when _first[0] == Handshake => $"it ended before there was a TLS connection: {cause.Message}",
+        _ => $"it ended before there was a TLS connection, or does not speak TLS: {cause.Message}",
     };
 }
