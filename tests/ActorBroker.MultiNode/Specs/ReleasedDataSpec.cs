@@ -53,8 +53,9 @@ public sealed class ReleasedDataSpec
         using var folder = new GuardedFolder();
         var data = Path.Combine(folder.Path, "data");
         await ZipFile.ExtractToDirectoryAsync(typeof(ReleasedDataSpec).Assembly.GetManifestResourceStream(release)!, data);
-        await WithNodeAsync(data, VerifyAsync);
-        await WithNodeAsync(data, VerifyAsync);    // as this version has stored it
+        string[] topics = release == Candidate ? ["orders", "payments", "state"] : ["__connect.main.descriptions", "orders", "payments", Reminders, "state"];
+        await WithNodeAsync(data, (client, admin) => VerifyAsync(client, admin, topics));
+        await WithNodeAsync(data, (client, admin) => VerifyAsync(client, admin, topics));    // as this version has stored it
         if (release != Candidate)
         {
             await WithNodeAsync(data, VerifyNewerAsync);
@@ -91,10 +92,9 @@ public sealed class ReleasedDataSpec
         await PayAsync(client, "refused", isCommitted: false);
     }
 
-    private static async Task VerifyAsync(BrokerClient client, BrokerAdmin admin)
+    private static async Task VerifyAsync(BrokerClient client, BrokerAdmin admin, string[] topics)
     {
-        var topics = (await admin.ListTopicsAsync()).Select(topic => topic.Name).Where(name => name != Reminders && !name.StartsWith("__connect.", StringComparison.Ordinal));
-        Assert.Equal(["orders", "payments", "state"], topics.Order(StringComparer.Ordinal));
+        Assert.Equal(topics, (await admin.ListTopicsAsync()).Select(topic => topic.Name).Order(StringComparer.Ordinal));
         Assert.Equal("-1", (await admin.DescribeConfigsAsync("orders")).Single(config => config.Name == "retention.ms").Value);
         Assert.Equal(1e6, Assert.Single(await admin.ListQuotasAsync()).Limits["consumer_byte_rate"]);
         Assert.Equal([8, 12], (await admin.GroupOffsetsAsync("billing")).OrderBy(each => each.Key.Partition).Select(each => each.Value.Offset.Value));
