@@ -47,14 +47,35 @@ internal sealed class FireRun(NodeCluster cluster, SmallDisk? disk, FirePlan pla
         await enough.CancelAsync();
         await EndAsync(working);
         end.ThrowIfCancellationRequested();
-        foreach (var load in loads)
+        await AllAsync(
+        [
+            .. loads.Select(load => (Func<Task>)(async () => output.WriteLine(await load.VerifyAsync(end)))),
+            () => Task.Run(() => NodeUse.Compare(first, MeasureNodes(), output), end),
+            () => Task.WhenAll(cluster.Nodes.Select(node => cluster.StopAsync(node.Id))),
+            () => Task.Run(() => NodeLogs.Check(cluster.Nodes.Select(node => node.Folder), output), end),
+        ]);
+    }
+
+    /// <summary>One after the other, also when one fails: a run is too long to learn one thing from each.</summary>
+    private static async Task AllAsync(Func<Task>[] checks)
+    {
+        List<Exception> broken = [];
+        foreach (var check in checks)
         {
-            output.WriteLine(await load.VerifyAsync(end));
+            try
+            {
+                await check();
+            }
+            catch (Exception failure) when (failure is not OperationCanceledException)
+            {
+                broken.Add(failure);
+            }
         }
 
-        NodeUse.Compare(first, MeasureNodes(), output);
-        await Task.WhenAll(cluster.Nodes.Select(node => cluster.StopAsync(node.Id)));
-        NodeLogs.Check(cluster.Nodes.Select(node => node.Folder), output);
+        if (broken.Count > 0)
+        {
+            throw new AggregateException(broken);
+        }
     }
 
     /// <param name="files">Of connectors.</param>

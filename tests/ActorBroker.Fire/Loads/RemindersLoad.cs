@@ -38,6 +38,7 @@ internal sealed class RemindersLoad(BrokerClient client, int seed) : IFireLoad
     {
         var found = new List<int>();
         await TopicReader.ReadAsync(client, Topic, Partitions, (_, _, value) => found.Add(BinaryPrimitives.ReadInt32BigEndian(value)), end);
+        Assert.Empty(Enumerable.Range(0, _written).Except(found));
         Assert.Equal(Enumerable.Range(0, _written), found.Order());
         return string.Create(CultureInfo.InvariantCulture, $"{Topic}: {_written:N0} records that had to wait, each there once");
     }
