@@ -49,20 +49,21 @@ internal sealed class NodeSecurity
     /// <summary>The node's actor system. Where it speaks TLS, it does so with the node's certificate, and with others that the same authority knows.</summary>
     public ActorSystem CreateSystem(Config config)
     {
-        var setup = ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(config));
+        // Given a setup, Akka reads the program's App.config in any case, and loads a reader of XML for that.
         var tcp = config.GetConfig("akka.remote.dot-netty.tcp");
-        if (Certificates is { } certificates && tcp.GetBoolean("enable-ssl") && tcp.GetString("ssl.certificate.path", "").Length == 0)
-        {
-            setup = setup.And(DotNettySslSetup.FromSource(
-                TlsCertificateSource.FromCallback(() => certificates.Certificate),
-                suppressValidation: false,
-                requireMutualAuthentication: true,
-                validateCertificateHostname: false,
-                (certificate, _, _, _, _) => certificate is not null && certificates.IsOfNode(certificate)));
-        }
-
-        return _system = ActorSystem.Create(NodeConfig.SystemName, setup);
+        return _system = Certificates is { } certificates && tcp.GetBoolean("enable-ssl") && tcp.GetString("ssl.certificate.path", "").Length == 0
+            ? ActorSystem.Create(NodeConfig.SystemName, WithTls(config, certificates))
+            : ActorSystem.Create(NodeConfig.SystemName, config);
     }
+
+    private static ActorSystemSetup WithTls(Config config, NodeCertificates certificates) => ActorSystemSetup.Create(
+        BootstrapSetup.Create().WithConfig(config),
+        DotNettySslSetup.FromSource(
+            TlsCertificateSource.FromCallback(() => certificates.Certificate),
+            suppressValidation: false,
+            requireMutualAuthentication: true,
+            validateCertificateHostname: false,
+            (certificate, _, _, _, _) => certificate is not null && certificates.IsOfNode(certificate)));
 
     public ClientSecurity ForClients(PublishedImage image, TimeProvider clock)
     {

@@ -20,6 +20,7 @@ public sealed class NodeProgramTests
         Assert.Contains("\"ok\"", health, StringComparison.Ordinal);
         Assert.Contains(ready["kafka"], health, StringComparison.Ordinal);
         Assert.NotEqual(true, node.HasLoaded("OpenTelemetry"));    // nobody wants traces
+        Assert.NotEqual(true, node.HasLoaded("System.Configuration.ConfigurationManager"));    // nor an App.config
 
         node.Signal(signal);
         Assert.Equal((0, ""), await node.EndAsync());
