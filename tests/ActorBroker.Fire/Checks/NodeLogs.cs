@@ -34,11 +34,13 @@ internal static partial class NodeLogs
         | No\ leader\ yet\ for\ .*\ need\ a\ replica\ on\ a\ node\ that\ is\ not\ there
         | No\ space\ left\ on\ device | disk-watch | the\ disk\ is\ full\ or\ has\ failed
         | refused:\ .*tall(y|ies)-.*\ (InvalidProducerEpoch|ProducerFenced)(\ \(and\ .*)?$    # the topology, whose transactions have 10 s, after a longer outage
-        | refused:\ (lines|__connect)[^\ ]*\ InvalidProducerEpoch | This\ producer\ can\ write\ no\ more    # a connector's, also when its coordinator had a wrong time of day
+        | refused:\ (lines|(transactional\ id\ )?__connect)[^\ ]*\ (InvalidProducerEpoch|ProducerFenced) | This\ producer\ can\ write\ no\ more    # a connector's, also when its coordinator had a wrong time of day
+        | refused:\ kafka-java-[0-9-]+\ OutOfOrderSequenceNumber    # a batch behind one that no leader took; it is sent again, and its round is compared
         | its\ TLS\ handshake\ took\ longer    # cut off, or frozen, in the middle of it
         | Consumer's\ session\ with\ node\ .*\ is\ over:\ (the\ connection\ ended|a\ fetch\ was\ not\ answered|[0-9.:]+\ )    # connectors are clients, and lose nodes as all do,
-        | WARN\ +(client|connect)\ .*(within\ [0-9:]+|for\ [0-9]+\ s\ now|[Ff]enced|NotAvailable)    # wait in vain while most are away, and are replaced meanwhile
+        | WARN\ +(client|actorbroker-client|connect)\ .*(within\ [0-9:]+|for\ [0-9]+\ s\ now|[Ff]enced|NotAvailable)    # wait in vain while most are away, and are replaced meanwhile
         | :\ stopped\ after\ a\ failure,    # which the line before it names
+        | \ (confluent-kafka|kafka-python|kafka-java)-[0-9]+-[0-9]+:\ its\ log\ is\ not\ here    # killed while the topic of a round was made, between its state and its folder
         | :\ cut\ [0-9]+\ bytes\ after\ offset
         | Scheduled\ sending\ of\ heartbeat\ was\ delayed
         """,
