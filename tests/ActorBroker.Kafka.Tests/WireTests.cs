@@ -27,6 +27,43 @@ public sealed class WireTests
         Assert.Equal((WireError.None, 0), (reader.Error, reader.Remaining));
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(10)]
+    [InlineData(1000)]
+    [InlineData(5000)]
+    public void All_bytes_are_added_to_those_of_others_in_one_chunk_in_several_or_spliced(int length)
+    {
+        using var writer = new WireWriter();
+        var block = new byte[length];
+        new Random(1).NextBytes(block);
+        List<ReadOnlyMemory<byte>> segments = [new byte[] { 9 }];
+
+        writer.WriteInt32(0);
+        writer.WriteRaw(block);
+        writer.WriteInt8(8);
+        writer.PatchFirstInt32(7);
+        writer.AddTo(segments);
+
+        Assert.Equal([9, 0, 0, 0, 7, .. block, 8], segments.SelectMany(segment => segment.ToArray()));
+    }
+
+    [Theory]
+    [InlineData("shop", "shop", true)]
+    [InlineData("shop", "shop2", false)]
+    [InlineData("shop", "Shop", false)]
+    [InlineData("shöp", "shöp", false)]
+    [InlineData(null, "shop", false)]
+    public void A_likely_string_is_taken_only_for_its_own_bytes(string? sent, string likely, bool isTaken)
+    {
+        using var writer = new WireWriter();
+        writer.WriteNullableString(sent, isFlexible: false);
+
+        var read = new WireReader(writer.ToArray()).ReadNullableString(isFlexible: false, likely);
+
+        Assert.Equal((sent, isTaken), (read, ReferenceEquals(read, likely)));
+    }
+
     [Fact]
     public void A_writer_can_be_used_again()
     {

@@ -157,7 +157,7 @@ internal sealed class KafkaConnection : IDisposable
                     {
                         (pending.HasAnswer ? (Action<PendingAnswer>)_unanswered.Enqueue : silent.Add)(pending);
                         frames.Add(frame);
-                        segments.AddRange(frame.Segments);
+                        frame.AddTo(segments);
                         bytes += frame.Length;
                     }
                 }

@@ -7,13 +7,14 @@ namespace ActorBroker.Kafka.Frames;
 public readonly record struct RequestHeader(ApiKey Key, short Version, int CorrelationId, string? ClientId)
 {
     /// <summary>Reads a header. Of an API or version that is not known it reads what all versions share; the rest is left.</summary>
+    /// <param name="likelyClientId">That of the connection's last request.</param>
     /// <returns>False when the frame is too short, or the client id or the tagged fields are malformed.</returns>
-    public static bool TryRead(ref WireReader reader, out RequestHeader header)
+    public static bool TryRead(ref WireReader reader, out RequestHeader header, string? likelyClientId = null)
     {
         var key = (ApiKey)reader.ReadInt16();
         var version = reader.ReadInt16();
         var correlationId = reader.ReadInt32();
-        var clientId = reader.ReadNullableString(isFlexible: false);
+        var clientId = reader.ReadNullableString(isFlexible: false, likelyClientId);
         if (ApiVersions.RequestHeaderVersion(key, version) >= 2 && ApiVersions.Known(key) is { } known && version <= known.Max)
         {
             reader.SkipTags();

@@ -98,7 +98,8 @@ public ref struct WireReader(ReadOnlyMemory<byte> frame)
     /// <summary>A string that must not be null; "" after an error. Bytes that are not UTF-8 become question marks.</summary>
     public string ReadString(bool isFlexible) => ReadNullableString(isFlexible) ?? NotNull();
 
-    public string? ReadNullableString(bool isFlexible)
+    /// <param name="likely">Is returned where the bytes are its own, in ASCII, which spares a new string.</param>
+    public string? ReadNullableString(bool isFlexible, string? likely = null)
     {
         var length = isFlexible ? ReadCompactLength() : ReadInt16();
         if (length < -1)
@@ -112,7 +113,7 @@ public ref struct WireReader(ReadOnlyMemory<byte> frame)
         }
 
         LongestString = Math.Max(LongestString, length);
-        return Take(length, out var field) ? Utf8.GetString(field) : "";
+        return !Take(length, out var field) ? "" : likely is not null && Ascii.Equals(field, likely) ? likely : Utf8.GetString(field);
     }
 
     /// <summary>Bytes that must not be null; a slice of the frame.</summary>

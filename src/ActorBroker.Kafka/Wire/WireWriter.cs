@@ -12,8 +12,10 @@ public sealed class WireWriter : IDisposable
     private const int FirstChunkBytes = 256;
     private const int ChunkBytesMax = 64 * ByteSizes.KiB;
     private const int SpliceBytesMin = 1024;
-    private readonly List<byte[]> _chunks = [];
-    private readonly List<ReadOnlyMemory<byte>> _segments = [];
+
+    // Most messages fit into the first chunk, and need neither list.
+    private List<byte[]>? _filled;
+    private List<ReadOnlyMemory<byte>>? _segments;
     private byte[] _chunk = [];
     private int _sealed;
     private int _at;
@@ -22,12 +24,19 @@ public sealed class WireWriter : IDisposable
     public int Length { get; private set; }
 
     /// <summary>All bytes in order. Valid until the next write, <see cref="Reset"/> or <see cref="Dispose"/>.</summary>
-    public IReadOnlyList<ReadOnlyMemory<byte>> Segments
+    public IReadOnlyList<ReadOnlyMemory<byte>> Segments => Seal();
+
+    /// <summary>Adds the <see cref="Segments"/> to those of others.</summary>
+    public void AddTo(List<ReadOnlyMemory<byte>> segments)
     {
-        get
+        ArgumentNullException.ThrowIfNull(segments);
+        if (_segments is null && _at > 0)
         {
-            Seal();
-            return _segments;
+            segments.Add(_chunk.AsMemory(0, _at));
+        }
+        else
+        {
+            segments.AddRange(Seal());
         }
     }
 
@@ -152,8 +161,7 @@ public sealed class WireWriter : IDisposable
             return;
         }
 
-        Seal();
-        _segments.Add(bytes);
+        Seal().Add(bytes);
         Length += bytes.Length;
     }
 
@@ -174,8 +182,8 @@ public sealed class WireWriter : IDisposable
     /// <summary>Overwrites the first four bytes written, for a frame's length.</summary>
     public void PatchFirstInt32(int value)
     {
-        Check.That(_chunks.Count > 0 && Length >= sizeof(int));
-        BinaryPrimitives.WriteInt32BigEndian(_chunks[0], value);
+        Check.That(_chunk.Length > 0 && Length >= sizeof(int));
+        BinaryPrimitives.WriteInt32BigEndian(_filled is [var first, ..] ? first : _chunk, value);
     }
 
     /// <summary>A copy of all bytes.</summary>
@@ -195,13 +203,14 @@ public sealed class WireWriter : IDisposable
     /// <summary>Forgets all that was written; the writer can be used again.</summary>
     public void Reset()
     {
-        foreach (var chunk in _chunks)
+        if (_chunk.Length > 0)
         {
-            ArrayPool<byte>.Shared.Return(chunk);
+            ArrayPool<byte>.Shared.Return(_chunk);
         }
 
-        _chunks.Clear();
-        _segments.Clear();
+        _filled?.ForEach(static chunk => ArrayPool<byte>.Shared.Return(chunk));
+        _filled?.Clear();
+        _segments?.Clear();
         _chunk = [];
         (_sealed, _at, Length) = (0, 0, 0);
     }
@@ -212,11 +221,7 @@ public sealed class WireWriter : IDisposable
     {
         if (count > _chunk.Length - _at)
         {
-            Seal();
-            var size = _chunk.Length == 0 ? FirstChunkBytes : Math.Min(_chunk.Length * 4, ChunkBytesMax);
-            _chunk = ArrayPool<byte>.Shared.Rent(Math.Max(size, count));
-            _chunks.Add(_chunk);
-            (_sealed, _at) = (0, 0);
+            BeginChunk(count);
         }
 
         var field = _chunk.AsSpan(_at, count);
@@ -225,12 +230,30 @@ public sealed class WireWriter : IDisposable
         return field;
     }
 
-    private void Seal()
+    private void BeginChunk(int bytesMin)
     {
+        var size = FirstChunkBytes;
+        if (_chunk.Length > 0)
+        {
+            Seal();
+            (_filled ??= []).Add(_chunk);
+            size = Math.Min(_chunk.Length * 4, ChunkBytesMax);
+        }
+
+        _chunk = ArrayPool<byte>.Shared.Rent(Math.Max(size, bytesMin));
+        (_sealed, _at) = (0, 0);
+    }
+
+    /// <returns>The segments, with all that is written.</returns>
+    private List<ReadOnlyMemory<byte>> Seal()
+    {
+        _segments ??= [];
         if (_at > _sealed)
         {
             _segments.Add(_chunk.AsMemory(_sealed, _at - _sealed));
             _sealed = _at;
         }
+
+        return _segments;
     }
 }

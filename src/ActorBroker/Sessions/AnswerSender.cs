@@ -36,10 +36,7 @@ internal sealed class AnswerSender(IClientConnection connection, ReplyQueue requ
         {
             _sending.Add(request);
             Bytes += request.AnswerBytes;
-            if (request.Answer is { } answer)
-            {
-                _segments.AddRange(answer.Segments);
-            }
+            request.Answer?.AddTo(_segments);
         }
 
         if (_segments.Count == 0)

@@ -355,7 +355,7 @@ internal sealed class ClientSessionActor : ReceiveActor, IWithTimers
         }
 
         var reader = new WireReader(frame);
-        if (!RequestHeader.TryRead(ref reader, out var header))
+        if (!RequestHeader.TryRead(ref reader, out var header, _log.ClientId))
         {
             Close($"a request header that cannot be read ({frame.Length} bytes)");
             return;

@@ -195,11 +195,7 @@ internal sealed class PendingRequest(ClientSessionActor session, RequestHeader h
     {
         Answer?.Dispose();
         Answer = null;
-        foreach (var lease in _leases ?? [])
-        {
-            lease.Dispose();
-        }
-
+        _leases?.ForEach(static lease => lease.Dispose());
         _leases = null;
         if (_held > 0)
         {

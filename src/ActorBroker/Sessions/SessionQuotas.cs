@@ -163,9 +163,14 @@ internal sealed class SessionQuotas(NodeServices node, string address, Action<Ti
     /// <param name="limit">That the debt is of.</param>
     private int Pause(TimeSpan debt, string limit)
     {
+        if (debt <= TimeSpan.Zero)
+        {
+            return 0;    // before each request, which is spared a look at the clock
+        }
+
         var pause = TimeSpan.FromMilliseconds(Math.Ceiling(debt.TotalMilliseconds));
         var now = node.Now();
-        if (pause > TimeSpan.Zero && now + pause > _pausedUntil)
+        if (now + pause > _pausedUntil)
         {
             node.Limits.CountPause(now + pause - (IsPaused ? _pausedUntil : now));
             (IsPaused, _pausedUntil) = (true, now + pause);

@@ -43,8 +43,7 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
     /// <summary>One produce request under way.</summary>
     private sealed class Call(PendingRequest request, ProduceRequest body) : GatherCall(request)
     {
-        private readonly List<ProduceResponse.PartitionProduceResponse> _answers = [];
-        private readonly List<SentBatch> _sent = new(1);
+        private readonly List<(SentBatch Sent, ProduceResponse.PartitionProduceResponse Answer)> _parts = new(1);
         private readonly ProduceResponse _response = new();
         private HashSet<int>? _delayed;
         private string? _firstError;
@@ -62,7 +61,6 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
                 {
                     var answer = new ProduceResponse.PartitionProduceResponse { Index = partition.Index, BaseOffset = -1 };
                     topicAnswer.PartitionResponses.Add(answer);
-                    _answers.Add(answer);
                     Append(new TopicPartition(topic.Name, partition.Index), partition.Records, answer);
                 }
             }
@@ -89,30 +87,30 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
 
         protected override void Take(int part, IReply reply)
         {
-            var answer = _answers[part];
+            var (sent, answer) = _parts[part];
             if (reply is Appended appended)
             {
                 answer.BaseOffset = _delayed?.Contains(part) == true ? -1 : appended.BaseOffset.Value;
                 answer.LogAppendTimeMs = appended.LogAppendTime;
                 answer.LogStartOffset = appended.LogStart.Value;
-                Request.Sequences.End(_sent[part], isWritten: true);
+                Request.Sequences.End(sent, isWritten: true);
             }
             else if (reply is AppendRefused refused)
             {
-                Refuse(answer, CodeOf(refused.Error).OrElsewhere(Request.Node, _sent[part].Partition), _sent[part].Partition.ToString());
-                Request.Sequences.End(_sent[part], isWritten: false);
+                Refuse(answer, CodeOf(refused.Error).OrElsewhere(Request.Node, sent.Partition), sent.Partition.ToString());
+                Request.Sequences.End(sent, isWritten: false);
                 answer.LogStartOffset = refused.LogStart.Value;
             }
         }
 
         /// <summary>The data may be in the log all the same; the client's retry finds out by its sequence numbers.</summary>
-        protected override void TimedOut(int part) => Refuse(_answers[part], ErrorCode.RequestTimedOut, _sent[part].Partition.ToString());
+        protected override void TimedOut(int part) => Refuse(_parts[part].Answer, ErrorCode.RequestTimedOut, _parts[part].Sent.Partition.ToString());
 
         private void Append(TopicPartition partition, ReadOnlyMemory<byte>? records, ProduceResponse.PartitionProduceResponse answer)
         {
             var sent = SentBatch.Of(partition, records is { } given ? given.Span : default);
             var isAfterUnwritten = Request.Sequences.Begin(sent);
-            _sent.Add(sent);
+            _parts.Add((sent, answer));
             var route = Request.Node.Partitions.FindLeader(partition);
             var error = Admit(partition, route, records, answer, out var batch, out var split, out var message);
             if (error != ErrorCode.None)
@@ -122,7 +120,7 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
                 return;
             }
 
-            var part = _answers.Count - 1;
+            var part = _parts.Count - 1;
             if (split is not null)
             {
                 (_delayed ??= []).Add(part);
