@@ -121,7 +121,7 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
     }
 
     /// <summary>Goes on at another place. Records that came before the task is complete may be from the old place.</summary>
-    /// <exception cref="InvalidOperationException">The partition is not assigned.</exception>
+    /// <exception cref="InvalidOperationException">The partition is not assigned, or is being revoked: its position is not committed then.</exception>
     public Task SeekAsync(TopicPartition partition, Start start)
     {
         var done = NewDone();
@@ -163,7 +163,8 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
         return CommitAfterHandingBackAsync([.. offsets.Select(pair => (pair.Key, pair.Value))]);
     }
 
-    /// <summary>Goes back to the positions that the group has: what was given out since then comes again. For after a transaction that was aborted.</summary>
+    /// <summary>Goes back to the positions that the group has: what was given out since then comes again. For after a transaction that was aborted.
+    /// Partitions that are being revoked have no position afterwards.</summary>
     /// <exception cref="InvalidOperationException">It has no GroupId.</exception>
     public async Task RewindAsync()
     {

@@ -15,6 +15,7 @@ internal sealed class AssignedPartition(TopicPartition partition, Start start, i
     private long _sentEnd = -1;
     private long _highWatermark = -1;
     private volatile bool _isGone;
+    private volatile bool _isPositionVoid;
     private volatile bool _isPaused;
     private volatile Receipt? _lastReceipt;
 
@@ -34,8 +35,8 @@ internal sealed class AssignedPartition(TopicPartition partition, Start start, i
         set => _isPaused = value;
     }
 
-    /// <summary>Offset of the first record that does not count as processed; null until it is known.</summary>
-    public Offset? Position => Volatile.Read(ref _position) is var position and >= 0 ? new Offset(position) : null;
+    /// <summary>Offset of the first record that does not count as processed; null until it is known, and after <see cref="VoidPosition"/>.</summary>
+    public Offset? Position => Volatile.Read(ref _position) is var position and >= 0 && !_isPositionVoid ? new Offset(position) : null;
 
     /// <summary>Null until the node has told it.</summary>
     public Offset? HighWatermark
@@ -90,6 +91,9 @@ internal sealed class AssignedPartition(TopicPartition partition, Start start, i
     }
 
     public void Withdraw() => _isGone = true;
+
+    /// <summary>The application wanted to go elsewhere when it was gone already: what was given out must not be committed as processed.</summary>
+    public void VoidPosition() => _isPositionVoid = true;
 
     // ---- the engine's part
 

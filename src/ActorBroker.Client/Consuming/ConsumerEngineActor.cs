@@ -324,7 +324,7 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
     private void OnSeek(SeekCommand seek)
     {
         var (partition, start) = seek.Start;
-        if (_partitions.Find(partition) is not { IsGone: false } old)
+        if (_partitions.BeginSeek(partition) is not { } old)
         {
             seek.Done?.TrySetException(new InvalidOperationException($"{partition} is not assigned to this consumer."));
             return;

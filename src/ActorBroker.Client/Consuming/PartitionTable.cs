@@ -35,6 +35,19 @@ internal sealed class PartitionTable(
 
     public AssignedPartition? Find(TopicPartition partition) => _assigned.GetValueOrDefault(partition);
 
+    /// <returns>What is to be replaced; null: it is not assigned, or is being revoked, and has no position from now on.</returns>
+    public AssignedPartition? BeginSeek(TopicPartition partition)
+    {
+        var found = Find(partition);
+        if (found is not { IsGone: true })
+        {
+            return found;
+        }
+
+        found.VoidPosition();
+        return null;
+    }
+
     public void Remove(IEnumerable<AssignedPartition> partitions)
     {
         foreach (var partition in partitions)

@@ -186,6 +186,30 @@ public sealed class GroupConsumerTests
     }
 
     [Fact]
+    public async Task What_was_given_out_is_not_committed_after_a_rewind_that_meets_a_revocation()
+    {
+        await using var store = await FilledAsync(partitions: 1, each: 4);
+        Consumer<string, string>? consumer = null;
+        consumer = store.Consumer(InGroup with
+        {
+            CommitMode = CommitMode.Manual,
+            OnRevoked = async _ =>
+            {
+                await consumer!.RewindAsync();
+                await consumer.CommitAsync();
+            },
+        });
+        consumer.Subscribe("t");
+        await using (var records = new Reading(consumer))
+        {
+            Assert.Equal(["0-0", "0-1"], await records.NextAsync(2));
+        }
+
+        await Outcome(consumer.DisposeAsync().AsTask());
+        Assert.Empty(await Outcome(store.Client.Admin.GroupOffsetsAsync("g")));
+    }
+
+    [Fact]
     public async Task A_topic_that_comes_later_is_read_and_so_are_partitions_that_are_added()
     {
         await using var store = await RecordStore.StartAsync();

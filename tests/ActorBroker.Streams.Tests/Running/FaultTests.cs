@@ -1,6 +1,8 @@
+using ActorBroker.Client;
 using ActorBroker.Kafka;
 using ActorBroker.Streams.Tests.Support;
 using ActorBroker.Tests.Support;
+using Akka.Actor;
 using Xunit.Abstractions;
 using static ActorBroker.Streams.Tests.Support.StreamNode;
 
@@ -60,5 +62,47 @@ public sealed class FaultTests(StreamNode node, ITestOutputHelper output) : ICla
         Assert.All((await node.ReadAsync<string, long>(counts)).GroupBy(count => count.Key), word => Assert.Equal(Enumerable.Range(1, Rounds).Select(count => (long)count), word.Select(count => count.Value)));
         Assert.All((await node.ReadAsync<Windowed<string>, long>(windows, topology)).GroupBy(count => count.Key), window => Assert.Equal(Enumerable.Range(1, 10).Select(count => (long)count), window.Select(count => count.Value)));
         Assert.Equal(Enumerable.Range(0, Rounds).SelectMany(round => Enumerable.Range(0, 10).Select(i => $"k{round}: v{i}+p")).Order(), (await node.ReadAsync<string, string>(pairs)).Select(pair => $"{pair.Key}: {pair.Value}").Order());
+    }
+
+    [Fact]
+    public async Task A_commit_that_fails_while_partitions_are_given_up_loses_nothing()
+    {
+        var (orders, counts) = (await node.NewTopicAsync(2), await node.NewTopicAsync());
+        using var stop = new CancellationTokenSource();
+        using var first = node.NewSystem("first");
+        using var second = node.NewSystem("second");
+        await using var producer = node.Client.CreateProducer<string, string>();
+        await OrderAsync();
+        List<Task> running = [RunAsync(first)];
+        await Eventually.TrueAsync(async () => (await node.ReadAsync<string, long>(counts)).Length == 2);
+        await Eventually.TrueAsync(async () => (await node.Client.Admin.GroupOffsetsAsync($"giving-{orders}")).Count == 2);
+
+        using (var held = node.Faults.Refuse(ApiKey.TxnOffsetCommit, ErrorCode.CoordinatorLoadInProgress, clientId: "first"))
+        {
+            await OrderAsync();
+            await Eventually.TrueAsync(() => held.Felt > 0);
+            running.Add(RunAsync(second));
+            await Eventually.TrueAsync(async () => (await node.Client.Admin.DescribeGroupAsync($"giving-{orders}")).State == "Reconciling");
+            using var heard = node.Faults.Delay(ApiKey.ConsumerGroupHeartbeat, TimeSpan.FromMilliseconds(1), clientId: "first");
+            await Eventually.TrueAsync(() => heard.Felt > 1);
+            node.Faults.Refuse(ApiKey.TxnOffsetCommit, ErrorCode.RebalanceInProgress, times: 1, clientId: "first");
+        }
+
+        await Eventually.TrueAsync(async () => (await node.Client.Admin.DescribeGroupAsync($"giving-{orders}")).State == "Stable");
+        await OrderAsync();
+        await Eventually.TrueAsync(async () => (await node.Client.Admin.GroupOffsetsAsync($"giving-{orders}")).Values.All(position => position.Offset.Value == 3));
+        await stop.CancelAsync();
+        await Outcome(Task.WhenAll(running));
+        await Eventually.TrueAsync(async () => (await node.ReadAsync<string, long>(counts)).Length >= 6);
+        Assert.All((await node.ReadAsync<string, long>(counts)).GroupBy(count => count.Key), key => Assert.Equal([1, 2, 3], key.Select(count => count.Value)));
+
+        Task OrderAsync() => Outcome(Task.WhenAll(Enumerable.Range(0, 2).Select(number => producer.SendAsync(new(orders, $"k{number}", "book") { Partition = number }))));
+
+        Task RunAsync(ActorSystem system)
+        {
+            var topology = new Topology($"giving-{orders}").ExactlyOnce();
+            topology.Stream<string, string>(orders).Count("counted").To(counts);
+            return topology.RunAsync(system, new StreamOptions { TransactionTimeout = TimeSpan.FromMinutes(1) }, stop.Token);
+        }
     }
 }
