@@ -44,13 +44,14 @@ internal sealed class FireRun(NodeCluster cluster, SmallDisk? disk, FirePlan pla
         using var enough = CancellationTokenSource.CreateLinkedTokenSource(end);
         var working = loads.Select(load => Task.Run(() => load.RunAsync(enough.Token), CancellationToken.None)).ToArray();
         var first = await BurnAsync(orders, working, end);
+        var last = MeasureNodes();    // under the same load as at first, and before all segments are opened to be compared
         await enough.CancelAsync();
         await EndAsync(working);
         end.ThrowIfCancellationRequested();
         await AllAsync(
         [
             .. loads.Select(load => (Func<Task>)(async () => output.WriteLine(await load.VerifyAsync(end)))),
-            () => Task.Run(() => NodeUse.Compare(first, MeasureNodes(), output), end),
+            () => Task.Run(() => NodeUse.Compare(first, last, output), end),
             () => Task.WhenAll(cluster.Nodes.Select(node => cluster.StopAsync(node.Id))),
             () => Task.Run(() => NodeLogs.Check(cluster.Nodes.Select(node => node.Folder), output), end),
         ]);

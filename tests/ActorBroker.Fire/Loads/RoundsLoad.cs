@@ -50,7 +50,9 @@ internal sealed class RoundsLoad(string brokers, ClientDriver writer, IReadOnlyL
     public async Task<string> VerifyAsync(CancellationToken end)
     {
         using var admin = new BrokerAdmin(new AdminOptions(brokers.Split(',')));
-        var left = (await admin.ListTopicsAsync(ct: end)).Where(topic => topic.Name.StartsWith(writer.Name, StringComparison.Ordinal));
+
+        // A client's late question has a deleted topic made anew, with one partition.
+        var left = (await admin.ListTopicsAsync(ct: end)).Where(topic => topic.Name.StartsWith(writer.Name, StringComparison.Ordinal) && topic.Partitions.Length == Partitions);
         Assert.Empty(left);
         return string.Create(CultureInfo.InvariantCulture, $"{writer.Name}: {_rounds:N0} topics created, written, read by others, and deleted; {_rounds * Records:N0} records. {_failedReads:N0} readers had to be started again");
     }
