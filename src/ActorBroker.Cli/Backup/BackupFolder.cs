@@ -36,26 +36,20 @@ internal sealed class BackupFolder : IDisposable
     public static BackupFolder Claim(string path, bool mayBeNew)
     {
         if (!mayBeNew) Require(path);
+        Prepare(path);
         FileStream held;
         try
         {
-            Directory.CreateDirectory(path);
             held = new FileStream(System.IO.Path.Combine(path, LockName), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
         }
-        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException or ArgumentException)
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
         {
             throw new CliException($"folder '{path}' cannot be written ({cause.Message}): another backup or restore works with it, or it needs other access rights", cause);
         }
 
         try
         {
-            var catalog = ReadCatalog(path);
-            if (catalog is null && Directory.EnumerateFileSystemEntries(path).Any(entry => !IsOurs(System.IO.Path.GetFileName(entry))))
-            {
-                throw new CliException($"folder '{path}' holds other files, and no backup: name an empty folder, or one that does not exist");
-            }
-
-            return new BackupFolder(path, catalog, held);
+            return new BackupFolder(path, ReadCatalog(path), held);
         }
         catch (CliException)
         {
@@ -100,6 +94,24 @@ internal sealed class BackupFolder : IDisposable
     }
 
     public void Dispose() => _lock?.Dispose();
+
+    /// <summary>Makes the folder, and leaves nothing in one that is somebody else's.</summary>
+    private static void Prepare(string path)
+    {
+        if (path.Length == 0) throw new UsageException("FOLDER is empty: name one");
+        try
+        {
+            string[] names = [.. Directory.CreateDirectory(path).EnumerateFileSystemInfos().Select(entry => entry.Name)];
+            if (!names.Contains(CatalogName) && !names.All(IsOurs))
+            {
+                throw new CliException($"folder '{path}' holds other files, and no backup: name an empty folder, or one that does not exist");
+            }
+        }
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            throw new CliException($"folder '{path}' cannot be written ({cause.Message}): name another one", cause);
+        }
+    }
 
     /// <summary>Left by a backup that was killed before it had begun.</summary>
     private static bool IsOurs(string name) => name == LockName || name.StartsWith(CatalogName, StringComparison.Ordinal);

@@ -34,11 +34,12 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
     public CopyProgress Progress { get; private set; } = new(io, 0);
 
     /// <summary>Comes back when the folder has all that was committed when the backup began.</summary>
-    /// <param name="mustPrune">What the cluster has no longer is deleted from the folder.</param>
+    /// <param name="mustPrune">What the cluster has no longer is deleted from the folder, of the topics that are chosen.</param>
     /// <returns>The entries of the topics that it was about.</returns>
     public async Task<IReadOnlyList<BackedUpTopic>> RunAsync(NameFilter topics, NameFilter groups, bool mustPrune, CancellationToken cancellationToken)
     {
-        var source = await SourceCluster.ReadAsync(admin, topics, groups, io.Clock, cancellationToken);
+        string[] former = mustPrune && folder.Catalog is { } earlier ? [.. earlier.Topics.Select(topic => topic.Name)] : [];
+        var source = await SourceCluster.ReadAsync(admin, topics, former, groups, io.Clock, cancellationToken);
         var catalog = folder.Catalog ??= new BackupCatalog { Cluster = source.Id };
         if (catalog.Cluster != source.Id)
         {
@@ -50,10 +51,10 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
         await TakeInventoryAsync(catalog, cancellationToken);
         var hidden = await HiddenNames.FindAsync(admin, catalog, source, groups, cancellationToken);
         foreach (var warning in hidden.Warnings(topics)) Tell(warning);
-        var update = new CatalogUpdate(catalog, io.Clock.GetUtcNow(), io.Error.WriteLine) { Hidden = hidden };
+        var update = new CatalogUpdate(catalog, io.Clock.GetUtcNow(), io.Error.WriteLine) { Hidden = hidden, IsPruned = name => mustPrune && topics.Takes(name) };
         for (var again = new Backoff(io.Clock, NewLeaderWithin); update.IsShorter(source) && await again.WaitAsync(cancellationToken);)
         {
-            source = await SourceCluster.ReadAsync(admin, topics, groups, io.Clock, cancellationToken);
+            source = await SourceCluster.ReadAsync(admin, topics, former, groups, io.Clock, cancellationToken);
         }
 
         var chosen = update.Topics(source);
@@ -63,7 +64,7 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
         update.Groups(source.Groups, [.. chosen.Select(topic => topic.Entry)], groups);
         catalog.Ended = io.Clock.GetUtcNow();
         folder.Save();
-        if (mustPrune) Pruning.Prune(folder, [.. chosen.Select(topic => (topic.Entry, topic.Source))], io.Error.WriteLine);
+        if (mustPrune) Pruning.Prune(folder, topics, [.. chosen.Select(topic => (topic.Entry, topic.Source))], io.Error.WriteLine);
         return [.. chosen.Select(topic => topic.Entry)];
     }
 

@@ -21,11 +21,13 @@ internal sealed class NameFilter(string option, string? list)
 
     /// <summary>The items that it takes, each part of the list at least one.</summary>
     /// <param name="what">What they are names of, and where: "topic of the cluster".</param>
+    /// <param name="others">Names that a part of the list may stand for as well.</param>
     /// <exception cref="CliException">Nothing has such a name.</exception>
-    public IReadOnlyList<T> Among<T>(IEnumerable<T> items, Func<T, string> nameOf, string what)
+    public IReadOnlyList<T> Among<T>(IEnumerable<T> items, Func<T, string> nameOf, string what, IEnumerable<string>? others = null)
     {
         T[] all = [.. items];
-        if (Array.Find(_patterns ?? [], pattern => !Array.Exists(all, item => FileSystemName.MatchesSimpleExpression(pattern, nameOf(item), ignoreCase: false))) is { } wrong)
+        var names = all.Select(nameOf).Concat(others ?? []);
+        if (Array.Find(_patterns ?? [], pattern => !names.Any(name => FileSystemName.MatchesSimpleExpression(pattern, name, ignoreCase: false))) is { } wrong)
         {
             throw new CliException($"{option} '{wrong}' is no {what}: there {(all.Length == 0 ? "is none" : $"are {string.Join(", ", all.Select(nameOf).Order(StringComparer.Ordinal).Take(20))}{(all.Length > 20 ? ", …" : "")}")}");
         }

@@ -3,9 +3,10 @@ namespace ActorBroker.Cli.Backup;
 /// <summary>Deletes from a backup what the cluster has no longer, so that it grows no larger than that.</summary>
 internal static class Pruning
 {
-    /// <summary>Deletes files whose records the cluster has deleted, all of them, and the topics that are gone.</summary>
+    /// <summary>Deletes files whose records the cluster has deleted, all of them, and the topics that are gone. What the cluster has lost of a topic that it still has stays.</summary>
+    /// <param name="topics">Others stay as they are.</param>
     /// <param name="copied">Topics of the last backup, and what the cluster had of them.</param>
-    public static void Prune(BackupFolder folder, IReadOnlyList<(BackedUpTopic Entry, SourceTopic Source)> copied, Action<string> tell)
+    public static void Prune(BackupFolder folder, NameFilter topics, IReadOnlyList<(BackedUpTopic Entry, SourceTopic Source)> copied, Action<string> tell)
     {
         var catalog = folder.Catalog!;
         List<string> files = [];
@@ -20,7 +21,7 @@ internal static class Pruning
             }
         }
 
-        BackedUpTopic[] gone = [.. catalog.Topics.Where(topic => topic.Gone is not null)];
+        BackedUpTopic[] gone = [.. catalog.Topics.Where(topic => topic.Gone is not null && topics.Takes(topic.Name) && !copied.Any(now => (now.Entry.Name, now.Entry.Id) == (topic.Name, topic.Id)))];
         catalog.Topics.RemoveAll(gone.Contains);
         foreach (var group in catalog.Groups)
         {
@@ -32,7 +33,8 @@ internal static class Pruning
         folder.Save();    // first: a catalog that names files which are gone would be damaged
         files.ForEach(File.Delete);
         foreach (var path in gone.Select(topic => folder.FolderOf(topic)).Where(Directory.Exists)) Directory.Delete(path, recursive: true);
-        tell($"deleted from the backup what the cluster has no longer: {Words.Count(files.Count, "file")} and {Words.Count(gone.Length, "topic")}");
+        if (files.Count > 0) tell($"deleted from the backup: {Words.Count(files.Count, "file")} of records that the cluster has no longer");
+        foreach (var topic in gone) tell($"deleted from the backup: topic {topic.Folder}, which the cluster has no longer");
     }
 
     /// <summary>How many files end before an offset.</summary>

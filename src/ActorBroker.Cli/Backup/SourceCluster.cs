@@ -16,14 +16,15 @@ internal sealed record SourceCluster(
 
     private static readonly TimeSpan NewsWithin = TimeSpan.FromSeconds(10);
 
+    /// <param name="former">Topics that may be named although the cluster has them no longer.</param>
     /// <exception cref="CliException">A filter names what is not there, or the user may not read the settings of a topic.</exception>
-    public static async Task<SourceCluster> ReadAsync(BrokerAdmin admin, NameFilter topics, NameFilter groups, TimeProvider clock, CancellationToken cancellationToken)
+    public static async Task<SourceCluster> ReadAsync(BrokerAdmin admin, NameFilter topics, string[] former, NameFilter groups, TimeProvider clock, CancellationToken cancellationToken)
     {
         for (var again = new Backoff(clock, NewsWithin); ;)
         {
             try
             {
-                return await ReadAsync(admin, topics, groups, cancellationToken);
+                return await ReadAsync(admin, topics, former, groups, cancellationToken);
             }
             catch (UnknownTopicOrPartitionException)    // one was deleted since they were listed
             {
@@ -32,11 +33,11 @@ internal sealed record SourceCluster(
         }
     }
 
-    private static async Task<SourceCluster> ReadAsync(BrokerAdmin admin, NameFilter topics, NameFilter groups, CancellationToken cancellationToken)
+    private static async Task<SourceCluster> ReadAsync(BrokerAdmin admin, NameFilter topics, string[] former, NameFilter groups, CancellationToken cancellationToken)
     {
         var id = (await admin.DescribeClusterAsync(ct: cancellationToken)).ClusterId;
         var all = await admin.ListTopicsAsync(ct: cancellationToken);
-        var chosen = topics.Among(all, topic => topic.Name, "topic of the cluster");
+        var chosen = topics.Among(all, topic => topic.Name, "topic of the cluster", former);
         var positions = new Dictionary<string, IReadOnlyDictionary<TopicPartition, CommittedOffset>>(StringComparer.Ordinal);
         foreach (var group in groups.Among(groups.IsNone ? [] : await admin.ListGroupsAsync(ct: cancellationToken), group => group.GroupId, "group of the cluster"))
         {

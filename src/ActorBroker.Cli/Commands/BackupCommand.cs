@@ -1,7 +1,7 @@
 using System.CommandLine;
+using ActorBroker.Cli.Administration;
 using ActorBroker.Cli.Backup;
 using ActorBroker.Client;
-using ActorBroker.Messages.Delivery;
 
 namespace ActorBroker.Cli.Commands;
 
@@ -12,7 +12,7 @@ internal sealed class BackupCommand
     private readonly Argument<string> _folder = new("FOLDER") { Description = "Where the backup is, or is to be; one that is there gets what is new." };
     private readonly Option<string?> _topics = Opt.Text("--topics", "Only these topics; without it all but internal ones.", "NAME,PREFIX*");
     private readonly Option<string?> _groups = Opt.Text("--groups", "Positions of these groups only; without it all, '' for none.", "NAME,PREFIX*");
-    private readonly Option<bool> _prune = Opt.Flag("--prune", "Delete from the folder what the cluster has deleted; without it nothing that was backed up is deleted.");
+    private readonly Option<bool> _prune = Opt.Flag("--prune", "Delete from the folder what the cluster has deleted, of the chosen topics; without it nothing that was backed up is deleted.");
     private readonly Option<bool> _check = Opt.Flag("--check", "Only read the folder and compare all checksums; no cluster is needed.");
 
     public static Command Create(CliIo io)
@@ -48,6 +48,7 @@ internal sealed class BackupCommand
         var run = new BackupRun(admin, folder, context.Io, admin.Options.RequestTimeout);
         var topics = await run.RunAsync(new NameFilter("--topics", context.Get(_topics)), new NameFilter("--groups", context.Get(_groups)), context.Get(_prune), context.Cancellation)
             .OrSay($"what was copied is in '{folder.Path}', and {GoesOn}");
+        if (topics.Count == 0 && context.Get(_topics) is null) await context.Io.WarnAsync("no topic is backed up: the cluster has none, or none that this user may describe");
         var missing = await WarnOfWaitingAsync(context, topics, waiting);
         context.Report(
             $"backed up {Words.Count(topics.Count, "topic")}: {run.Progress.Summary} new{(missing > 0 ? $"; without {Words.Count(missing.Value, "waiting record")}" : "")}",
@@ -65,8 +66,9 @@ internal sealed class BackupCommand
     }
 
     /// <returns>How many records of these topics wait; null: it is not known.</returns>
-    private static async Task<long?> WarnOfWaitingAsync(CommandContext context, IReadOnlyList<BackedUpTopic> topics, IReadOnlyDictionary<string, long>? waiting)
+    private static async Task<long?> WarnOfWaitingAsync(CommandContext context, IReadOnlyList<BackedUpTopic> topics, WaitingRecords counted)
     {
+        var waiting = counted.ByTopic;
         foreach (var topic in topics)
         {
             if (waiting?.GetValueOrDefault(topic.Name) is > 0 and var count)
@@ -74,10 +76,11 @@ internal sealed class BackupCommand
                 await context.Io.WarnAsync($"NOT in the backup: {Words.Count(count, "record")} of {topic.Name} whose time has not come. After a restore "
                     + "they never come, and groups that have handed them back are past them: back up again when they are due");
             }
-            else if (waiting is null && topic.Settings.Keys.Any(DeliverySettingNames.MakesWait))
-            {
-                await context.Io.WarnAsync($"records of {topic.Name} whose time has not come are NOT in the backup; how many, only who may describe the cluster is told");
-            }
+        }
+
+        if (counted.Failure is { } failure && topics.Count > 0)
+        {
+            await context.Io.WarnAsync($"records whose time has not come are NOT in the backup, and it is not known whether there are any: {ErrorText.Of(failure)}");
         }
 
         return waiting is null ? null : topics.Sum(topic => waiting.GetValueOrDefault(topic.Name));

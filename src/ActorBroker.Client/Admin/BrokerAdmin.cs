@@ -77,7 +77,7 @@ public sealed class BrokerAdmin(AdminOptions options) : IDisposable
         {
             var request = new InitProducerIdRequest { TransactionalId = null, TransactionTimeoutMs = BrokersTimeoutMs(timeout) };
             var response = await Brokers.AskAsync<InitProducerIdResponse>(await Brokers.ToAnyAsync(end).ConfigureAwait(false), request, end).ConfigureAwait(false);
-            Refusal.ThrowIf(response.ErrorCode, "There is no producer id");
+            Refusal.ThrowIf(response.ErrorCode, "There is no producer id", response.ErrorCode.ToSessionError() == SessionError.NotAllowed ? "this client needs Write on a topic" : null);
             return new ProducerIdentity(response.ProducerId, response.ProducerEpoch);
         }, timeout, ct);
 

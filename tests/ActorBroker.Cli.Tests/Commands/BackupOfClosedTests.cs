@@ -49,6 +49,20 @@ public sealed class BackupOfClosedTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task Who_sees_no_topic_or_cannot_count_what_waits_is_warned()
+    {
+        Assert.Contains("warning: no topic is backed up", (await AsNightAsync("backup FOLDER")).Ok().Error, StringComparison.Ordinal);
+        (await AsAdminAsync(_source, "access allow night reader --topic orders")).Ok();
+        (await AsAdminAsync(_source, "access allow night describe-configs --topic orders")).Ok();
+
+        Assert.Contains("warning: records whose time has not come", (await AsNightAsync("backup FOLDER")).Ok().Error, StringComparison.Ordinal);
+        Assert.Contains("needs Write on a topic", (await AsNightAsync("restore FOLDER --prefix old-")).FailedWith(1).Error, StringComparison.Ordinal);
+
+        (await AsAdminAsync(_source, "access allow night describe --cluster")).Ok();
+        Assert.DoesNotContain("warning", (await AsNightAsync("backup FOLDER")).Ok().Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task What_its_user_may_not_see_is_not_taken_for_deleted()
     {
         (await AsAdminAsync(_source, "topics create payments")).Ok();

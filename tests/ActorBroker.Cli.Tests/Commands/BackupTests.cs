@@ -1,3 +1,4 @@
+using ActorBroker.Cli.Backup;
 using ActorBroker.Cli.Tests.Support;
 using ActorBroker.Client;
 using ActorBroker.Kafka;
@@ -111,6 +112,41 @@ public sealed class BackupTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Only_the_chosen_topics_are_pruned_and_one_that_is_gone_can_be_chosen()
+    {
+        foreach (var topic in (string[])["kept", "mistake", "old"]) await _bed.CreateAsync(topic, 1, topic);
+        (await _bed.BackUpAsync()).Ok();
+        await _bed.Admin.DeleteTopicAsync("mistake");
+        await _bed.Admin.DeleteTopicAsync("old");
+
+        var pruned = (await _bed.BackUpAsync("--topics", "kept,old", "--prune")).Ok();
+
+        Assert.Equal(["kept@1", "mistake@1"], Directory.GetDirectories(Path.Combine(_bed.Folder, "topics")).Select(Path.GetFileName).Order(StringComparer.Ordinal));
+        Assert.Contains("deleted from the backup: topic old@1", pruned.Error, StringComparison.Ordinal);
+        Assert.Contains("stays there as mistake@1", pruned.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("stays there as old@1", pruned.Error, StringComparison.Ordinal);
+        (await _bed.RestoreAsync("--topics", "mistake@1")).Ok();
+        Assert.Equal(["mistake"], await _bed.RestoredValuesAsync("mistake"));
+    }
+
+    [Fact]
+    public async Task What_a_topic_has_lost_is_not_pruned()
+    {
+        await _bed.CreateAsync("short", 1, "a");
+        (await _bed.BackUpAsync()).Ok();
+        using (var folder = BackupFolder.Claim(_bed.Folder, mayBeNew: false))
+        {
+            folder.Catalog!.Topics[0].Partitions[0].End = 5;
+            folder.Save();
+        }
+
+        var pruned = (await _bed.BackUpAsync("--prune")).Ok();
+
+        Assert.Contains("it has lost records: what the folder has of it stays there as short@1", pruned.Error, StringComparison.Ordinal);
+        Assert.Equal(["short@1", "short@2"], Directory.GetDirectories(Path.Combine(_bed.Folder, "topics")).Select(Path.GetFileName).Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
     public async Task Only_the_chosen_topics_and_groups_are_copied()
     {
         foreach (var topic in (string[])["pay-in", "pay-out", "orders", "other"]) await _bed.CreateAsync(topic, 1, topic);
@@ -154,6 +190,7 @@ public sealed class BackupTests : IAsyncLifetime
 
         Assert.Contains("has a backup of cluster ", other.Error, StringComparison.Ordinal);
         Assert.Contains("holds other files, and no backup", (await CliRun.OfAsync("backup", folder.Name, "--bootstrap", _bed.Source.Bootstrap)).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Equal([folder["holiday.jpg"]], Directory.GetFiles(folder.Name));
         Assert.Contains("there is no backup in", (await CliRun.OfAsync("restore", folder.Name, "--bootstrap", _bed.Source.Bootstrap)).FailedWith(1).Error, StringComparison.Ordinal);
         Assert.Contains("there is no backup in", (await CliRun.OfAsync("backup", folder.Name, "--check")).FailedWith(1).Error, StringComparison.Ordinal);
         Assert.Contains("cannot be written", (await CliRun.OfAsync("backup", folder["holiday.jpg"], "--bootstrap", _bed.Source.Bootstrap)).FailedWith(1).Error, StringComparison.Ordinal);
