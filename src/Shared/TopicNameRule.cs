@@ -27,7 +27,7 @@ internal static class TopicNameRule
 
         if (name is "." or "..")
         {
-            return "a topic cannot be called . or ..";
+            return "a topic cannot be called '.' or '..'";
         }
 
         foreach (var c in name)

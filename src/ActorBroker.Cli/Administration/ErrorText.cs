@@ -12,9 +12,12 @@ internal static class ErrorText
     public static string Of(Exception failure) => failure switch
     {
         BrokerUnavailableException when failure.Message.Contains(ClientLogin.NotLetIn, StringComparison.Ordinal) => $"{Begin(failure.Message)}: see --client-config",
+        BrokerUnavailableException when failure.Message.Contains(TlsSocket.NoTls, StringComparison.Ordinal) =>
+            $"{Begin(failure.Message)}: see security.protocol in --client-config, and ssl.ca.location, which names the authority of the broker's certificate",
+        BrokerUnavailableException when failure.Message.Contains(KafkaConnection.Wordless, StringComparison.Ordinal) => $"{Begin(failure.Message)}: for TLS, see --client-config",
         BrokerUnavailableException => $"{Begin(failure.Message)}: start one with `dotnet run -c Release --project src/ActorBroker.Node`, or give --bootstrap HOST:PORT",
         BrokerTimeoutException { InnerException: BrokerException { Reason: KafkaConnection.Starting } } =>
-            $"{Begin(failure.Message)}. It may wait for the other nodes of its cluster: start them; if most are gone for good, see `actorbroker-node go-on-without`. Or you have to log in: see --client-config",
+            $"{Begin(failure.Message)}. To log in, see --client-config. Or it waits for the other nodes of its cluster: start them; if most are gone for good, see `actorbroker-node go-on-without`",
         BrokerTimeoutException { InnerException: BrokerException last } when Refusal.Parse(last.Reason)?.Code == ErrorCode.NotController =>
             $"{Begin(failure.Message)}. No node leads the metadata, for which most nodes have to be there: start them; if they are gone for good, see `actorbroker-node go-on-without`",
         BrokerTimeoutException => $"{Begin(failure.Message)}: raise --timeout, or look at the broker's log",

@@ -40,6 +40,11 @@ internal sealed class DeadLettersReplayCommand
         if (isEdited && ids.Length != 1) throw new UsageException("letters are edited one at a time: give one id");
         if (context.Get(_value) is not null && context.Get(_valueFile) is not null) throw new UsageException("--set-value and --set-value-from: give one of them");
 
+        if (Opt.Pairs(_headers.Name, context.Get(_headers)).Select(header => header.Key).FirstOrDefault(name => !TextHeaders.IsOwn(new RecordHeader(name, null))) is { } taken)
+        {
+            throw new UsageException($"--set-header {taken}: a letter is replayed at once, and without the headers of delays, retries and letters");
+        }
+
         var topic = await DeadLetterOptions.TopicAsync(context, context.Get(_name));
         var to = await TargetAsync(context, topic);
         foreach (var id in ids)

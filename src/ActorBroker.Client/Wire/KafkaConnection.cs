@@ -16,6 +16,9 @@ internal sealed class KafkaConnection : IDisposable
     /// <summary>Why there was no answer: the broker agreed on versions, and closed the connection at the first question.</summary>
     public const string Starting = "it has closed the connection at the first question: it is starting, or wants a login (security.protocol)";
 
+    /// <summary>What a listener with TLS does to a client without.</summary>
+    public const string Wordless = "it has closed the connection without a word";
+
     /// <summary>Why there was no answer, where the broker had given others.</summary>
     public const string Closed = "it has closed the connection";
 
@@ -275,7 +278,7 @@ internal sealed class KafkaConnection : IDisposable
         // Who closes without having read what was sent resets the connection.
         var isClosed = cause is ClosedException || cause.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionReset or SocketError.ConnectionAborted or SocketError.Shutdown };
         var reason = !isClosed ? cause.Message
-            : !hasAgreed ? "it has closed the connection without a word: does it want TLS, or do connections from here come faster than a quota allows (connection_creation_rate)?"
+            : !hasAgreed ? $"{Wordless}: does it want TLS, or do connections from here come faster than a quota allows (connection_creation_rate)?"
             : Volatile.Read(ref _hasServed) ? Closed
             : Starting;
         return new ConnectionLostException(reason, isHopeless: cause is InvalidAnswerException && !hasAgreed, cause);

@@ -8,6 +8,8 @@ namespace ActorBroker.Client.Wire;
 /// <summary>TLS on top of a connection to a broker, whatever network that is of.</summary>
 internal sealed class TlsSocket : IBrokerSocket
 {
+    public const string NoTls = "no TLS connection came about";
+
     private readonly SslStream _stream;
     private readonly byte[] _record = new byte[TlsRecords.BytesMax];
 
@@ -29,7 +31,7 @@ internal sealed class TlsSocket : IBrokerSocket
         {
             await stream.DisposeAsync().ConfigureAwait(false);
             cancel.ThrowIfCancellationRequested();
-            throw new IOException($"no TLS connection came about: {cause.InnerException?.Message ?? cause.Message}", cause);
+            throw new IOException($"{NoTls}: {cause.InnerException?.Message ?? cause.Message}", cause);
         }
         catch
         {

@@ -46,6 +46,7 @@ public sealed class DeadLettersTests(BrokerFixture broker) : IClassFixture<Broke
 
         Assert.Contains("give --to orders", (await broker.RunAsync("dead-letters", "replay", "sink", "--all")).FailedWith(2).Error, StringComparison.Ordinal);
         Assert.Contains("which letters?", (await broker.RunAsync(replay)).FailedWith(2).Error, StringComparison.Ordinal);
+        Assert.Contains("replayed at once", (await broker.RunAsync([.. replay, "0@1", "--set-header", "deliver-after=1h"])).FailedWith(2).Error, StringComparison.Ordinal);
         (await broker.RunAsync("mended", [.. replay, "0@1", "--set-value-from", "-", "--set-header", "trace=8"])).Ok();
         Assert.Contains("was replayed before", (await broker.RunAsync([.. replay, "0@0", "0@1"])).FailedWith(1).Error, StringComparison.Ordinal);
         Assert.Equal("replayed 1 letter of sink-dead-letters to orders\n", (await broker.RunAsync([.. replay, "--reason", "card"])).Ok().Output);

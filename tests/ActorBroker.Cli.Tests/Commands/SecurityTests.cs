@@ -21,7 +21,7 @@ public sealed class SecurityTests : IDisposable
             HttpPort = -1,
         });
 
-        Assert.Contains("does it want TLS", (await CliRun.OfAsync("cluster", "nodes", "-b", node.Bootstrap)).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Matches("does it want TLS.*see --client-config", (await CliRun.OfAsync("cluster", "nodes", "-b", node.Bootstrap)).FailedWith(1).Error);
         (await RunAsync(administrator, "", "topics", "create", "orders")).Ok();
         (await RunAsync(administrator, "", "bench", "consume", "--records", "1000")).Ok();
         (await RunAsync(administrator, "open sesame\n", "users", "set", "shop")).Ok();
@@ -30,6 +30,8 @@ public sealed class SecurityTests : IDisposable
         var shop = Write("shop", "open sesame", administrator);
         var wrong = Write("wrong", "open barley", administrator);
         Assert.Contains("wrong user or password", (await RunAsync(wrong, "", "topics", "list")).FailedWith(1).Error, StringComparison.Ordinal);
+        await File.WriteAllTextAsync(_folder["doubtful"], "security.protocol=SSL\n");
+        Assert.Contains("ssl.ca.location", (await RunAsync(_folder["doubtful"], "", "topics", "list")).FailedWith(1).Error, StringComparison.Ordinal);
         Assert.Empty((await RunAsync(shop, "", "topics", "list", "--json")).Ok().Json);
         Assert.Contains("TOPIC_AUTHORIZATION_FAILED", (await RunAsync(shop, "1\n", "produce", "orders")).FailedWith(1).Error, StringComparison.Ordinal);
 
