@@ -121,7 +121,7 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
         if (removed.PreviousStatus == MemberStatus.Down)
         {
             Say(removed.Member, removed.Member.Address.Equals(_cluster.SelfAddress)
-                ? "(this one) has not reached most of the others for too long: it starts again, to find them"
+                ? "(this one) has not reached others for too long: it starts again, to find them"
                 : "was away for too long: the cluster goes on without it until it is started again");
         }
     }

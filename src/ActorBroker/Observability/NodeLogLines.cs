@@ -36,7 +36,7 @@ public sealed partial class NodeLogLines : LogLines
         | ^Tried\ to\ associate.*(NullReference|InvalidCast)Exception.*AssociateInternal    # Akka looks into a connection that has ended at once, with TLS and without
         | ^TLS\ handshake\ failed\ .*(Channel\ is\ closed|reset\ by\ peer) | ^Rejected\ incoming\ connection    # which the line before it tells of, with the reason
         | ^Failed\ to\ bind | ^Remoting\ error:\ \[Startup\ failed | ^Disassociated | irrecoverably\ failed | has\ quarantined\ this\ system
-        | Marking\ node\(s\)\ as\ UNREACHABLE | ^Detected\ unreachable | ^SBR\ took\ decision | ^Couldn't\ join\ seed\ nodes | ^heartbeat\ interval\ is\ growing
+        | Marking\ node\(s\)\ as\ UNREACHABLE | ^Detected\ unreachable | ^Couldn't\ join\ seed\ nodes | ^heartbeat\ interval\ is\ growing
         | ^Received\ gossip\ where\ this\ member\ has\ been\ downed
         | ^Unable\ to\ (ADD|REMOVE)\ channel | ^Half-close\ failed
         """,

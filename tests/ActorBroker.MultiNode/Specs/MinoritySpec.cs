@@ -1,3 +1,4 @@
+using ActorBroker.MultiNode.Links;
 using ActorBroker.MultiNode.Roles;
 using ActorBroker.MultiNode.Support;
 using ActorBroker.Tests.Support;
@@ -76,6 +77,24 @@ public sealed class MinoritySpec(ITestOutputHelper output)
         Assert.Equal(["before"], await again.ConsumeAsync("orders", mine));
         Assert.Equal(1, await again.ProduceAsync("orders", mine, "afterwards"));
     }, ExpelledSoon + AkkaSaysWhatItDoes);
+
+    /// <summary>The third one hears both. Were both expelled, it would have no majority.</summary>
+    [Theory]
+    [InlineData(1, 2)]
+    [InlineData(2, 3)]
+    public Task Of_two_nodes_that_have_lost_only_each_other_one_stays(int one, int other) => Cluster.RunAsync(3, output, async cluster =>
+    {
+        await StartAsync(cluster, isMetadataLeader: true);
+        cluster.SetFault(one, other, LinkFault.Blackhole);
+        await cluster.AwaitAllAsync(async _ => await LivesAsync() > 3, "somebody is expelled and begins again");
+        cluster.SetFault(one, other, LinkFault.None);
+
+        await AwaitWholeAsync(cluster);
+        await cluster.AwaitMembersAsync(1, 2, 3);
+        Assert.Equal(4, await LivesAsync());
+
+        async Task<int> LivesAsync() => (await Task.WhenAll(cluster.Nodes.Select(node => node.LivesAsync()))).Sum();
+    });
 
     private static bool HasFoundedAgain(ClusterNode node)
     {

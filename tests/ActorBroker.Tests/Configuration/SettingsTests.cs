@@ -1,7 +1,5 @@
 using ActorBroker.Configuration;
 using ActorBroker.Log;
-using Akka.Cluster.SBR;
-using Akka.Configuration;
 
 namespace ActorBroker.Tests.Configuration;
 
@@ -43,15 +41,6 @@ public sealed class SettingsTests
     [InlineData("broker.log.retention-age=forever", "broker.log.retention-age = forever is not a time")]
     public void A_setting_that_cannot_be_read_is_named_with_its_value(string setting, string message) =>
         Assert.StartsWith(message, Assert.Throws<SettingsException>(() => Read(setting)).Message, StringComparison.Ordinal);
-
-    /// <summary>What Akka does otherwise: two nodes that are lost within half a minute, a quarter of a minute apart, would end all others.</summary>
-    [Fact]
-    public void Nodes_that_come_and_go_end_no_others()
-    {
-        var akkas = ConfigurationFactory.ParseString("akka.cluster.split-brain-resolver { active-strategy = keep-majority, down-all-when-unstable = on }");
-        var config = NodeConfig.Build(new BrokerNodeOptions()).WithFallback(akkas);
-        Assert.Equal(TimeSpan.Zero, new SplitBrainResolverSettings(config).DownAllWhenUnstable);
-    }
 
     [Fact]
     public void Any_topic_setting_has_a_default_under_its_own_name_with_or_without_quotes()

@@ -1,0 +1,56 @@
+using ActorBroker.Membership;
+using Akka.Actor;
+using Akka.Cluster;
+
+namespace ActorBroker.Tests.Membership;
+
+/// <summary>Members are written as letters, the oldest first: <c>S</c> this node, <c>h</c> heard, <c>x</c> lost; <c>j</c> and <c>y</c> are heard and lost while they join.</summary>
+public class ExpulsionTests
+{
+    private const int Patience = 15;
+
+    [Theory]
+    [InlineData("Shx", 15, "2")]
+    [InlineData("hhSxx", 15, "3 4")]
+    [InlineData("xSh", 20, "0")]
+    [InlineData("Sx", 15, "1")]
+    [InlineData("hSxx", 15, "2 3")]
+    [InlineData("Syy", 15, "1 2")]
+    public void Who_hears_most_expels_those_that_it_has_lost_and_older_ones_later(string members, int after, string expelled) =>
+        Assert.Equal((after, expelled), First((members, 60)));
+
+    [Theory]
+    [InlineData("Sxx", "0")]
+    [InlineData("xS", "1")]
+    [InlineData("xxhSx", "3")]
+    [InlineData("Sxxjj", "0")]
+    public void Who_does_not_hear_most_expels_itself_alone(string members, string self) => Assert.Equal((Patience, self), First((members, 60)));
+
+    [Fact]
+    public void Who_is_heard_again_has_all_of_its_time_anew() => Assert.Equal((15 + Patience, "2"), First(("Shx", 14), ("Shh", 1), ("Shx", 60)));
+
+    [Fact]
+    public void A_cut_that_heals_node_by_node_in_the_last_moment_ends_only_who_is_still_lost() => Assert.Equal((Patience, "4"), First(("Shhxx", 14), ("Shhhx", 60)));
+
+    [Fact]
+    public void Nodes_that_come_and_go_end_no_others_and_keep_no_dead_one() =>
+        Assert.Equal((Patience, "4"), First(("Shhxx", 4), ("Shxhx", 4), ("Sxhhx", 4), ("Shhxx", 4)));
+
+    [Fact]
+    public void A_moment_in_the_minority_expels_nobody() => Assert.Equal((18, "2"), First(("Shx", 14), ("Sxx", 3), ("Shx", 60)));
+
+    [Fact]
+    public void Times_in_the_minority_do_not_add_up() => Assert.Equal((11 + Patience, "0"), First(("Sxx", 10), ("Shh", 1), ("Sxx", 60)));
+
+    /// <returns>After how many seconds somebody is expelled, and the places of those.</returns>
+    private static (int Seconds, string Places) First(params (string Members, int Seconds)[] times)
+    {
+        var expulsion = new Expulsion(At(times[0].Members.IndexOf('S', StringComparison.Ordinal)), TimeSpan.FromSeconds(Patience));
+        return times.SelectMany(time => Enumerable.Repeat(time.Members, time.Seconds))
+            .Select(members => expulsion.Look([.. members.Select((state, place) => new HeardMember(At(place), state is not ('j' or 'y'), state is 'x' or 'y'))], TimeSpan.FromSeconds(1)))
+            .Select((expelled, second) => (second + 1, Places: string.Join(' ', expelled.Select(member => member.Uid).Order())))
+            .First(each => each.Places.Length > 0);
+    }
+
+    private static UniqueAddress At(int place) => new(new Address("akka.tcp", "ActorBroker", "node", 2551 + place), place);
+}
