@@ -51,7 +51,7 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
         await TakeInventoryAsync(catalog, cancellationToken);
         var hidden = await HiddenNames.FindAsync(admin, catalog, source, groups, cancellationToken);
         foreach (var warning in hidden.Warnings(topics)) Tell(warning);
-        var update = new CatalogUpdate(catalog, io.Clock.GetUtcNow(), io.Error.WriteLine) { Hidden = hidden, IsPruned = name => mustPrune && topics.Takes(name) };
+        var update = new CatalogUpdate(catalog, io.Clock.GetUtcNow(), io.Error.WriteLine) { Hidden = hidden, IsPruned = entry => mustPrune && Pruning.Takes(entry, topics, source.Topics) };
         for (var again = new Backoff(io.Clock, NewLeaderWithin); update.IsShorter(source) && await again.WaitAsync(cancellationToken);)
         {
             source = await SourceCluster.ReadAsync(admin, topics, former, groups, io.Clock, cancellationToken);

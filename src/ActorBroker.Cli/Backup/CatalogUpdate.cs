@@ -11,15 +11,15 @@ internal sealed class CatalogUpdate(BackupCatalog catalog, DateTimeOffset now, A
     /// <summary>Stays as it is.</summary>
     public HiddenNames Hidden { get; init; } = new(new HashSet<string>(), new HashSet<string>());
 
-    /// <summary>Whether what the cluster has deleted of a topic goes when this backup ends.</summary>
-    public Predicate<string> IsPruned { get; init; } = _ => false;
+    /// <summary>Whether an entry that was left goes when this backup ends.</summary>
+    public Predicate<BackedUpTopic> IsPruned { get; init; } = _ => false;
 
     /// <summary>The entry of each topic that is to be copied.</summary>
     public IReadOnlyList<(SourceTopic Source, BackedUpTopic Entry)> Topics(SourceCluster cluster)
     {
         foreach (var lost in catalog.Topics.Where(topic => topic.Gone is null && !cluster.Names.Contains(topic.Name) && !Hidden.Topics.Contains(topic.Name)).ToArray())
         {
-            Leave(lost, $"topic {lost.Name} is gone from the cluster", IsPruned(lost.Name));
+            Leave(lost, $"topic {lost.Name} is gone from the cluster");
         }
 
         return [.. cluster.Topics.Select(source => (source, EntryOf(source)))];
@@ -69,12 +69,12 @@ internal sealed class CatalogUpdate(BackupCatalog catalog, DateTimeOffset now, A
         var entry = LiveEntry(source.Name) ?? Returned(source);
         if (entry is not null && entry.Id != source.Id)
         {
-            Leave(entry, $"topic {source.Name} was deleted and made anew since the last backup", IsPruned(source.Name));
+            Leave(entry, $"topic {source.Name} was deleted and made anew since the last backup");
             entry = null;
         }
         else if (entry is not null && Shorter(entry, source) is { } partition)
         {
-            Leave(entry, $"{source.Name}-{partition} ends at {source.Partitions[partition].End} in the cluster, and did at {entry.Partitions[partition].End}: it has lost records", isPruned: false);
+            Leave(entry, $"{source.Name}-{partition} ends at {source.Partitions[partition].End} in the cluster, and did at {entry.Partitions[partition].End}: it has lost records");
             entry = null;
         }
 
@@ -100,10 +100,10 @@ internal sealed class CatalogUpdate(BackupCatalog catalog, DateTimeOffset now, A
         return null;
     }
 
-    private void Leave(BackedUpTopic entry, string why, bool isPruned)
+    private void Leave(BackedUpTopic entry, string why)
     {
         entry.Gone = now;
-        tell(isPruned ? why : $"{why}: what the folder has of it stays there as {entry.Folder}, and is restored only with --topics {entry.Folder}");
+        tell(IsPruned(entry) ? why : $"{why}: what the folder has of it stays there as {entry.Folder}, and is restored only with --topics {entry.Folder}");
     }
 
     private string NewFolder(string name) => $"{name}@{1 + catalog.Topics.Where(topic => topic.Name == name).Select(topic => int.Parse(topic.Folder.AsSpan(name.Length + 1))).DefaultIfEmpty().Max()}";

@@ -21,7 +21,7 @@ internal static class Pruning
             }
         }
 
-        BackedUpTopic[] gone = [.. catalog.Topics.Where(topic => topic.Gone is not null && topics.Takes(topic.Name) && !copied.Any(now => (now.Entry.Name, now.Entry.Id) == (topic.Name, topic.Id)))];
+        BackedUpTopic[] gone = [.. catalog.Topics.Where(topic => Takes(topic, topics, copied.Select(now => now.Source)))];
         catalog.Topics.RemoveAll(gone.Contains);
         foreach (var group in catalog.Groups)
         {
@@ -36,6 +36,11 @@ internal static class Pruning
         if (files.Count > 0) tell($"deleted from the backup: {Words.Count(files.Count, "file")} of records that the cluster has no longer");
         foreach (var topic in gone) tell($"deleted from the backup: topic {topic.Folder}, which the cluster has no longer");
     }
+
+    /// <summary>Whether a topic goes as a whole.</summary>
+    /// <param name="present">What the cluster has of the chosen topics.</param>
+    public static bool Takes(BackedUpTopic topic, NameFilter chosen, IEnumerable<SourceTopic> present) =>
+        topic.Gone is not null && chosen.Takes(topic.Name) && !present.Any(now => (now.Name, now.Id) == (topic.Name, topic.Id));
 
     /// <summary>How many files end before an offset.</summary>
     public static int CountBefore(BackedUpPartition partition, long start)
