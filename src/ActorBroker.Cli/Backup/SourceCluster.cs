@@ -56,7 +56,7 @@ internal sealed record SourceCluster(
         }
 
         TopicPartition[] partitions = [.. chosen.SelectMany(topic => topic.Numbers().Select(number => new TopicPartition(topic.Name, number)))];
-        var ends = await admin.OffsetsAsync(partitions, OffsetSpec.Latest with { IsolationLevel = IsolationLevel.ReadCommitted }, ct: cancellationToken);
+        var ends = await admin.OffsetsAsync(partitions, OffsetSpec.ConfirmedLatest with { IsolationLevel = IsolationLevel.ReadCommitted }, ct: cancellationToken);
         var starts = await admin.OffsetsAsync(partitions, OffsetSpec.Earliest, ct: cancellationToken);
         return new SourceCluster(id, all.Select(topic => topic.Name).ToHashSet(StringComparer.Ordinal), [.. chosen.Select(topic => ToSource(topic, settings, starts, ends))], positions);
     }

@@ -28,7 +28,7 @@ internal sealed class TargetPartition(BrokerAdmin admin, TopicPartition name, Pr
     {
         (Records, End) = (0, Offset.Zero);
         var start = (await admin.OffsetsAsync([name], OffsetSpec.Earliest, ct: cancellationToken))[name].Offset;
-        var end = (await admin.OffsetsAsync([name], OffsetSpec.Latest, ct: cancellationToken))[name].Offset;
+        var end = (await admin.OffsetsAsync([name], OffsetSpec.ConfirmedLatest, ct: cancellationToken))[name].Offset;
         for (var at = end.Value - 1; at >= start.Value; at--)    // past what replicas have written behind the last record
         {
             if (await ReadAsync(at, last: true, cancellationToken) is not { } batch) continue;

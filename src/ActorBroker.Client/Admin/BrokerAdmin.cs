@@ -40,6 +40,7 @@ public sealed class BrokerAdmin(AdminOptions options) : IDisposable
             {
                 ReplicaId = -1,
                 IsolationLevel = (sbyte)spec.IsolationLevel,
+                ConfirmsLeader = spec.ConfirmsLeader,
                 Topics = led.ByTopic(
                     partition => partition,
                     partition => new ListOffsetsRequest.ListOffsetsPartition { PartitionIndex = partition.Partition, Timestamp = spec.TimestampMs },
@@ -77,7 +78,7 @@ public sealed class BrokerAdmin(AdminOptions options) : IDisposable
         {
             var request = new InitProducerIdRequest { TransactionalId = null, TransactionTimeoutMs = BrokersTimeoutMs(timeout) };
             var response = await Brokers.AskAsync<InitProducerIdResponse>(await Brokers.ToAnyAsync(end).ConfigureAwait(false), request, end).ConfigureAwait(false);
-            Refusal.ThrowIf(response.ErrorCode, "There is no producer id", response.ErrorCode.ToSessionError() == SessionError.NotAllowed ? "this client needs Write on a topic" : null);
+            Refusal.ThrowIf(response.ErrorCode, "There is no producer id", Refusal.OfTopic(response.ErrorCode.ToSessionError(), "Write on a topic"));
             return new ProducerIdentity(response.ProducerId, response.ProducerEpoch);
         }, timeout, ct);
 

@@ -15,7 +15,7 @@ public sealed class CompactedTopic(BrokerClient client, string name, int partiti
     public Task<TopicDescription> EnsureAsync(CancellationToken ct) => client.Admin.EnsureTopicAsync(new NewTopic(name, partitions, Configs: Settings), ct);
 
     /// <summary>The last committed record of each key that is not deleted; none where there is no such topic.</summary>
-    /// <param name="waitsForTransactions">False: ends before the first transaction that is open.</param>
+    /// <param name="waitsForTransactions">False: ends before the first transaction that is open, and may lack the last records while leaders change.</param>
     public async Task<IReadOnlyDictionary<string, ConsumeResult<string, string>>> ReadAsync(bool waitsForTransactions, CancellationToken ct)
     {
         Dictionary<string, ConsumeResult<string, string>> last = [];
@@ -24,7 +24,7 @@ public sealed class CompactedTopic(BrokerClient client, string name, int partiti
             return last;
         }
 
-        var latest = OffsetSpec.Latest with { IsolationLevel = waitsForTransactions ? IsolationLevel.ReadUncommitted : IsolationLevel.ReadCommitted };
+        var latest = waitsForTransactions ? OffsetSpec.ConfirmedLatest : OffsetSpec.Latest with { IsolationLevel = IsolationLevel.ReadCommitted };
         var ends = await client.Admin.OffsetsAsync([.. topic.Partitions.Select(each => new TopicPartition(name, each.Number))], latest, ct: ct).ConfigureAwait(false);
         var consumer = client.CreateConsumer<string, string>(new() { IsolationLevel = IsolationLevel.ReadCommitted, OffsetReset = OffsetReset.Earliest });
         await using (((IAsyncDisposable)consumer).ConfigureAwait(false))

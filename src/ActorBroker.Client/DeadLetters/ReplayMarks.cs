@@ -25,7 +25,7 @@ internal sealed class ReplayMarks
         try
         {
             var (batches, key) = (new PartitionBatches(admin, new TopicPartition(TopicFor(letters.Name).Name, 0)), KeyOf(letters));
-            var end = (await admin.OffsetsAsync([batches.Partition], OffsetSpec.Latest, ct: ct).ConfigureAwait(false))[batches.Partition].Offset;
+            var end = (await admin.OffsetsAsync([batches.Partition], OffsetSpec.ConfirmedLatest, ct: ct).ConfigureAwait(false))[batches.Partition].Offset;
             await foreach (var marks in admin.ReadStretchesAsync(batches, Offset.Zero, end, ct).ConfigureAwait(false))
             {
                 foreach (var mark in marks.Where(mark => mark.Key.AsSpan().SequenceEqual(key)))

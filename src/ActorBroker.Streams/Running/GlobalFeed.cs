@@ -30,7 +30,7 @@ internal sealed class GlobalFeed(BrokerClient client, Topology topology, TimePro
 
         var topics = await client.Admin.DescribeTopicsAsync([.. _stores.Keys], ct: ct).ConfigureAwait(false);
         TopicPartition[] partitions = [.. topics.SelectMany(topic => topic.Partitions, (topic, partition) => new TopicPartition(topic.Name, partition.Number))];
-        var ends = await client.Admin.OffsetsAsync(partitions, OffsetSpec.Latest with { IsolationLevel = IsolationLevel.ReadCommitted }, ct: ct).ConfigureAwait(false);
+        var ends = await client.Admin.OffsetsAsync(partitions, OffsetSpec.ConfirmedLatest with { IsolationLevel = IsolationLevel.ReadCommitted }, ct: ct).ConfigureAwait(false);
         var present = partitions.Select(partition => new TopicPartitionStart(partition, Start.Earliest) { End = ends[partition].Offset });
         await foreach (var record in PresentRecords.ReadAsync(client, present, ct).ConfigureAwait(false))
         {

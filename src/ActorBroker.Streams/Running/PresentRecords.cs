@@ -11,7 +11,7 @@ internal static class PresentRecords
     public static async IAsyncEnumerable<ConsumeResult<byte[], byte[]>> ReadAsync(BrokerClient client, string topic, [EnumeratorCancellation] CancellationToken ct)
     {
         var partition = new TopicPartition(topic, 0);
-        var ends = await client.Admin.OffsetsAsync([partition], OffsetSpec.Latest, ct: ct).ConfigureAwait(false);
+        var ends = await client.Admin.OffsetsAsync([partition], OffsetSpec.ConfirmedLatest, ct: ct).ConfigureAwait(false);
         await foreach (var record in ReadAsync(client, [new TopicPartitionStart(partition, Start.Earliest) { End = ends[partition].Offset }], ct).ConfigureAwait(false))
         {
             yield return record;

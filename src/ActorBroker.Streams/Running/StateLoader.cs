@@ -30,7 +30,7 @@ internal static class StateLoader
         }
 
         var stores = task.Stores.ToDictionary(store => new TopicPartition(store.Key.Topic, task.Partition));
-        var ends = await client.Admin.OffsetsAsync([.. stores.Keys], OffsetSpec.Latest, ct: ct).ConfigureAwait(false);
+        var ends = await client.Admin.OffsetsAsync([.. stores.Keys], OffsetSpec.ConfirmedLatest, ct: ct).ConfigureAwait(false);
         var missing = stores.Select(each => Missing(each.Key, each.Value.Value, each.Value.Key.IsSource ? positions[each.Key] : ends[each.Key].Offset)).ToArray();
         var count = 0L;
         await foreach (var record in PresentRecords.ReadAsync(client, missing, ct).ConfigureAwait(false))

@@ -16,7 +16,7 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
     private readonly List<BatchLease> _collected = [];
     private readonly PendingAcks _written = new();
     private readonly PendingAcks _committed = new();
-    private readonly DoubtedFetches _doubted = new(replica);
+    private readonly DoubtedQuestions _doubted = new(replica);
     private readonly PartitionSettings _settings = identity.Settings;
     private TransactionStarts? _starts;
     private TopicSettings _topic = topic;
@@ -180,9 +180,16 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
         _committed.Release(Offset.Min(log.Offsets.HighWatermark, new Offset(replica.EndHeldBy(Math.Min(_topic.InSyncMin, Voters)))), log.Offsets.Start, self);
         _readers?.Wake();
         TellReadersElsewhere();
-        while (_doubted.TryTake(out var consumer, out var fetch))
+        while (_doubted.TryTake(out var client, out var question))
         {
-            Readers.Serve(fetch, consumer);
+            if (question is Fetch fetch)
+            {
+                Readers.Serve(fetch, client);
+            }
+            else
+            {
+                Answer((FindOffset)question, client);
+            }
         }
     }
 
@@ -201,15 +208,9 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
         {
             Readers.Serve(command, consumer);
         }
-        else if (_doubted.Count >= _settings.ParkedFetchesMax)
-        {
-            Readers.Refuse(command.Id, FetchError.Overloaded, consumer);
-        }
         else
         {
-            WriteCollected();
-            _doubted.Add(consumer, command);
-            Advance();    // one that has nobody beside it leads
+            Doubt(command.Id, command, consumer);
         }
     }
 
@@ -218,14 +219,15 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
         if (LeaderEpochs.Compare(command.CurrentEpoch, Epoch) is { } error)
         {
             Readers.Refuse(command.Id, error, client);
-            return;
         }
-
-        WriteCollected();
-        client.Tell(OffsetAnswers.Find(command, log, Epoch, out var unreadable), self);
-        if (unreadable is { } batch)
+        else if (command is { ConfirmsLeader: true, Question: OffsetQuestion.Latest })
         {
-            identity.Unreadable.Met(identity.Name, batch);
+            Doubt(command.Id, command, client);
+        }
+        else
+        {
+            WriteCollected();
+            Answer(command, client);
         }
     }
 
@@ -329,9 +331,9 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
     public void StepDown(AppendError appendError = AppendError.NotLeader, FetchError fetchError = FetchError.NotLeader)
     {
         RefuseAppends(appendError);
-        foreach (var (consumer, fetch) in _doubted.TakeAll())
+        foreach (var (client, id) in _doubted.TakeAll())
         {
-            Readers.Refuse(fetch.Id, fetchError, consumer);
+            Readers.Refuse(id, fetchError, client);
         }
 
         _readers?.RefuseAll(fetchError);
@@ -355,6 +357,28 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
         _traced?.Fail(error);
         _written.RefuseAll(error, self);
         _committed.RefuseAll(error, self);
+    }
+
+    private void Doubt(RequestId id, IPartitionMessage question, IActorRef client)
+    {
+        if (_doubted.Count >= _settings.ParkedFetchesMax)
+        {
+            Readers.Refuse(id, FetchError.Overloaded, client);
+            return;
+        }
+
+        WriteCollected();
+        _doubted.Add(client, id, question);
+        Advance();    // one that has nobody beside it leads
+    }
+
+    private void Answer(FindOffset question, IActorRef client)
+    {
+        client.Tell(OffsetAnswers.Find(question, log, Epoch, out var unreadable), self);
+        if (unreadable is { } batch)
+        {
+            identity.Unreadable.Met(identity.Name, batch);
+        }
     }
 
     /// <summary>Who deletes what was read must not take along what nobody has seen yet.</summary>

@@ -3,7 +3,7 @@ using ActorBroker.Log;
 namespace ActorBroker.Partitions;
 
 /// <summary>Answers questions about a leader's offsets from its log.</summary>
-/// <remarks>Called by the log's owner, with nothing staged.</remarks>
+/// <remarks>Called by the log's owner, with nothing staged where a time is looked for.</remarks>
 internal static class OffsetAnswers
 {
     /// <param name="unreadable">Not null: the answer is what the header of this batch tells.</param>

@@ -167,6 +167,9 @@ public sealed record FindOffset(RequestId Id, OffsetQuestion Question, long Time
 {
     /// <summary>The log ends for it at the first open transaction.</summary>
     public bool IsCommittedOnly { get; init; }
+
+    /// <summary><see cref="OffsetQuestion.Latest"/> is answered when most replicas have confirmed that this one still leads.</summary>
+    public bool ConfirmsLeader { get; init; }
 }
 
 /// <summary>Reply: the offset, or <see cref="Offset.None"/> when no record fits.</summary>

@@ -82,6 +82,24 @@ public class ReplicaTests
         Assert.Equal(FetchError.NotLeader, Assert.IsType<FetchRefused>(await asked).Error);
     }
 
+    /// <summary>Who reads a changelog up to an end that is too early goes on with a state of the past.</summary>
+    [Fact]
+    public async Task Only_a_leader_that_still_leads_confirms_where_the_log_ends()
+    {
+        await using var trio = await ReplicaTrio.StartAsync();
+        var end = new FindOffset(default, OffsetQuestion.Latest, -1, LeaderEpoch.None) { ConfirmsLeader = true };
+        await trio.StoreAsync(1, "a");
+        Assert.Equal(new Offset(1), Assert.IsType<OffsetFound>(await trio.AskAsync(1, end)).Offset);
+        await trio.IsQuietAsync();
+        Assert.Equal(new Offset(1), Assert.IsType<OffsetFound>(await trio.AskAsync(1, end)).Offset);
+
+        trio.CutOff(1);
+        var asked = trio.AskAsync(1, end);
+        await trio.StoreAsync(await trio.LeaderAsync(above: 1, 2, 3), "b");
+
+        Assert.Equal(FetchError.NotLeader, Assert.IsType<FetchRefused>(await asked).Error);
+    }
+
     [Fact]
     public async Task Who_does_not_want_to_wait_for_the_others_is_answered_by_the_leader_alone()
     {

@@ -9,6 +9,7 @@ request ListOffsetsRequest key=2 versions=0-10 flexible=6+
       Timestamp int64 0+
       MaxNumOffsets int32 0 default=1
   TimeoutMs int32 10+
+  ConfirmsLeader bool 6+ tag=1000:6+ default=false
 
 response ListOffsetsResponse key=2 versions=0-10 flexible=6+
   ThrottleTimeMs int32 2+

@@ -21,6 +21,8 @@ public sealed class ListOffsetsRequest : IRequest
 
     public int TimeoutMs { get; set; }
 
+    public bool ConfirmsLeader { get; set; }
+
     public static ListOffsetsRequest Read(ref WireReader reader, short version)
     {
         if (version < 0 || version > 10)
@@ -61,7 +63,22 @@ public sealed class ListOffsetsRequest : IRequest
 
         if (version >= 6)
         {
-            reader.SkipTags();
+            var tags = reader.ReadTagCount();
+            var tag = -1;
+            for (var i = 0; i < tags && reader.Error == WireError.None; i++)
+            {
+                tag = reader.ReadTag(tag, out var end);
+                switch (tag)
+                {
+                    case 1000 when version >= 6:
+                        message.ConfirmsLeader = reader.ReadBool();
+                        reader.ExpectAt(end);
+                        break;
+                    default:
+                        reader.SkipTo(end);
+                        break;
+                }
+            }
         }
 
         return message;
@@ -89,7 +106,21 @@ public sealed class ListOffsetsRequest : IRequest
 
         if (version >= 6)
         {
-            writer.WriteUnsignedVarInt(0);
+            var tags = 0u;
+            if (version >= 6 && ConfirmsLeader)
+            {
+                tags++;
+            }
+
+            writer.WriteUnsignedVarInt(tags);
+            if (version >= 6 && ConfirmsLeader)
+            {
+                writer.WriteTag(1000, (Message: this, Version: version), static (inner, state) =>
+                {
+                    inner.WriteBool(state.Message.ConfirmsLeader);
+                });
+            }
+
         }
 
     }

@@ -35,7 +35,7 @@ internal sealed class ListOffsetsHandler() : RequestHandler<ListOffsetsRequest>(
                     var answer = new ListOffsetsResponse.ListOffsetsPartitionResponse { PartitionIndex = partition.PartitionIndex };
                     topicAnswer.Partitions.Add(answer);
                     _answers.Add(answer);
-                    AskFor(new TopicPartition(topic.Name, partition.PartitionIndex), partition, answer, isCommittedOnly: body.IsolationLevel == 1);
+                    AskFor(new TopicPartition(topic.Name, partition.PartitionIndex), partition, answer, body);
                 }
             }
 
@@ -61,7 +61,7 @@ internal sealed class ListOffsetsHandler() : RequestHandler<ListOffsetsRequest>(
 
         private void AskFor(
             TopicPartition name, ListOffsetsRequest.ListOffsetsPartition wanted, ListOffsetsResponse.ListOffsetsPartitionResponse answer,
-            bool isCommittedOnly)
+            ListOffsetsRequest body)
         {
             if (Request.Node.Partitions.FindLeader(name) is not { ServesReaders: true } route)
             {
@@ -93,7 +93,11 @@ internal sealed class ListOffsetsHandler() : RequestHandler<ListOffsetsRequest>(
             }
 
             var part = _answers.Count - 1;
-            Ask(part, route.Actor, new FindOffset(Request.Part(part), question, wanted.Timestamp, new LeaderEpoch(wanted.CurrentLeaderEpoch)) { IsCommittedOnly = isCommittedOnly });
+            Ask(part, route.Actor, new FindOffset(Request.Part(part), question, wanted.Timestamp, new LeaderEpoch(wanted.CurrentLeaderEpoch))
+            {
+                IsCommittedOnly = body.IsolationLevel == 1,
+                ConfirmsLeader = body.ConfirmsLeader,
+            });
         }
     }
 }
