@@ -208,6 +208,11 @@ internal sealed class ProducerTransactions(ProducerShared shared, string id, Tra
                 throw fenced;
             }
         }
+        catch (BrokerUnavailableException nobody)
+        {
+            // That says that nothing was done; but a broker may have heard the question before it was lost.
+            throw new BrokerTimeoutException($"How the transaction of '{id}' has ended is not known. {nobody.Message}", innerException: nobody);
+        }
         catch (BrokerException refused) when (refused is not (BrokerTimeoutException or ClientClosedException) && !refused.IsRetriable)
         {
             // The coordinator has no such transaction: nothing of it is open. Whether the producer is still the one that has the id, it says when the next one begins.

@@ -97,7 +97,7 @@ internal sealed class TransactionCalls(BrokerQuestions brokers, string id, Produ
     /// <summary>Ends the transaction. One that has ended so already stays as it is.</summary>
     /// <param name="isRepeated">It was asked for before, and the answer was lost.</param>
     /// <returns>What the producer is from now on; null: what it was.</returns>
-    /// <exception cref="ProducerFencedException">A newer producer has taken over; with a word on whether it may have been committed before.</exception>
+    /// <exception cref="ProducerFencedException">A newer producer has taken over, or a repeated commit is refused: then it may have been committed before.</exception>
     public Task<ProducerIdentity?> EndAsync(ProducerIdentity producer, bool isCommitted, bool isRepeated, CancellationToken ct)
     {
         var failure = $"The transaction of '{id}' is not {(isCommitted ? "committed" : "aborted")}";
@@ -107,9 +107,10 @@ internal sealed class TransactionCalls(BrokerQuestions brokers, string id, Produ
             var wasAsked = isRepeated;
             isRepeated = true;
             var response = await brokers.AskAsync<EndTxnResponse>(broker, request, end).ConfigureAwait(false);
-            if (wasAsked && isCommitted && response.ErrorCode.ToSessionError() is SessionError.ProducerFenced or SessionError.InvalidProducerEpoch)
+            if (wasAsked && isCommitted && response.ErrorCode.ToSessionError() is SessionError.ProducerFenced or SessionError.InvalidProducerEpoch
+                or SessionError.InvalidTransactionState or SessionError.TransactionAbortable or SessionError.UnknownTransactionalId)
             {
-                throw new ProducerFencedException("Whether the transaction was committed before is not known: an answer was lost.") { MayBeCommitted = true };
+                throw new ProducerFencedException($"Whether the transaction was committed before is not known: an answer was lost, and the next one was {(ErrorCode)response.ErrorCode}.") { MayBeCommitted = true };
             }
 
             Refusal.ThrowIf(response.ErrorCode, failure);

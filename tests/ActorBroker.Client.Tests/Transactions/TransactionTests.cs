@@ -202,6 +202,45 @@ public sealed class TransactionTests
         Assert.Equal(["a", "b"], await node.ReadAsync("t"));
     }
 
+    /// <summary>Who hears that nothing was done does it again.</summary>
+    [Fact]
+    public async Task A_commit_after_which_no_broker_answers_is_in_doubt_until_one_does()
+    {
+        await using var node = await StartAsync(topics: ("t", 1));
+        await using var producer = node.Client.CreateProducer(new ProducerOptions<string, string> { TransactionalId = Id, DeliveryTimeout = TimeSpan.FromSeconds(5) });
+        await using var transaction = await Outcome(producer.BeginTransactionAsync());
+        await Outcome(producer.SendAsync(new("t", "k", "v")));
+        node.Network.DeadHost = "127.0.0.1";
+        node.Network.Meddle = (_, _) => null;
+
+        await Assert.ThrowsAsync<BrokerTimeoutException>(() => Outcome(transaction.CommitAsync()));
+
+        node.Network.Meddle = (_, response) => response;
+        node.Network.DeadHost = null;
+        await Outcome(transaction.CommitAsync());
+        Assert.Equal(["v"], await node.ReadAsync("t"));
+    }
+
+    /// <summary>As a coordinator answers that was replaced before the transaction began, and does not know it yet.</summary>
+    [Theory]
+    [InlineData(ErrorCode.InvalidTxnState)]
+    [InlineData(ErrorCode.InvalidProducerIdMapping)]
+    [InlineData(ErrorCode.ProducerFenced)]
+    public async Task A_commit_that_is_refused_after_a_lost_answer_is_not_called_aborted(ErrorCode refusal)
+    {
+        await using var node = await StartAsync(topics: ("t", 1));
+        await using var producer = node.Producer();
+        await using var transaction = await Outcome(producer.BeginTransactionAsync());
+        await Outcome(producer.SendAsync(new("t", "k", "v")));
+        var asked = 0;
+        node.Network.Meddle = (_, response) => response is not EndTxnResponse ? response : ++asked == 1 ? null : new EndTxnResponse { ErrorCode = (short)refusal };
+
+        var error = await Assert.ThrowsAsync<ProducerFencedException>(() => Outcome(transaction.CommitAsync()));
+
+        Assert.True(error.MayBeCommitted);
+        Assert.Equal(["v"], await node.ReadAsync("t"));
+    }
+
     [Fact]
     public async Task A_transaction_that_takes_too_long_is_aborted_and_its_producer_is_told_so()
     {

@@ -30,7 +30,7 @@ internal static partial class NodeLogs
     /// <summary>What follows from a node that is away, a full disk, a process that was killed while it wrote, a machine that does too much, and says so.</summary>
     [GeneratedRegex(
         """
-        (cannot\ be\ reached|was\ away\ for\ too\ long|has\ not\ been\ heard|has\ not\ reached\ most\ of\ the\ others|went\ on\ without\ this\ one|has\ answered\ yet|has\ been\ alone|node\ [0-9]+\ is\ offline)
+        (cannot\ be\ reached|was\ away\ for\ too\ long|has\ not\ been\ heard|has\ not\ reached\ others|went\ on\ without\ this\ one|has\ answered\ yet|has\ been\ alone|node\ [0-9]+\ is\ offline)
         | No\ leader\ yet\ for\ .*\ need\ a\ replica\ on\ a\ node\ that\ is\ not\ there
         | No\ space\ left\ on\ device | disk-watch | the\ disk\ is\ full\ or\ has\ failed
         | refused:\ .*tall(y|ies)-.*\ (InvalidProducerEpoch|ProducerFenced)(\ \(and\ .*)?$    # the topology, whose transactions have 10 s, after a longer outage
