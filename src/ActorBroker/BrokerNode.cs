@@ -313,8 +313,8 @@ public sealed class BrokerNode : IAsyncDisposable
 
         NodeStorage.Register(system, storage);
         var cluster = Akka.Cluster.Cluster.Get(system);
-        var known = string.Join(' ', PeersFile.Read(options.Files!, data.Path).Where(peer => peer.Node != settings.NodeId).Select(peer => peer.Node));
-        system.ActorOf(Props.Create<ClusterWatchActor>(known, (Action<MajorityReach>)(reach => broker.Tell(reach))), "cluster");
+        var hadOthers = PeersFile.Read(options.Files!, data.Path).Any(peer => peer.Node != settings.NodeId);
+        system.ActorOf(Props.Create<ClusterWatchActor>(hadOthers, (Action<MajorityReach>)(reach => broker.Tell(reach))), "cluster");
         if (cluster.Settings.SeedNodes.IsEmpty)
         {
             cluster.Join(cluster.SelfAddress);

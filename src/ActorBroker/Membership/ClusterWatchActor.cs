@@ -22,15 +22,15 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
     private readonly Dictionary<Address, Member> _unreachable = [];
     private readonly Action<MajorityReach> _tell;
     private readonly string _seeds;
-    private readonly string _known;
+    private readonly bool _hadOthers;
     private bool _isOut;
     private bool _isInMinority;
 
-    /// <param name="known">Numbers of the other nodes of the cluster that this one was part of; empty: it has not been part of any, or had no others.</param>
+    /// <param name="hadOthers">This node was part of a cluster with others.</param>
     /// <param name="tell">Called when this node loses most of the others, and when it has them again.</param>
-    public ClusterWatchActor(string known, Action<MajorityReach> tell)
+    public ClusterWatchActor(bool hadOthers, Action<MajorityReach> tell)
     {
-        (_known, _tell) = (known, tell);
+        (_hadOthers, _tell) = (hadOthers, tell);
         _seeds = string.Join(", ", _cluster.Settings.SeedNodes.Where(seed => !seed.Equals(_cluster.SelfAddress)).Select(Place));
         Receive<ClusterEvent.UnreachableMember>(OnUnreachable, lost => lost.Member.Status is not (MemberStatus.Leaving or MemberStatus.Exiting));
         Receive<ClusterEvent.ReachableMember>(OnReachable);
@@ -56,7 +56,7 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
         }
 
         var turn = _cluster.Settings.SeedNodes.IndexOf(_cluster.SelfAddress);
-        if (turn > 0 && _known.Length > 0)
+        if (turn > 0 && _hadOthers)
         {
             Timers.StartSingleTimer(nameof(BeginTick), new BeginTick(), TurnLength * (turn + 0.5));
         }
@@ -153,9 +153,7 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
         }
         else
         {
-            _log.Warning(
-                "No node of the cluster has answered yet: {0}. Are they running, and can they be reached from here? (--seed, akka.cluster.seed-nodes){1}", _seeds, _known.Length == 0 ? ""
-                : $" If they are gone for good, `actorbroker-node go-on-without {_known}` lets the cluster go on from what this node has");
+            _log.Warning("No node of the cluster has answered yet: {0}. Are they running, and can they be reached from here? (--seed, akka.cluster.seed-nodes)", _seeds);
         }
 
         Timers.StartSingleTimer(SeedsTick.Next, SeedsTick.Next, Reminder);

@@ -48,9 +48,8 @@ internal static class PeersFile
             return configured;
         }
 
-        var known = peers.OrderBy(peer => peer.Node.Value).Select(peer => peer.Address);
-        // Without configuration somebody has to be the first when all are started again: the lowest number.
-        var first = configured.Count == 0 && self is not null && peers.All(peer => node.Value < peer.Node.Value) ? [self] : configured;
-        return [.. (self is not null && peers.Any(peer => peer.Node == node) ? first.Prepend(self) : first).Concat(known).Distinct()];
+        // It is among those that it knew, or it could not take its turn to found the cluster when all are started again and the configured ones are away.
+        var known = (self is null ? peers : peers.Append((Node: node, Address: self))).OrderBy(peer => peer.Node.Value).Select(peer => peer.Address);
+        return [.. (self is not null && peers.Any(peer => peer.Node == node) ? configured.Prepend(self) : configured).Concat(known).Distinct()];
     }
 }

@@ -25,6 +25,24 @@ public sealed class SeedNodeSpec(ITestOutputHelper output)
         await cluster.AwaitSameImagesAsync();
     });
 
+    [Fact]
+    public Task Nodes_that_name_one_seed_come_together_again_without_it() => Cluster.RunAsync(3, output, async cluster =>
+    {
+        foreach (var node in cluster.Nodes)
+        {
+            node.Seeds = [cluster[1].AkkaAddress];
+        }
+
+        await cluster.StartAsync();
+        await cluster.AwaitVotersAsync(1, 2, 3);
+        await Task.WhenAll(cluster.Nodes.Select(node => cluster.Kill9Async(node.Id)));
+
+        await cluster.StartAsync(2, 3);
+        await cluster[3].CreateTopicAsync("afterwards");
+        await cluster.StartAsync(1);
+        await cluster.AwaitMembersAsync(1, 2, 3);
+    });
+
     /// <summary>Akka lets only the first seed begin a cluster.</summary>
     [Fact]
     public Task After_all_were_killed_two_of_three_go_on_without_the_first_seed() => Cluster.RunAsync(3, output, async cluster =>

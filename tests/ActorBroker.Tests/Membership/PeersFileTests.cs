@@ -33,17 +33,17 @@ public sealed class PeersFileTests : IDisposable
     }
 
     [Fact]
-    public void Without_configured_seeds_only_the_lowest_number_may_found_a_cluster_anew()
+    public void Without_configured_seeds_the_lowest_number_is_the_first_to_found_a_cluster_anew()
     {
         Assert.Equal([One, Two, Three], PeersFile.Seeds([], TwoAndThree, new NodeId(1), One));
-        Assert.Equal([One, Three], PeersFile.Seeds([], [(new NodeId(1), One), (new NodeId(3), Three)], new NodeId(2), Two));
+        Assert.Equal([One, Two, Three], PeersFile.Seeds([], [(new NodeId(1), One), (new NodeId(3), Three)], new NodeId(2), Two));
         Assert.Equal([Two, Three], PeersFile.Seeds([], TwoAndThree, new NodeId(1), null));
     }
 
     [Fact]
     public void Configured_seeds_come_first_and_stay_alone_when_nobody_is_known()
     {
-        Assert.Equal([Three, Two], PeersFile.Seeds([Three], TwoAndThree, new NodeId(1), One));
+        Assert.Equal([Three, One, Two], PeersFile.Seeds([Three], TwoAndThree, new NodeId(1), One));
         Assert.Equal([Three], PeersFile.Seeds([Three], [], new NodeId(1), One));
         Assert.Empty(PeersFile.Seeds([], [], new NodeId(1), One));
     }
