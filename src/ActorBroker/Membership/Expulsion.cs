@@ -29,15 +29,15 @@ internal sealed class Expulsion(UniqueAddress self, TimeSpan patience)
         return [.. _lostFor.Where(lost => lost.Value >= (older.Contains(lost.Key) ? patience * 4 / 3 : patience)).Select(lost => lost.Key)];
     }
 
-    /// <summary>Of two halves the one with the oldest member is the greater.</summary>
+    /// <summary>Of two halves the one with the oldest member is the greater. Who joins counts while it is heard: Akka lets it in only when the lost ones are expelled.</summary>
     private static bool HearsMost(IReadOnlyList<HeardMember> members)
     {
-        var counted = members.Where(member => member.Counts).ToArray();
+        var counted = members.Where(member => !(member.IsJoining && member.IsLost)).ToArray();
         var lead = counted.Sum(member => member.IsLost ? -1 : 1);
         return lead > 0 || (lead == 0 && counted is not [{ IsLost: true }, ..]);
     }
 }
 
 /// <summary>A member, as one node sees it.</summary>
-/// <param name="Counts">For majorities: all know that it has joined.</param>
-internal readonly record struct HeardMember(UniqueAddress Id, bool Counts, bool IsLost);
+/// <param name="IsJoining">Not all know of it yet.</param>
+internal readonly record struct HeardMember(UniqueAddress Id, bool IsJoining, bool IsLost);

@@ -39,7 +39,7 @@ internal sealed class ExpulsionActor : ReceiveActor, IWithTimers
         HeardMember[] members =
         [
             .. state.Members.Where(member => member.Status is not (MemberStatus.Down or MemberStatus.Exiting)).Order(Member.AgeOrdering).Select(member => new HeardMember(
-                member.UniqueAddress, Counts: member.Status is MemberStatus.Up or MemberStatus.Leaving, IsLost: state.Unreachable.Contains(member) && !Hears(member.Address))),
+                member.UniqueAddress, IsJoining: member.Status is MemberStatus.Joining or MemberStatus.WeaklyUp, IsLost: state.Unreachable.Contains(member) && !Hears(member.Address))),
         ];
         foreach (var expelled in (_expulsion ??= new Expulsion(_cluster.SelfUniqueAddress, _patience)).Look(members, LookEvery))
         {

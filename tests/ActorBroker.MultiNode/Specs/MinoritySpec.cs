@@ -96,6 +96,27 @@ public sealed class MinoritySpec(ITestOutputHelper output)
         async Task<int> LivesAsync() => (await Task.WhenAll(cluster.Nodes.Select(node => node.LivesAsync()))).Sum();
     });
 
+    [Fact]
+    public Task A_node_that_is_left_alone_goes_on_with_one_that_comes_back() => Cluster.RunAsync(3, output, async cluster =>
+    {
+        await cluster.StartAsync(1);
+        await cluster.StartAsync(2);    // older than the third, which alone would be the smaller half
+        await cluster.StartAsync(3);
+        await cluster.AwaitVotersAsync(1, 2, 3);
+        await cluster.Kill9Async(1);
+        await AwaitExpelledAsync(1);
+
+        await cluster.Kill9Async(2);
+        await cluster.StartAsync(1);
+
+        await AwaitExpelledAsync(2);
+        await cluster.AwaitMembersAsync(1, 3);
+        Assert.Equal(1, await cluster[3].LivesAsync());
+
+        Task AwaitExpelledAsync(int id) => cluster.AwaitAllAsync(
+            _ => Task.FromResult(cluster[3].Process.Tail(200).Contains($"{cluster[id].AkkaAddress.Split('@')[1]} was away for too long", StringComparison.Ordinal)), $"node {id} is expelled");
+    }, "akka.cluster.split-brain-resolver.stable-after = 8s");
+
     private static bool HasFoundedAgain(ClusterNode node)
     {
         var lines = node.Process.Tail(200);

@@ -16,6 +16,7 @@ public class ExpulsionTests
     [InlineData("Sx", 15, "1")]
     [InlineData("hSxx", 15, "2 3")]
     [InlineData("Syy", 15, "1 2")]
+    [InlineData("xSj", 20, "0")]
     public void Who_hears_most_expels_those_that_it_has_lost_and_older_ones_later(string members, int after, string expelled) =>
         Assert.Equal((after, expelled), First((members, 60)));
 
@@ -23,7 +24,7 @@ public class ExpulsionTests
     [InlineData("Sxx", "0")]
     [InlineData("xS", "1")]
     [InlineData("xxhSx", "3")]
-    [InlineData("Sxxjj", "0")]
+    [InlineData("xxSj", "2")]
     public void Who_does_not_hear_most_expels_itself_alone(string members, string self) => Assert.Equal((Patience, self), First((members, 60)));
 
     [Fact]
@@ -47,7 +48,7 @@ public class ExpulsionTests
     {
         var expulsion = new Expulsion(At(times[0].Members.IndexOf('S', StringComparison.Ordinal)), TimeSpan.FromSeconds(Patience));
         return times.SelectMany(time => Enumerable.Repeat(time.Members, time.Seconds))
-            .Select(members => expulsion.Look([.. members.Select((state, place) => new HeardMember(At(place), state is not ('j' or 'y'), state is 'x' or 'y'))], TimeSpan.FromSeconds(1)))
+            .Select(members => expulsion.Look([.. members.Select((state, place) => new HeardMember(At(place), state is 'j' or 'y', state is 'x' or 'y'))], TimeSpan.FromSeconds(1)))
             .Select((expelled, second) => (second + 1, Places: string.Join(' ', expelled.Select(member => member.Uid).Order())))
             .First(each => each.Places.Length > 0);
     }
