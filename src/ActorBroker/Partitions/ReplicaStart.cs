@@ -33,15 +33,18 @@ internal sealed record ReplicaStart(HardState? State, int Incarnation)
             return new(HardState.New(new Raft.Membership(replicas.Where(replica => replica.Node != self.Value))), incarnation) { MustDelete = true };
         }
 
+        // What is stored then may be of a replica that was moved away earlier, and whose log was deleted for that.
+        var isWithdrawn = assign.Move is { IsWithdrawal: true } && !assign.Replicas.Contains(self);
         if (stored is not null)
         {
             var state = stored.ToHardState();
             return hasLog ? new(state, stored.Incarnation) { IsStored = true }
-                : state.KnowsFirstMembers ? new(state.WithoutLog(), stored.Incarnation) { Remark = "its log is not here. It gets everything anew from the other replicas" }
+                : state.KnowsFirstMembers ? new(state.WithoutLog(), stored.Incarnation) { Remark = isWithdrawn ? null : "its log is not here. It gets everything anew from the other replicas" }
+                : isWithdrawn ? Lost with { Remark = null }
                 : Lost;
         }
 
-        if (assign.Move is { IsWithdrawal: true } && !assign.Replicas.Contains(self))
+        if (isWithdrawn)
         {
             // The move that was to bring it was taken back before this node heard of it: it has had nothing, and gets nothing.
             return new(null, 0);

@@ -2,6 +2,8 @@ using ActorBroker.Cluster;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Partitions;
+using ActorBroker.Raft;
+using ActorBroker.Replication;
 
 namespace ActorBroker.Tests.Partitions;
 
@@ -21,6 +23,19 @@ public sealed class ReplicaStartTests
         Assert.Equal((null, null), (start.State, start.Remark));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_log_that_is_not_there_is_missed_only_where_the_replica_stays(bool stays)
+    {
+        var withdrawal = new PartitionMove(7, new NodeId(3), Self).Withdrawing(stays ? new NodeId(3) : Self);
+        var former = ReplicaState.Of(Guid.Empty, 0, HardState.New(new Raft.Membership([new(1), new(2), new(Self.Value)])));
+
+        var start = StartOf(new Assign(new LeaderEpoch(5), withdrawal) { Replicas = [new(1), new(2), stays ? Self : new(3)] }, former);
+
+        Assert.Equal(stays, start.Remark is not null);
+    }
+
     [Fact]
     public void A_node_that_has_nothing_of_a_replica_that_stays_with_it_says_so()
     {
@@ -32,5 +47,5 @@ public sealed class ReplicaStartTests
         Assert.Contains("is gone", start.Remark, StringComparison.Ordinal);
     }
 
-    private static ReplicaStart StartOf(Assign assign) => ReplicaStart.Of(assign, Self, stored: null, hasLog: false, DateTimeOffset.UnixEpoch.AddYears(60));
+    private static ReplicaStart StartOf(Assign assign, ReplicaState? stored = null) => ReplicaStart.Of(assign, Self, stored, hasLog: false, DateTimeOffset.UnixEpoch.AddYears(60));
 }
