@@ -26,7 +26,7 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, CliIo i
         await TakeInventoryAsync(chosen, cancellationToken);
         _statePath = folder.StateOf(cluster.ClusterId);
         _state = CheckedJson.Read(_statePath, BackupJson.Default.RestoreState) ?? await NewStateAsync(cluster.ClusterId, cancellationToken);
-        var topics = await OpenAsync(chosen, Math.Max(1, cluster.Nodes.Count(node => !node.IsFenced)), cancellationToken);
+        var topics = await OpenAsync(chosen, cluster, cancellationToken);
         var groupsSet = await RestoreAsync([.. topics.Where(topic => !topic.State.IsWritten)], groups, cancellationToken);
         foreach (var topic in topics)
         {
@@ -93,7 +93,7 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, CliIo i
 
     /// <summary>Those that are still to be restored, or to be finished.</summary>
     /// <exception cref="CliException">The cluster has topics of such names that no restore has begun.</exception>
-    private async Task<IReadOnlyList<RestoreTopic>> OpenAsync(IReadOnlyList<BackedUpTopic> chosen, int nodes, CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<RestoreTopic>> OpenAsync(IReadOnlyList<BackedUpTopic> chosen, ClusterDescription cluster, CancellationToken cancellationToken)
     {
         var there = (await admin.ListTopicsAsync(withInternal: true, ct: cancellationToken)).ToDictionary(topic => topic.Name, StringComparer.Ordinal);
         List<RestoreTopic> topics = [];
@@ -113,7 +113,7 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, CliIo i
                 continue;
             }
 
-            var replicas = Math.Clamp(entry.ReplicationFactor, 1, nodes);
+            var replicas = existing?.Partitions[0].Replicas.Length ?? await ReplicasAsync(name, entry.ReplicationFactor, cluster, cancellationToken);
             if (begun is { IsDone: true }) done.Add(name);
             else topics.Add(new RestoreTopic(entry, begun ?? new RestoredTopic { Name = name, Folder = entry.Folder }, existing, new RestoredSettings(entry, choice.Settings, replicas), replicas));
         }
@@ -164,6 +164,26 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, CliIo i
         {
             throw new CliException($"nothing was written: {wrong.Message}. --topics restores the others; `actorbroker backup --check` finds all damage", wrong);
         }
+    }
+
+    /// <summary>As many as before, or as the cluster takes. Whether nodes that are away get any, only the cluster knows.</summary>
+    private async Task<int> ReplicasAsync(string topic, int before, ClusterDescription cluster, CancellationToken cancellationToken)
+    {
+        var replicas = Math.Min(before, cluster.Nodes.Length);
+        for (; replicas > cluster.Nodes.Count(node => !node.IsFenced); replicas--)
+        {
+            try
+            {
+                await admin.CreateTopicAsync(new NewTopic(topic, 1, replicas), isValidateOnly: true, ct: cancellationToken);
+                break;
+            }
+            catch (BrokerException refused) when (refused.Error == SessionError.InvalidReplicationFactor)
+            {
+                // One less, then.
+            }
+        }
+
+        return Math.Max(1, replicas);
     }
 
     private async Task TellPlanAsync(IReadOnlyList<RestoreTopic> topics, CancellationToken cancellationToken)

@@ -4,6 +4,7 @@ using ActorBroker.Client;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Log;
 using ActorBroker.Messages;
+using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Cli.Tests.Commands;
 
@@ -93,6 +94,11 @@ public sealed class BackupOfOthersTests
         var next = await new PartitionBatches(replicas, new TopicPartition("from-one-orders", 0)).ReadAsync(committed, 1);
         Assert.Equal(BatchError.None, BatchView.Read(next.Pieces[0].Span, int.MaxValue, out var batch));
         Assert.Equal(1, batch.RecordCount);
+
+        await third.DisposeAsync();
+        await Eventually.TrueAsync(async () => (await replicas.DescribeClusterAsync()).Nodes.Any(node => node.IsFenced));
+        (await CliRun.OfAsync("restore", folder, "--prefix", "one-away-", "--bootstrap", first.Bootstrap)).Ok();
+        Assert.Equal(3, (await replicas.DescribeTopicsAsync(["one-away-orders"]))[0].Partitions[0].Replicas.Length);
     }
 
     private static byte[] Batch(long offset, long producer, string value)
