@@ -105,6 +105,9 @@ public sealed class PartitionLog : IDisposable
     public static PartitionLog Open(ILogFiles files, string folder, LogSettings settings, TimeProvider clock) =>
         new(files, folder, settings, clock, new LogOpener(files, folder, settings, clock).Open());
 
+    /// <summary>It has written here, and was not forgotten yet.</summary>
+    public bool HasProducer(long producerId) => _producers.Has(producerId);
+
     /// <summary>Produce path 4/7. Takes one batch for the next <see cref="WriteStaged"/> and gives it its offsets.</summary>
     /// <param name="batch">One whole batch that <see cref="BatchCheck"/> passed. Base offset and epoch are overwritten in place. The
     /// caller keeps the buffer alive and untouched until <see cref="WriteStaged"/> returns.</param>

@@ -27,6 +27,8 @@ internal sealed class ProducerTable(AbortedTransactions? aborted = null)
     /// <summary>First offset of the oldest open transaction; <see cref="Offset.None"/> when none is open.</summary>
     public Offset FirstOpenTransaction => _open is { Count: > 0 } open ? new Offset(open.Min) : Offset.None;
 
+    public bool Has(long producerId) => _producers.ContainsKey(producerId);
+
     /// <summary>Last offset of the batch that each producer wrote last.</summary>
     public HashSet<Offset> LastOffsets() => [.. _producers.Values.Where(producer => producer.BatchCount > 0).Select(producer => producer[producer.BatchCount - 1].LastOffset)];
 

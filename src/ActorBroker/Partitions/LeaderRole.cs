@@ -17,6 +17,7 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
     private readonly PendingAcks _written = new();
     private readonly PendingAcks _committed = new();
     private readonly DoubtedQuestions _doubted = new(replica);
+    private readonly UnknownProducers _unknown = new(log);
     private readonly PartitionSettings _settings = identity.Settings;
     private TransactionStarts? _starts;
     private TopicSettings _topic = topic;
@@ -398,6 +399,7 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
         _isStopped || !replica.TakesProposals || LeaderEpochs.Compare(command.CurrentEpoch, Epoch) is not null ? AppendError.NotLeader
         : _collected.Count + AcksCount >= _settings.AppendsPendingMax ? AppendError.Overloaded
         : _topic.InSyncMin > Voters - OutOfSync && command.Acks == Acks.All ? AppendError.TooFewInSync
+        : Voters > 1 && !command.IsAfterUnwritten && _unknown.SendsAway(BatchView.Of(command.Batch)) ? AppendError.NotLeader    // the one answer that every client repeats in order
         : null;
 
     private void Collect(BatchLease batch)

@@ -82,6 +82,21 @@ public class ReplicaTests
         Assert.Equal(FetchError.NotLeader, Assert.IsType<FetchRefused>(await asked).Error);
     }
 
+    /// <summary>Kafka's Java client sends its second batch to the next leader while the first one waits for its answer from the one before.</summary>
+    [Fact]
+    public async Task A_producers_second_batch_does_not_overtake_its_first_and_one_that_was_forgotten_goes_on()
+    {
+        await using var trio = await ReplicaTrio.StartAsync();
+
+        Assert.Equal(AppendError.NotLeader, Assert.IsType<AppendRefused>(await trio.AppendAsync(1, KafkaRequests.IdempotentBatch(7, 1, "second"))).Error);
+        Assert.IsType<Appended>(await trio.AppendAsync(1, KafkaRequests.IdempotentBatch(7, 0, "first")));
+        Assert.IsType<Appended>(await trio.AppendAsync(1, KafkaRequests.IdempotentBatch(7, 1, "second")));
+        Assert.IsType<AppendRefused>(await trio.AppendAsync(1, KafkaRequests.IdempotentBatch(8, 500, "later")));
+        Assert.IsType<Appended>(await trio.AppendAsync(1, KafkaRequests.IdempotentBatch(8, 500, "later")));
+
+        Assert.Equal(["first", "second", "later"], await trio.ReadAsync(1));
+    }
+
     /// <summary>Who reads a changelog up to an end that is too early goes on with a state of the past.</summary>
     [Fact]
     public async Task Only_a_leader_that_still_leads_confirms_where_the_log_ends()
