@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
 using ActorBroker.Client.Wire;
+using ActorBroker.Messages.Configuration;
 using Akka.Actor;
-using Akka.Configuration;
 
 namespace ActorBroker.Client;
 
@@ -32,11 +32,11 @@ public sealed record ClientSettings(
 
     private static readonly TimeSpan DurationMax = TimeSpan.FromDays(24);   // what timers take: 2^31 ms
 
-    /// <exception cref="ConfigurationException">A setting cannot be used; the message names key and value.</exception>
+    /// <exception cref="SettingsException">A setting cannot be used; the message names key and value.</exception>
     public static ClientSettings Read(ActorSystem system)
     {
         ArgumentNullException.ThrowIfNull(system);
-        var at = new ClientConfig(system.Settings.Config, Path);
+        var at = new SettingsReader(system.Settings.Config, Path);
         var backoffMin = at.Duration("metadata-backoff-min", TimeSpan.FromMilliseconds(1), TimeSpan.FromMinutes(1));
         var clientId = at.Text("client-id");
         return new ClientSettings(
@@ -53,8 +53,9 @@ public sealed record ClientSettings(
     }
 
     /// <summary>Something that gets tokens cannot be a setting: it comes with the client's setup.</summary>
-    private static ClientSecurity ReadSecurity(ActorSystem system, ClientConfig at)
+    private static ClientSecurity ReadSecurity(ActorSystem system, SettingsReader at)
     {
+        const string Key = $"{Path}.security";
         var given = ClientSetup.Of(system).Security;
         try
         {
@@ -68,19 +69,20 @@ public sealed record ClientSettings(
         }
         catch (Exception cause) when (cause is ArgumentException or IOException or UnauthorizedAccessException or CryptographicException)
         {
-            throw new ConfigurationException($"{(given is null ? at.Full("")[..^1] : "ClientSetup.Security")}: {cause.Message.TrimEnd('.')}.", cause);
+            throw new SettingsException(Key, $"{(given is null ? Key : "ClientSetup.Security")}: {cause.Message.TrimEnd('.')}.", cause);
         }
     }
 
-    private static ImmutableArray<string> ReadContactPoints(ClientConfig at)
+    private static ImmutableArray<string> ReadContactPoints(SettingsReader at)
     {
-        var points = at.Texts("contact-points");
+        const string Key = $"{Path}.contact-points";
+        var points = at.List("contact-points");
         if (points.Count == 0)
         {
-            throw new ConfigurationException($"{at.Full("contact-points")} is empty: the client knows no broker to begin with. Set it, for example to [\"localhost:9092\"].");
+            throw new SettingsException(Key, $"{Key} is empty: the client knows no broker to begin with. Set it, for example to [\"localhost:9092\"].");
         }
 
         return [.. points.Select(point => BrokerAddress.Parse(point)?.ToString()
-            ?? throw new ConfigurationException($"{at.Full("contact-points")}: \"{point}\" is no address of a broker. Write \"host:port\", as for any Kafka client.")).Distinct(StringComparer.Ordinal)];
+            ?? throw new SettingsException(Key, $"{Key}: \"{point}\" is no address of a broker. Write \"host:port\", as for any Kafka client.")).Distinct(StringComparer.Ordinal)];
     }
 }

@@ -1,6 +1,6 @@
 using System.CommandLine;
-using ActorBroker.Configuration;
 using ActorBroker.Connect;
+using ActorBroker.Messages.Configuration;
 using Akka.Configuration;
 
 namespace ActorBroker.Node;
@@ -20,7 +20,7 @@ internal static class ConnectCommand
                 await RunAsync(options(parsed), parsed.GetRequiredValue(bootstrap), output).ConfigureAwait(false);
                 return 0;
             }
-            catch (Exception cause) when (cause is NodeStartException or SettingsException or ConfigurationException)
+            catch (Exception cause) when (cause is NodeStartException or ConfigurationException)
             {
                 var told = cause is SettingsException setting ? NodeConfig.Unusable(setting, options(parsed)) : cause;
                 await errors.WriteLineAsync($"actorbroker-node: {told.Message}").ConfigureAwait(false);

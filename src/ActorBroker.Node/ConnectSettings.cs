@@ -1,6 +1,6 @@
 using ActorBroker.Client.Connectors;
-using ActorBroker.Configuration;
 using ActorBroker.Connect;
+using ActorBroker.Messages.Configuration;
 using Akka.Configuration;
 
 namespace ActorBroker.Node;

@@ -1,5 +1,5 @@
 using System.Globalization;
-using ActorBroker.Configuration;
+using ActorBroker.Messages.Configuration;
 using Akka.Configuration;
 
 namespace ActorBroker.Node;

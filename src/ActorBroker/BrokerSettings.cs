@@ -1,8 +1,8 @@
 using ActorBroker.Cluster;
-using ActorBroker.Configuration;
 using ActorBroker.Controller;
 using ActorBroker.Groups;
 using ActorBroker.Messages;
+using ActorBroker.Messages.Configuration;
 using ActorBroker.Partitions;
 using ActorBroker.Security;
 using ActorBroker.Security.Login;

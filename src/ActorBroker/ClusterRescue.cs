@@ -5,6 +5,7 @@ using ActorBroker.Log;
 using ActorBroker.Log.Files;
 using ActorBroker.Membership;
 using ActorBroker.Messages;
+using ActorBroker.Messages.Configuration;
 using ActorBroker.Raft;
 using ActorBroker.Replication;
 using ActorBroker.Sessions.Transport;
@@ -79,7 +80,7 @@ public sealed class ClusterRescue : IDisposable
         {
             settings = BrokerSettings.Read(NodeConfig.Build(options));
         }
-        catch (Configuration.SettingsException cause)
+        catch (SettingsException cause)
         {
             throw NodeConfig.Unusable(cause, options);
         }

@@ -3,6 +3,7 @@ using System.Reflection;
 using ActorBroker.Configuration;
 using ActorBroker.Membership;
 using ActorBroker.Messages;
+using ActorBroker.Messages.Configuration;
 using ActorBroker.Security.Tls;
 using ActorBroker.Sessions.Transport;
 using Akka.Actor;

@@ -1,5 +1,6 @@
 using ActorBroker.Client.Wire;
 using ActorBroker.Messages;
+using ActorBroker.Messages.Configuration;
 using Akka.Actor;
 using Akka.Configuration;
 
@@ -49,8 +50,8 @@ public sealed class ClientSettingsTests
     [Theory]
     [InlineData("", "contact-points is empty")]
     [InlineData("contact-points = [\"akka.tcp://b@host:2551\"]", "\"akka.tcp://b@host:2551\" is no address of a broker")]
-    [InlineData("contact-points = \"a:9092\"", "it is no list")]
-    [InlineData("contact-points = [\"a:9092\"], client-id = [shop]", "it is no text")]
+    [InlineData("contact-points = \"a:9092\"", "contact-points = a:9092 is not a list")]
+    [InlineData("contact-points = [\"a:9092\"], client-id = [shop]", "is not a text")]
     [InlineData("contact-points = [\"a:9092\"], security { protocol = ssl, authorities = nowhere.crt }", "nowhere.crt")]
     [InlineData("contact-points = [\"a:9092\"], security { protocol = ssl, certificate = nowhere.crt, certificate-key = nowhere.key }", "nowhere.crt")]
     [InlineData("contact-points = [\"b:0\"]", "\"b:0\" is no address of a broker")]
@@ -63,10 +64,10 @@ public sealed class ClientSettingsTests
     {
         using var system = System(settings);
 
-        var error = Assert.Throws<ConfigurationException>(() => BrokerClient.Get(system));
+        var error = Assert.Throws<SettingsException>(() => BrokerClient.Get(system));
 
         Assert.Contains(message, error.Message, StringComparison.Ordinal);
-        Assert.Throws<ConfigurationException>(() => BrokerClient.Get(system));
+        Assert.Throws<SettingsException>(() => BrokerClient.Get(system));
     }
 
     [Fact]
@@ -75,7 +76,7 @@ public sealed class ClientSettingsTests
         var setup = new ClientSetup { Security = new() { Mechanism = "SCRAM", User = "shop" } };
         using var system = ActorSystem.Create("app", BootstrapSetup.Create().WithConfig("""akka.loglevel = OFF, actorbroker.client.contact-points = ["a:9092"]""").And(setup));
 
-        var error = Assert.Throws<ConfigurationException>(() => BrokerClient.Get(system));
+        var error = Assert.Throws<SettingsException>(() => BrokerClient.Get(system));
 
         Assert.StartsWith("ClientSetup.Security: there is no mechanism SCRAM", error.Message, StringComparison.Ordinal);
     }

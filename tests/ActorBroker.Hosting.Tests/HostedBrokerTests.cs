@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
 using ActorBroker.Client;
+using ActorBroker.Messages.Configuration;
 using Akka.Actor;
-using Akka.Configuration;
 using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -104,7 +104,7 @@ public sealed class HostedBrokerTests
     {
         using var host = Application(akka => akka.WithActorBrokerClient());
 
-        var failed = await Assert.ThrowsAsync<ConfigurationException>(() => host.StartAsync());
+        var failed = await Assert.ThrowsAsync<SettingsException>(() => host.StartAsync());
 
         Assert.Contains("actorbroker.client.contact-points is empty", failed.Message, StringComparison.Ordinal);
     }

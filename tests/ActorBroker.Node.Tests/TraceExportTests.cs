@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
-using ActorBroker.Configuration;
 using ActorBroker.Log;
+using ActorBroker.Messages.Configuration;
 using Akka.Configuration;
 
 namespace ActorBroker.Node.Tests;

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
-using System.Text.Json;
 using ActorBroker.Log;
 using ActorBroker.Messages;
+using ActorBroker.Messages.Configuration;
 using ActorBroker.Messages.Delivery;
 using Akka.Configuration;
 
@@ -66,28 +66,28 @@ internal sealed record ConsumerSettings(
 
     public int ShareBytes(int partitions) => Math.Clamp(BufferBytes / Math.Max(1, partitions), ShareBytesMin, ShareBytesMax);
 
-    /// <exception cref="ConfigurationException">A setting cannot be used; the message names key and value.</exception>
+    /// <exception cref="SettingsException">A setting cannot be used; the message names key and value.</exception>
     /// <exception cref="ArgumentException">An option cannot be used.</exception>
     public static ConsumerSettings Read<TKey, TValue>(Config config, string clientId, ConsumerOptions<TKey, TValue> options)
     {
-        var at = new ClientConfig(config, ClientSettings.Path).At("consumer");
-        var preferred = options.Assignor ?? OneOf<GroupAssignor>(at, "assignor");
+        var at = new SettingsReader(config, ClientSettings.Path).At("consumer");
+        var preferred = options.Assignor ?? at.Choice<GroupAssignor>("assignor");
         var settings = new ConsumerSettings(
             options.GroupId ?? "",
             options.InstanceId ?? "",
             options.ClientId ?? clientId,
             options.Delivery,
             options.CommitMode is { } mode ? mode.Interval : at.Duration("commit-interval", Shortest, Longest),
-            options.OffsetReset ?? OneOf<OffsetReset>(at, "offset-reset"),
+            options.OffsetReset ?? at.Choice<OffsetReset>("offset-reset"),
             options.BufferBytes ?? (int)at.Bytes("buffer-bytes", BufferBytesMin, int.MaxValue),
             options.SessionTimeout ?? at.Duration("session-timeout", Shortest, Longest),
             options.HeartbeatInterval ?? at.Duration("heartbeat-interval", Shortest, Longest),
             options.RebalanceTimeout ?? at.Duration("rebalance-timeout", Shortest, Longest),
             [.. new[] { preferred, GroupAssignor.Range, GroupAssignor.RoundRobin }.Select(Consuming.Assignors.NameOf).Distinct(StringComparer.Ordinal)])
         {
-            GroupProtocol = options.GroupProtocol ?? OneOf<GroupProtocol>(at, "group-protocol"),
+            GroupProtocol = options.GroupProtocol ?? at.Choice<GroupProtocol>("group-protocol"),
             ServerAssignor = Consuming.Assignors.ServerNameOf(preferred),
-            IsolationLevel = options.IsolationLevel ?? OneOf<IsolationLevel>(at, "isolation-level"),
+            IsolationLevel = options.IsolationLevel ?? at.Choice<IsolationLevel>("isolation-level"),
             OnAssigned = options.OnAssigned,
             OnRevoked = options.OnRevoked,
             RetryTopic = options.Retry is null ? null : RetryTopics.RetryOf(options.GroupId ?? ""),
@@ -95,12 +95,6 @@ internal sealed record ConsumerSettings(
         settings.Verify();
         return settings;
     }
-
-    private static T OneOf<T>(ClientConfig at, string name)
-        where T : struct, Enum =>
-        Enum.TryParse<T>(at.Text(name).Replace("-", "", StringComparison.Ordinal), ignoreCase: true, out var value) && Enum.IsDefined(value)
-            ? value
-            : throw new ConfigurationException($"{at.Full(name)} = {at.Text(name)} is none of {string.Join(", ", Enum.GetNames<T>().Select(JsonNamingPolicy.KebabCaseLower.ConvertName))}.");
 
     private void Verify()
     {

@@ -1,6 +1,6 @@
 using ActorBroker.Log;
+using ActorBroker.Messages.Configuration;
 using Akka.Actor;
-using Akka.Configuration;
 
 namespace ActorBroker.Client;
 
@@ -30,12 +30,12 @@ internal sealed record ProducerSettings(
     /// <summary>Null: the producer has no transactions.</summary>
     public string? TransactionalId { get; init; }
 
-    /// <exception cref="ConfigurationException">A setting cannot be used.</exception>
+    /// <exception cref="SettingsException">A setting cannot be used.</exception>
     public static ProducerSettings Read(ActorSystem system)
     {
-        var at = new ClientConfig(system.Settings.Config, ClientSettings.Path).At("producer");
+        var at = new SettingsReader(system.Settings.Config, ClientSettings.Path).At("producer");
         return new ProducerSettings(
-            Name(at, "acks", ("all", ProducerAcks.All), ("leader", ProducerAcks.Leader), ("none", ProducerAcks.None)),
+            at.Choice<ProducerAcks>("acks"),
             at.Flag("idempotence"),
             at.Duration("linger", TimeSpan.Zero, TimeSpan.FromHours(1)),
             (int)at.Bytes("batch-bytes", BatchBytesMin, ByteSizes.GiB),
@@ -46,7 +46,7 @@ internal sealed record ProducerSettings(
             at.Count("max-in-flight", 1, MaxInFlightMax),
             at.Duration("delivery-timeout", TimeSpan.FromMilliseconds(1), DurationMax),
             at.Duration("close-timeout", TimeSpan.Zero, DurationMax),
-            Name(at, "compression", [.. Enum.GetValues<CompressionCodec>().Select(codec => (codec.ToString(), codec))]),
+            at.Choice<CompressionCodec>("compression"),
             at.Duration("transaction-timeout", TimeSpan.FromMilliseconds(1), DurationMax));
     }
 
@@ -89,20 +89,5 @@ internal sealed record ProducerSettings(
         }
 
         return settings;
-    }
-
-    private static T Name<T>(ClientConfig at, string name, params (string Name, T Value)[] known)
-    {
-        var text = at.Text(name);
-        foreach (var (key, value) in known)
-        {
-            if (string.Equals(key, text, StringComparison.OrdinalIgnoreCase))
-            {
-                return value;
-            }
-        }
-
-        throw new ConfigurationException(
-            $"{at.Full(name)} = {text} is not one of {string.Join(", ", known.Select(pair => pair.Name.ToLowerInvariant()))}.");
     }
 }

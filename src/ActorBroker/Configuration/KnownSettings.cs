@@ -1,3 +1,4 @@
+using ActorBroker.Messages.Configuration;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
 

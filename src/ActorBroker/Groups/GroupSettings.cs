@@ -1,6 +1,6 @@
-using ActorBroker.Configuration;
 using ActorBroker.Groups.Consumers;
 using ActorBroker.History;
+using ActorBroker.Messages.Configuration;
 
 namespace ActorBroker.Groups;
 

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
-using ActorBroker.Configuration;
 using ActorBroker.Messages;
+using ActorBroker.Messages.Configuration;
 using ActorBroker.Security.Access;
 using ActorBroker.Security.Login;
 using ActorBroker.Security.Tls;

@@ -1,4 +1,4 @@
-using ActorBroker.Configuration;
+using ActorBroker.Messages.Configuration;
 using ActorBroker.Security.Login;
 using ActorBroker.Security.Tls;
 using ActorBroker.Sessions.Transport;

@@ -1,7 +1,7 @@
 using System.Collections.Frozen;
 using System.Collections.Immutable;
 using System.Globalization;
-using ActorBroker.Configuration;
+using ActorBroker.Messages.Configuration;
 using ActorBroker.Messages.Delivery;
 
 namespace ActorBroker.Topics;

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
-using ActorBroker.Configuration;
 using ActorBroker.Log;
+using ActorBroker.Messages.Configuration;
 
 namespace ActorBroker.Topics;
 

@@ -1,5 +1,5 @@
-using ActorBroker.Configuration;
 using ActorBroker.History;
+using ActorBroker.Messages.Configuration;
 
 namespace ActorBroker.Transactions;
 

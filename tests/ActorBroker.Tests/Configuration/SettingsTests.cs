@@ -1,5 +1,5 @@
-using ActorBroker.Configuration;
 using ActorBroker.Log;
+using ActorBroker.Messages.Configuration;
 
 namespace ActorBroker.Tests.Configuration;
 

@@ -1,4 +1,4 @@
-using ActorBroker.Configuration;
+using ActorBroker.Messages.Configuration;
 
 namespace ActorBroker.Tests.Conventions;
 

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using ActorBroker.Configuration;
+using ActorBroker.Messages.Configuration;
 
 namespace ActorBroker.Groups.Consumers;
 

@@ -2,9 +2,9 @@ using System.Globalization;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
 
-namespace ActorBroker.Configuration;
+namespace ActorBroker.Messages.Configuration;
 
-/// <summary>Reads typed, bounded settings below one path of a configuration.</summary>
+/// <summary>Reads typed, bounded settings below one path of a configuration: a node's, or a client's.</summary>
 /// <exception cref="SettingsException">Thrown by every method for a value that is missing, unreadable or out of bounds.</exception>
 /// <param name="template">The section that has what the one at <paramref name="path"/> lacks; null: none.</param>
 public sealed class SettingsReader(Config config, string path, string? template = null)
@@ -28,7 +28,13 @@ public sealed class SettingsReader(Config config, string path, string? template 
         value.GetObject() is not { } section ? [(name, value.GetString())]
         : section.Items.Where(item => item.Key != AnyName).SelectMany(item => Texts(name.Length == 0 ? item.Key : $"{name}.{item.Key}", item.Value));
 
-    public string Text(string name) => Present(name, "text", () => config.GetString(Full(name), ""))!;
+    public string Text(string name) => Present(name, "a text", () => config.GetString(Full(name), "") ?? throw new FormatException());
+
+    public IReadOnlyList<string> List(string name) => Present(name, "a list: write it in [ ]", () =>
+    {
+        var texts = config.GetStringList(Full(name)).ToArray();
+        return texts.Length == 0 && !string.IsNullOrEmpty(config.GetString(Full(name), "")) ? throw new FormatException() : texts;
+    });
 
     /// <summary>A text that may be left empty; null then.</summary>
     public string? OptionalText(string name)
@@ -92,7 +98,7 @@ public sealed class SettingsReader(Config config, string path, string? template 
     {
         if (!config.HasPath(Full(name)))
         {
-            throw new SettingsException(Full(name), $"{Full(name)} is not set. Its default is in reference.conf of the broker: was that replaced?");
+            throw new SettingsException(Full(name), $"{Full(name)} is not set. Its default is in reference.conf: was that replaced?");
         }
 
         try

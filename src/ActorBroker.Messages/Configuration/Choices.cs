@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace ActorBroker.Configuration;
+namespace ActorBroker.Messages.Configuration;
 
 /// <summary>Enumerations as people write them in settings: <c>BeforeAck</c> is <c>before-ack</c>.</summary>
 public static class Choices
