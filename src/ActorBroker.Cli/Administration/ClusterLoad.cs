@@ -5,7 +5,7 @@ namespace ActorBroker.Cli.Administration;
 
 /// <summary>The cluster in numbers, at one moment. Nodes of ActorBroker tell theirs in one answer each; other brokers are asked for offsets, and tell no bytes.</summary>
 /// <param name="Figures">Of the nodes that have told them.</param>
-/// <param name="Silent">Nodes that are not fenced and have not answered, with why.</param>
+/// <param name="Silent">Nodes that are not offline and have not answered, with why.</param>
 /// <param name="Ends">Of partitions, as far as known: of all that have a leader where there are no figures, else at least of those that groups read.</param>
 /// <param name="Timestamp">Of the clock, when the numbers came.</param>
 internal sealed record ClusterLoad(

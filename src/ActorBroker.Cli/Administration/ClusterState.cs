@@ -53,8 +53,8 @@ internal sealed record ClusterState(ClusterDescription Cluster, IReadOnlyList<To
             where T : class => isPartEnough ? answer.OrNothingAsync() : answer.IfServedAsync();
     }
 
-    /// <summary>online, draining or fenced (known, but not reachable).</summary>
-    public string StatusOf(NodeDescription node) => node.IsFenced ? "fenced" : Draining.Contains(node.Id) ? "draining" : "online";
+    /// <summary>online, draining or offline (known, but not reachable).</summary>
+    public string StatusOf(NodeDescription node) => node.IsFenced ? "offline" : Draining.Contains(node.Id) ? "draining" : "online";
 
     public int LedBy(NodeId node) => Partitions.Count(each => each.Partition.Leader == node);
 

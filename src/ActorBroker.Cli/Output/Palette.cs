@@ -21,7 +21,7 @@ internal readonly record struct Toned(object? Value, Tone Tone)
     public static Toned State(string? state) => new(state, state?.ToLowerInvariant() switch
     {
         "online" or "stable" or "running" => Tone.Good,
-        "fenced" or "silent" or "failed" or "dead" => Tone.Bad,
+        "offline" or "silent" or "failed" or "dead" => Tone.Bad,
         "empty" or "paused" => Tone.Faint,
         _ => Tone.Warning,
     });

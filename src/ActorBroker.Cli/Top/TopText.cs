@@ -131,7 +131,7 @@ internal sealed class TopText(Palette palette, int width)
         string?[] troubles =
         [
             state.Cluster.Controller == NodeId.None ? palette.Paint("no metadata leader", Tone.Bad) : null,
-            view.Nodes.Count(row => row.Status is "fenced" or "silent") is > 0 and var away ? palette.Paint($"{Words.Count(away, "node")} away", Tone.Bad) : null,
+            view.Nodes.Count(row => row.Status is "offline" or "silent") is > 0 and var away ? palette.Paint($"{Words.Count(away, "node")} away", Tone.Bad) : null,
             state.Offline.Count() is > 0 and var offline ? palette.Paint($"{offline} offline", Tone.Bad) : null,
             state.UnderReplicated.Count() is > 0 and var lagging ? palette.Paint($"{lagging} under-replicated", Tone.Warning) : null,
         ];

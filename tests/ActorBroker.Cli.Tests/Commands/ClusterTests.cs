@@ -17,8 +17,8 @@ public sealed class ClusterTests
         Assert.Equal(["NODE", "ADDRESS", "RACK", "STATUS", "LEADS"], Words(lines[0]));
         Assert.Equal(["1", cluster.Bootstrap, "-", "online", "1"], Words(lines[1]));
         Assert.Equal(["2", "host-2:9092", "r2", "draining", "2"], Words(lines[2]));
-        Assert.Equal(["3", "host-3:9093", "-", "fenced", "0"], Words(lines[3]));
-        Assert.Equal(["1 online 1", "2 draining 2", "3 fenced 0"], json.Select(node =>
+        Assert.Equal(["3", "host-3:9093", "-", "offline", "0"], Words(lines[3]));
+        Assert.Equal(["1 online 1", "2 draining 2", "3 offline 0"], json.Select(node =>
             $"{node.GetProperty("node")} {node.GetProperty("status")} {node.GetProperty("leads")}"));
     }
 
@@ -124,7 +124,7 @@ public sealed class ClusterTests
         Assert.Equal("5", orders.GetProperty("configs").GetProperty("retention.ms").GetString());
         Assert.Equal(["1", "2", "-1"], orders.GetProperty("partitions").EnumerateArray().Select(partition => partition.GetProperty("leader").ToString()));
         Assert.Equal("[2]", orders.GetProperty("partitions")[0].GetProperty("movesTo").ToString());
-        Assert.Equal("fenced", json.GetProperty("nodes")[2].GetProperty("status").GetString());
+        Assert.Equal("offline", json.GetProperty("nodes")[2].GetProperty("status").GetString());
     }
 
     [Fact]
