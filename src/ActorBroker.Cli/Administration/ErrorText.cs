@@ -11,7 +11,7 @@ internal static class ErrorText
     /// <summary>What went wrong, in one line that says what to do.</summary>
     public static string Of(Exception failure) => failure switch
     {
-        BrokerUnavailableException when failure.Message.Contains(ClientLogin.NotLetIn, StringComparison.Ordinal) => $"{Begin(failure.Message)}: see --client-config",
+        BrokerUnavailableException when failure.Message.Contains(BrokerUnavailableException.NotLetIn, StringComparison.Ordinal) => $"{Begin(failure.Message)}: see --client-config",
         BrokerUnavailableException when failure.Message.Contains(TlsSocket.NoTls, StringComparison.Ordinal) =>
             $"{Begin(failure.Message)}: see security.protocol in --client-config, and ssl.ca.location, which names the authority of the broker's certificate",
         BrokerUnavailableException when failure.Message.Contains(KafkaConnection.Wordless, StringComparison.Ordinal) => $"{Begin(failure.Message)}: for TLS, see --client-config",

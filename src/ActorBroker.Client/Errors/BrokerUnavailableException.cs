@@ -5,12 +5,18 @@ namespace ActorBroker.Client;
 public sealed class BrokerUnavailableException(string message, Exception? innerException = null)
     : BrokerException(SessionError.None, true, message, innerException)
 {
+    /// <summary>How the reason begins where a broker has refused the login.</summary>
+    internal const string NotLetIn = "it does not let this client in";
+
     private const int AddressesShownMax = 8;
 
     /// <summary>No broker has ever answered this client: who waits for one hears of it.</summary>
     internal bool WasNeverAvailable { get; init; }
 
     /// <summary>The message: what is wrong at each address.</summary>
-    internal static string Describe(IReadOnlyCollection<(string Address, string Reason)> tried) =>
-        $"No broker answers at {string.Join(", ", tried.Take(AddressesShownMax).Select(one => $"{one.Address} ({one.Reason})"))}{(tried.Count > AddressesShownMax ? ", …" : "")}";
+    internal static string Describe(IReadOnlyCollection<(string Address, string Reason)> tried)
+    {
+        var what = tried.Any(one => one.Reason.StartsWith(NotLetIn, StringComparison.Ordinal)) ? "The login has failed" : "No broker answers";
+        return $"{what} at {string.Join(", ", tried.Take(AddressesShownMax).Select(one => $"{one.Address} ({one.Reason})"))}{(tried.Count > AddressesShownMax ? ", …" : "")}";
+    }
 }

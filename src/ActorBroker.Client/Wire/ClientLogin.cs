@@ -10,8 +10,6 @@ namespace ActorBroker.Client.Wire;
 /// <summary>Logs a new connection in (KIP-43, KIP-152).</summary>
 internal static class ClientLogin
 {
-    public const string NotLetIn = "it does not let this client in";
-
     private const int NonceBytes = 18;
 
     /// <exception cref="ConnectionLostException">The broker does not let the client in, or is not the one that knows its password.</exception>
@@ -66,5 +64,5 @@ internal static class ClientLogin
         return answer.ErrorCode == 0 ? Encoding.UTF8.GetString(answer.AuthBytes.Span) : throw Refused(answer.ErrorMessage ?? ((ErrorCode)answer.ErrorCode).ToString());
     }
 
-    private static ConnectionLostException Refused(string why) => new($"{NotLetIn}: {why}", isHopeless: true);
+    private static ConnectionLostException Refused(string why) => new($"{BrokerUnavailableException.NotLetIn}: {why}", isHopeless: true);
 }
