@@ -11,7 +11,7 @@ internal static class ClusterNodesCommand
 {
     public static Command Create(CliIo io) => new Command("nodes", "List the nodes: where they are, whether they can be reached, what they lead.").Does(io, async context =>
     {
-        var state = await ClusterState.ReadAsync(context.Admin, context.Cancellation);
+        var state = await ClusterState.ReadAsync(context.Admin, isPartEnough: true, context.Cancellation);
         context.List(Table(state), state.Cluster.Nodes, node => ToJson(state, node));
     });
 

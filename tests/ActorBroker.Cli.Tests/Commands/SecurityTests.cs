@@ -43,6 +43,7 @@ public sealed class SecurityTests : IDisposable
         Assert.Contains("IdempotentWrite", (await RunAsync(reader, "1\n", "produce", "orders")).FailedWith(1).Error, StringComparison.Ordinal);    // at once
         Assert.NotEqual(0, (await RunAsync(shop, "", "consume", "orders")).ExitCode);
         Assert.Contains("orders", (await RunAsync(reader, "", "top")).Ok().Output, StringComparison.Ordinal);
+        Assert.Contains("online", (await RunAsync(reader, "", "cluster", "nodes")).Ok().Output, StringComparison.Ordinal);
         Assert.DoesNotContain("error: ", (await RunAsync(reader, "", "doctor")).Error, StringComparison.Ordinal);
         (await RunAsync(administrator, "", "access", "allow", "shop", "read", "--topic", "orders")).Ok();
         Assert.Equal("1", (await RunAsync(shop, "", "consume", "orders")).Ok().Output.Trim());
