@@ -21,6 +21,7 @@ internal sealed class BrokerQuestions : IDisposable
     private readonly FirstContact _firstContact;
     private ImmutableDictionary<int, BrokerAddress> _nodes = ImmutableDictionary<int, BrokerAddress>.Empty;
     private BrokerAddress? _last;    // that answered: it knows of what was done there
+    private int _asked;    // questions that were put to a broker, by all calls
 
     /// <exception cref="ArgumentException">No contact point, or one that is no address.</exception>
     public BrokerQuestions(AdminOptions options)
@@ -49,6 +50,7 @@ internal sealed class BrokerQuestions : IDisposable
         using var end = CancellationTokenSource.CreateLinkedTokenSource(time.Token, _closed.Token, ct);
         BrokerException? last = null;
         var begun = Options.Clock.GetTimestamp();
+        var askedBefore = Volatile.Read(ref _asked);
         try
         {
             for (var pause = TimeSpan.Zero; ;)
@@ -75,16 +77,23 @@ internal sealed class BrokerQuestions : IDisposable
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
             throw _closed.IsCancellationRequested ? new ClientClosedException($"{failure}: the client has ended.")
-                : last is BrokerUnavailableException nobody ? new BrokerUnavailableException(nobody.Message, nobody) { Reason = nobody.Reason, WasNeverAvailable = nobody.WasNeverAvailable }
+                : last is BrokerUnavailableException nobody && !WasHeard() ? new BrokerUnavailableException(nobody.Message, nobody) { Reason = nobody.Reason, WasNeverAvailable = nobody.WasNeverAvailable }
                 : new BrokerTimeoutException(
                     $"{failure} within {patience.TotalSeconds} s{(last is null ? "" : ": ")}{last?.Message}",
                     last is null or { Error: SessionError.None } ? SessionError.TimedOut : last.Error,
                     last);
         }
+        catch (BrokerUnavailableException nobody) when (isChange && WasHeard())
+        {
+            throw new BrokerTimeoutException($"{failure}, as far as is known: {nobody.Message}", innerException: nobody);
+        }
         catch (Exception wrong) when (wrong is ArgumentOutOfRangeException or InvalidOperationException or KeyNotFoundException)
         {
             throw new BrokerException(SessionError.None, false, $"{failure}: the broker's answer leaves something out.", wrong);
         }
+
+        // That no broker answers says that nothing was done, which is not known once one may have heard the question.
+        bool WasHeard() => Volatile.Read(ref _asked) != askedBefore;
     }
 
     /// <summary>Topics and nodes as a broker knows them now. A topic that it does not know may just have been created: then the one that decides on topics is asked.</summary>
@@ -176,6 +185,7 @@ internal sealed class BrokerQuestions : IDisposable
     public async Task<T> AskAsync<T>(KafkaConnection broker, Func<KafkaConnection, Task<T>> question, CancellationToken end, bool mayTakeLong = false)
     {
         var silenceMax = mayTakeLong || !Options.WaitsForBrokers ? Timeout.InfiniteTimeSpan : Options.ConnectTimeout;
+        Interlocked.Increment(ref _asked);
         try
         {
             var answer = await question(broker).WaitAsync(silenceMax, Options.Clock, end).ConfigureAwait(false);

@@ -210,7 +210,7 @@ internal sealed class ProducerTransactions(ProducerShared shared, string id, Tra
         }
         catch (BrokerUnavailableException nobody)
         {
-            // That says that nothing was done; but a broker may have heard the question before it was lost.
+            // This call has done nothing; but a broker may have heard an earlier one.
             throw new BrokerTimeoutException($"How the transaction of '{id}' has ended is not known. {nobody.Message}", innerException: nobody);
         }
         catch (BrokerException refused) when (refused is not (BrokerTimeoutException or ClientClosedException) && !refused.IsRetriable)

@@ -197,6 +197,24 @@ public sealed class BrokerAdminTests : IDisposable
         Assert.Equal(before + 2, Asked<DeleteTopicsRequest>().Count);
     }
 
+    /// <summary>Who hears that no broker answers may rely on it that nothing was done.</summary>
+    [Fact]
+    public async Task A_deletion_after_which_all_nodes_are_gone_may_have_been_done()
+    {
+        _brokers.Lost.Add(ApiKey.DeleteTopics);
+        _brokers.Answer = (_, request) =>
+        {
+            if (request is not DeleteTopicsRequest) return Metadata(request);
+            _brokers.Gone.UnionWith([1, 2, 3]);
+            _brokers.Answer = (_, _) => throw new IOException("it is gone");
+            return new DeleteTopicsResponse();
+        };
+
+        var doubt = await Assert.ThrowsAsync<BrokerTimeoutException>(() => _admin.DeleteTopicAsync("orders", timeout: TimeSpan.FromSeconds(2)));
+
+        Assert.IsType<BrokerUnavailableException>(doubt.InnerException);
+    }
+
     [Fact]
     public async Task A_node_that_is_starting_is_passed_over_or_waited_for_also_by_a_hasty_call()
     {
