@@ -33,7 +33,10 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
     /// <summary>What was copied.</summary>
     public CopyProgress Progress { get; private set; } = new(io, 0);
 
-    /// <summary>Comes back when the folder has all that was committed when the backup began.</summary>
+    /// <summary>Topics that were left out for want of a leader. With any, the backup counts as not finished, and nothing is pruned.</summary>
+    public IReadOnlyList<string> Offline { get; private set; } = [];
+
+    /// <summary>Comes back when the folder has all that was committed when the backup began, but for what is <see cref="Offline"/>.</summary>
     /// <param name="mustPrune">What the cluster has no longer is deleted from the folder, of the topics that are chosen.</param>
     /// <returns>The entries of the topics that it was about.</returns>
     public async Task<IReadOnlyList<BackedUpTopic>> RunAsync(NameFilter topics, NameFilter groups, bool mustPrune, CancellationToken cancellationToken)
@@ -51,7 +54,7 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
         await TakeInventoryAsync(catalog, cancellationToken);
         var hidden = await HiddenNames.FindAsync(admin, catalog, source, groups, cancellationToken);
         foreach (var warning in hidden.Warnings(topics)) Tell(warning);
-        var update = new CatalogUpdate(catalog, io.Clock.GetUtcNow(), io.Error.WriteLine) { Hidden = hidden, IsPruned = entry => mustPrune && Pruning.Takes(entry, topics, source.Topics) };
+        var update = new CatalogUpdate(catalog, io.Clock.GetUtcNow(), io.Error.WriteLine) { Hidden = hidden, IsPruned = entry => IsPruning() && Pruning.Takes(entry, topics, source.Topics) };
         for (var again = new Backoff(io.Clock, NewLeaderWithin); update.IsShorter(source) && await again.WaitAsync(cancellationToken);)
         {
             source = await SourceCluster.ReadAsync(admin, topics, former, groups, io.Clock, cancellationToken);
@@ -62,10 +65,13 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
         folder.Save();
         await CopyAsync([.. chosen.SelectMany(topic => topic.Source.Partitions.Select((_, number) => new Part(topic.Entry, number, topic.Source)))], cancellationToken);
         update.Groups(source.Groups, [.. chosen.Select(topic => topic.Entry)], groups);
-        catalog.Ended = io.Clock.GetUtcNow();
+        Offline = source.Offline;
+        catalog.Ended = Offline.Count == 0 ? io.Clock.GetUtcNow() : null;
         folder.Save();
-        if (mustPrune) Pruning.Prune(folder, topics, [.. chosen.Select(topic => (topic.Entry, topic.Source))], io.Error.WriteLine);
+        if (IsPruning()) Pruning.Prune(folder, topics, [.. chosen.Select(topic => (topic.Entry, topic.Source))], io.Error.WriteLine);
         return [.. chosen.Select(topic => topic.Entry)];
+
+        bool IsPruning() => mustPrune && source.Offline.Count == 0;
     }
 
     /// <summary>Who deletes a topic's folder has no more use for what was in it, or wants it copied anew.</summary>

@@ -16,28 +16,38 @@ internal sealed record SourceCluster(
 
     private static readonly TimeSpan NewsWithin = TimeSpan.FromSeconds(10);
 
+    /// <summary>Topics that were chosen and are not among <see cref="Topics"/>: a partition of each has had no leader for as long as a call waits.</summary>
+    public IReadOnlyList<string> Offline { get; private init; } = [];
+
     /// <param name="former">Topics that may be named although the cluster has them no longer.</param>
     /// <exception cref="CliException">A filter names what is not there, or the user may not read the settings of a topic.</exception>
     public static async Task<SourceCluster> ReadAsync(BrokerAdmin admin, NameFilter topics, string[] former, NameFilter groups, TimeProvider clock, CancellationToken cancellationToken)
     {
+        string[] offline = [];
         for (var again = new Backoff(clock, NewsWithin); ;)
         {
             try
             {
-                return await ReadAsync(admin, topics, former, groups, cancellationToken);
+                return await ReadAsync(admin, topics, former, offline, groups, cancellationToken);
             }
             catch (UnknownTopicOrPartitionException)    // one was deleted since they were listed
             {
                 if (!await again.WaitAsync(cancellationToken)) throw;
             }
+            catch (BrokerTimeoutException) when (offline.Length == 0)    // what the others have is wanted all the more
+            {
+                var all = await admin.ListTopicsAsync(ct: cancellationToken);
+                offline = [.. all.Where(topic => topics.Takes(topic.Name) && topic.Led().Count() < topic.Partitions.Length).Select(topic => topic.Name)];
+                if (offline.Length == 0) throw;
+            }
         }
     }
 
-    private static async Task<SourceCluster> ReadAsync(BrokerAdmin admin, NameFilter topics, string[] former, NameFilter groups, CancellationToken cancellationToken)
+    private static async Task<SourceCluster> ReadAsync(BrokerAdmin admin, NameFilter topics, string[] former, string[] offline, NameFilter groups, CancellationToken cancellationToken)
     {
         var id = (await admin.DescribeClusterAsync(ct: cancellationToken)).ClusterId;
         var all = await admin.ListTopicsAsync(ct: cancellationToken);
-        var chosen = topics.Among(all, topic => topic.Name, "topic of the cluster", former);
+        var chosen = topics.Among(all, topic => topic.Name, "topic of the cluster", former).ExceptBy(offline, topic => topic.Name).ToArray();
         var positions = new Dictionary<string, IReadOnlyDictionary<TopicPartition, CommittedOffset>>(StringComparer.Ordinal);
         foreach (var group in groups.Among(groups.IsNone ? [] : await admin.ListGroupsAsync(ct: cancellationToken), group => group.GroupId, "group of the cluster"))
         {
@@ -58,7 +68,10 @@ internal sealed record SourceCluster(
         TopicPartition[] partitions = [.. chosen.SelectMany(topic => topic.Numbers().Select(number => new TopicPartition(topic.Name, number)))];
         var ends = await admin.OffsetsAsync(partitions, OffsetSpec.ConfirmedLatest with { IsolationLevel = IsolationLevel.ReadCommitted }, ct: cancellationToken);
         var starts = await admin.OffsetsAsync(partitions, OffsetSpec.Earliest, ct: cancellationToken);
-        return new SourceCluster(id, all.Select(topic => topic.Name).ToHashSet(StringComparer.Ordinal), [.. chosen.Select(topic => ToSource(topic, settings, starts, ends))], positions);
+        return new SourceCluster(id, all.Select(topic => topic.Name).ToHashSet(StringComparer.Ordinal), [.. chosen.Select(topic => ToSource(topic, settings, starts, ends))], positions)
+        {
+            Offline = offline,
+        };
     }
 
     private static SourceTopic ToSource(

@@ -33,7 +33,7 @@ internal sealed class BackupCommand
         foreach (var each in damage) await context.Io.Error.WriteLineAsync(each);
         if (damage.Count > 0) throw new CliException($"the backup in '{folder.Path}' is damaged in {Words.Count(damage.Count, "partition")}, named above");
         var there = $"{Words.Count(folder.Catalog!.Topics.Count, "topic")}, {read.Summary}";
-        if (folder.Catalog.Ended is null) throw new CliException($"the backup in '{folder.Path}' is not finished: the last run was interrupted, and the next one completes it. What is there is undamaged: {there}");
+        if (folder.Catalog.Ended is null) throw new CliException($"the backup in '{folder.Path}' is not finished: the last run was interrupted or left topics out, and the next one completes it. What is there is undamaged: {there}");
         context.Report(
             $"the backup in '{folder.Path}' is whole: {there}",
             new() { ["folder"] = folder.Path, ["cluster"] = folder.Catalog.Cluster, ["topics"] = folder.Catalog.Topics.Count, ["records"] = read.Records, ["bytes"] = read.Bytes });
@@ -48,6 +48,12 @@ internal sealed class BackupCommand
         var run = new BackupRun(admin, folder, context.Io, admin.Options.RequestTimeout);
         var topics = await run.RunAsync(new NameFilter("--topics", context.Get(_topics)), new NameFilter("--groups", context.Get(_groups)), context.Get(_prune), context.Cancellation)
             .OrSay($"what was copied is in '{folder.Path}', and {GoesOn}");
+        if (run.Offline.Count > 0)
+        {
+            throw new CliException($"NOT backed up, as partitions have no leader: {string.Join(", ", run.Offline)}. `actorbroker doctor` says why; then {GoesOn}. "
+                + $"The folder keeps what it had of these, and has {Words.Count(topics.Count, "other topic")}: {run.Progress.Summary} new");
+        }
+
         if (topics.Count == 0 && context.Get(_topics) is null) await context.Io.WarnAsync("no topic is backed up: the cluster has none, or none that this user may describe");
         var missing = await WarnOfWaitingAsync(context, topics, waiting);
         context.Report(

@@ -45,6 +45,28 @@ public sealed class BackupInterruptedTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_topic_without_a_leader_is_named_and_keeps_its_copy_and_the_others_are_backed_up()
+    {
+        await _bed.CreateAsync("away", 2, "old");
+        (await _bed.BackUpAsync("--topics", "away")).Ok();
+        await _bed.AppendAsync("away", 0, CompressionCodec.None, "new");
+
+        using (await _bed.Source.Faults.LoseLeaderAsync("away", 1))
+        {
+            var partly = await _bed.BackUpAsync("--prune", "--timeout", "5");
+            Assert.Equal(1, partly.ExitCode);
+            Assert.Matches("error: NOT backed up, as partitions have no leader: away\\. .* 1 other topic", partly.Error);
+        }
+
+        Assert.Contains("is not finished", (await CliRun.OfAsync("backup", _bed.Folder, "--check")).FailedWith(1).Error, StringComparison.Ordinal);
+        (await _bed.RestoreAsync()).Ok();
+        await _bed.AssertSameAsync("large");
+        Assert.Equal(["old"], await _bed.RestoredValuesAsync("away"));
+        Assert.Contains("1 record", (await _bed.BackUpAsync()).Ok().Output, StringComparison.Ordinal);
+        (await CliRun.OfAsync("backup", _bed.Folder, "--check")).Ok();
+    }
+
+    [Fact]
     public async Task A_file_that_was_made_and_never_written_to_does_not_stop_the_next_backup()
     {
         using (var first = _bed.Source.Faults.Drop(ApiKey.Fetch, topic: "large"))
