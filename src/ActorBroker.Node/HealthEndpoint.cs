@@ -44,18 +44,21 @@ internal sealed class HealthEndpoint : IAsyncDisposable
         // Only what is needed: a node starts sooner without routes, settings and logs of ASP.NET's own.
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         var certificates = settings.HttpUsesTls ? new NodeCertificates(settings.Security.Tls!, TimeProvider.System, _ => { }) : null;    // the node warns
+        var connections = new HttpConnections(settings.HttpConnectionsMax);
         builder.WebHost.UseKestrelCore().UseUrls(string.Create(CultureInfo.InvariantCulture, $"http://{settings.HttpHost}:{settings.HttpPort}")).ConfigureKestrel(server =>
         {
-            if (certificates is not null)
+            server.ConfigureEndpointDefaults(endpoint =>
             {
-                server.ConfigureEndpointDefaults(endpoint => endpoint.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => new(certificates.ForClients(ClientCertificates.None)) }));
-            }
-
-            server.Limits.MaxConcurrentConnections = settings.HttpConnectionsMax;
+                endpoint.Use(serve => connection => connections.ServeAsync(connection, serve));    // first: who is silent in a handshake gives way, too
+                if (certificates is not null)
+                {
+                    endpoint.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => new(certificates.ForClients(ClientCertificates.None)) });
+                }
+            });
             server.Limits.MaxRequestBodySize = 0;
         });
         _web = builder.Build();
-        _web.Run(AnswerAsync);
+        _web.Run(context => connections.AnswerAsync(context, AnswerAsync));
     }
 
     /// <summary>host:port that is listened on.</summary>

@@ -98,17 +98,36 @@ public sealed class NodeProgramTests
     }
 
     [Fact]
-    public async Task Health_is_not_told_on_more_connections_than_are_set()
+    public async Task Silent_connections_give_way_to_a_health_check_and_one_with_a_request_does_not()
     {
         using var node = NodeProcess.Start("--data", "{folder}/data", "--kafka-port", "0", "--akka-port", "0", "--http-port", "0", "--set", "broker.http.connections-max=1");
         var address = new Uri($"http://{(await node.ReadyAsync())["http"]}/health");
-        using var first = new HttpClient();
-        using var second = new HttpClient();
+        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        using var silent = new TcpClient(address.Host, address.Port);
+        using var check = new HttpClient();
 
-        await first.GetStringAsync(address);   // and its connection stays
+        await Eventually.TrueAsync(IsToldAsync);
 
-        await Assert.ThrowsAsync<HttpRequestException>(() => second.GetStringAsync(address));
-        await first.GetStringAsync(address);
+        await Assert.ThrowsAnyAsync<IOException>(async () => await silent.GetStream().ReadExactlyAsync(new byte[1], patience.Token));
+
+        // The node asks for the body once it works on the request.
+        using var busy = new TcpClient(address.Host, address.Port);
+        await busy.GetStream().WriteAsync("POST /topics/t HTTP/1.1\r\nHost: localhost\r\nExpect: 100-continue\r\nContent-Type: application/json\r\nContent-Length: 9\r\n\r\n"u8.ToArray());
+        using var answer = new StreamReader(busy.GetStream());
+        Assert.Equal("HTTP/1.1 100 Continue", await answer.ReadLineAsync(patience.Token));
+        Assert.False(await IsToldAsync());
+
+        async Task<bool> IsToldAsync()
+        {
+            try
+            {
+                return (await check.GetStringAsync(address, patience.Token)).Length > 0;
+            }
+            catch (HttpRequestException)
+            {
+                return false;
+            }
+        }
     }
 
     [Fact]

@@ -96,7 +96,7 @@ public static class BannedCalls
             new Allowance(Broker + "Partitions/SmallMessageQueue.cs", "the way into an actor, where all who send to it meet"),
             new Allowance("src/ActorBroker.Client/Producing/", "records are accepted on their callers' threads; batches, not records, go to the actor"),
             new Allowance(Cli, "single questions and counts need no actor"),
-            new Allowance(Node, "waits for the signal that ends the process")),
+            new Allowance(Node, "waits for the signal that ends the process; the web server's threads share its connections")),
         new("back-off of one's own", @"\bMath\.Pow\(", "BackoffSettings.After",
             new Allowance("src/ActorBroker.Client/Retrying/RetrySettings.cs", "people choose the factor")),
         new("async void", @"\basync\s+void\b", "async Task, awaited or piped to an actor"),
