@@ -9,6 +9,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -52,7 +53,7 @@ internal sealed class HealthEndpoint : IAsyncDisposable
                 endpoint.Use(serve => connection => connections.ServeAsync(connection, serve));    // first: who is silent in a handshake gives way, too
                 if (certificates is not null)
                 {
-                    endpoint.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => new(certificates.ForClients(ClientCertificates.None)) });
+                    UseTls(endpoint, certificates);
                 }
             });
             server.Limits.MaxRequestBodySize = 0;
@@ -121,6 +122,10 @@ internal sealed class HealthEndpoint : IAsyncDisposable
         await _web.DisposeAsync().ConfigureAwait(false);
         _metrics.Dispose();
     }
+
+    /// <summary>Apart, so that a node without TLS does not load it.</summary>
+    private static void UseTls(ListenOptions endpoint, NodeCertificates certificates) =>
+        endpoint.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => new(certificates.ForClients(ClientCertificates.None)) });
 
     /// <summary>A link on another site may lead to a page of the console: pages hold no data, and cannot be framed.</summary>
     private Task AnswerAsync(HttpContext context) => _hasConsole && ConsoleRoutes.IsPage(context.Request) ? AnswerForConsoleAsync(context)

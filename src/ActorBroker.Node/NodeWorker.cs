@@ -1,4 +1,3 @@
-using ActorBroker.Client.Connectors;
 using ActorBroker.Connect;
 using Akka.Event;
 
@@ -26,7 +25,7 @@ internal sealed class NodeWorker : IAsyncDisposable
 
     private async Task StartWhenNeededAsync(BrokerNode node, string group, Func<IAsyncDisposable> start)
     {
-        await node.AwaitTopicAsync(ConnectorCatalog.DescriptionsOf(group), _end.Token).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        await node.AwaitTopicAsync(OwnNames.ConnectorDescriptionsOf(group), _end.Token).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         try
         {
             _worker = start();

@@ -23,5 +23,8 @@ internal static class OwnNames
     /// <summary>Behind the name of a topology: who runs it.</summary>
     public const string MembersSuffix = "-members";
 
+    /// <summary>The topic that is there once a group of workers has had a connector.</summary>
+    public static string ConnectorDescriptionsOf(string group) => $"{ConnectPrefix}{group}.descriptions";
+
     public static bool HasPrefix(string topic) => topic.StartsWith(Prefix, StringComparison.Ordinal);
 }

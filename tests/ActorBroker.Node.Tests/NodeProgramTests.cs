@@ -21,6 +21,7 @@ public sealed class NodeProgramTests
         Assert.Contains(ready["kafka"], health, StringComparison.Ordinal);
         Assert.NotEqual(true, node.HasLoaded("OpenTelemetry"));    // nobody wants traces
         Assert.NotEqual(true, node.HasLoaded("System.Configuration.ConfigurationManager"));    // nor an App.config
+        Assert.NotEqual(true, node.HasLoaded("ActorBroker.Client.dll"));    // nor connectors
 
         node.Signal(signal);
         Assert.Equal((0, ""), await node.EndAsync());

@@ -34,7 +34,7 @@ public sealed class ConnectorCatalog
     public CompactedTopic Statuses { get; }
 
     /// <summary>The topic that is there once a group has had a connector.</summary>
-    public static string DescriptionsOf(string group) => $"{OwnNames.ConnectPrefix}{group}.descriptions";
+    public static string DescriptionsOf(string group) => OwnNames.ConnectorDescriptionsOf(group);
 
     /// <summary>A topic for each connector: a transaction that one leaves open holds up no other.</summary>
     public CompactedTopic PositionsOf(ConnectorDescription connector) => new(_client, $"{GroupId}.positions.{connector.Name}.{connector.Lineage}");
