@@ -4,7 +4,7 @@ using Xunit.Abstractions;
 namespace ActorBroker.Fire.Checks;
 
 /// <summary>What a node's process holds at a time. On Linux.</summary>
-/// <param name="Files">Open ones, connections included.</param>
+/// <param name="Files">Those that it has opened, connections included.</param>
 internal sealed record NodeUse(string Node, int Files, int Threads, int Megabytes)
 {
     /// <summary>So much more is no leak: partitions of internal topics that have come into use, connections of clients that come and go, and what the collector has not yet looked at.</summary>
@@ -12,13 +12,16 @@ internal sealed record NodeUse(string Node, int Files, int Threads, int Megabyte
 
     private const int MegabytesMore = 150;
 
+    /// <summary>O_CLOEXEC, among the octal flags of proc_pid_fdinfo(5).</summary>
+    private const int CloseOnExec = 0x80000;
+
     public static NodeUse Of(string node, int processId)
     {
         var folder = string.Create(CultureInfo.InvariantCulture, $"/proc/{processId}");
         var status = File.ReadLines(Path.Combine(folder, "status")).Select(line => line.Split(':')).ToDictionary(pair => pair[0], pair => pair[1].Trim());
         return new NodeUse(
             node,
-            Directory.EnumerateFileSystemEntries(Path.Combine(folder, "fd")).Count(),
+            Directory.EnumerateFileSystemEntries(Path.Combine(folder, "fdinfo")).Count(IsOwn),
             int.Parse(status["Threads"], CultureInfo.InvariantCulture),
             int.Parse(status["VmRSS"].Split(' ')[0], CultureInfo.InvariantCulture) / 1024);
     }
@@ -37,5 +40,19 @@ internal sealed record NodeUse(string Node, int Files, int Threads, int Megabyte
             Assert.InRange(pair.Second.Threads, 0, pair.First.Threads * 2);
             Assert.InRange(pair.Second.Megabytes, 0, pair.First.Megabytes + MegabytesMore);
         });
+    }
+
+    /// <summary>.NET opens nothing that a child would inherit. librdkafka does: a node that is started again gets the pipes of all clients in this process.</summary>
+    private static bool IsOwn(string descriptor)
+    {
+        try
+        {
+            var flags = File.ReadLines(descriptor).First(line => line.StartsWith("flags:", StringComparison.Ordinal));
+            return (Convert.ToInt32(flags["flags:".Length..].Trim(), 8) & CloseOnExec) != 0;
+        }
+        catch (IOException)
+        {
+            return false;    // closed meanwhile
+        }
     }
 }
