@@ -12,7 +12,7 @@ public readonly record struct OffsetSpec
     public static OffsetSpec Latest { get; } = new(-1);
 
     /// <summary>The next record to come, behind all that were acknowledged by most replicas before the question: for who builds a state from a topic. The leader asks the
-    /// other replicas whether it still leads, which wakes them and takes about 0.2 s. Kafka answers as to <see cref="Latest"/>.</summary>
+    /// other replicas whether it still leads, which wakes them and waits for a round of heartbeats. Kafka answers as to <see cref="Latest"/>.</summary>
     public static OffsetSpec ConfirmedLatest { get; } = Latest with { ConfirmsLeader = true };
 
     /// <summary>With <see cref="IsolationLevel.ReadCommitted"/> a partition ends where the first undecided transaction begins.</summary>

@@ -119,6 +119,8 @@ public sealed class BrokerAdminTests : IDisposable
         Assert.Equal([2, 1], Asked<ListOffsetsRequest>().Select(asked => asked.Port));
         var time = DateTimeOffset.FromUnixTimeMilliseconds(1_700_000_000_000);
         Assert.Equal(new FoundOffset(new Offset(42), time), (await _admin.OffsetsAsync([Orders], OffsetSpec.AtTimestamp(time)))[Orders]);
+        await _admin.OffsetsAsync([Orders], OffsetSpec.ConfirmedLatest);
+        Assert.Equal([false, false, false, true], Asked<ListOffsetsRequest>().Select(asked => asked.Request.ConfirmsLeader));
     }
 
     [Fact]

@@ -42,12 +42,16 @@ public sealed class ReplicatedTopicSpec(ITestOutputHelper output)
     /// <summary>Less than after which a producer leaves every node that says nothing: it leaves one that leads no longer earlier.</summary>
     private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(30);
 
+    private static ListOffsetsRequest AskEnd(bool isConfirmed) =>
+        new() { ReplicaId = -1, ConfirmsLeader = isConfirmed, Topics = [new() { Name = "news", Partitions = [new() { PartitionIndex = 0, Timestamp = -1 }] }] };
+
     /// <summary>What a leader hears while it stands still it takes no more. To readers it may say what was true before: nothing of that has changed.</summary>
     private static async Task PauseLeaderAsync(Cluster cluster)
     {
         await cluster[1].CreateTopicAsync("news", replicas: 3);
         var stale = (await cluster[1].ImageAsync()).Topic("news")!.Partitions[0].Leader;
         await using var before = await cluster[stale].ConnectAsync();
+        await using var doubting = await cluster[stale].ConnectAsync();
         using var application = ActorSystem.Create(
             "application", $"akka.loglevel = ERROR, actorbroker.client.contact-points = [{string.Join(", ", cluster.Nodes.Select(node => $"\"127.0.0.1:{node.KafkaPort}\""))}]");
         await using var producer = BrokerClient.Get(application).CreateProducer<string, string>();
@@ -57,7 +61,8 @@ public sealed class ReplicatedTopicSpec(ITestOutputHelper output)
         await producer.SendAsync(new ProducerRecord<string, string>("news", "k", "meanwhile")).WaitAsync(SilenceMax);
         var end = await cluster.ProduceAsync("news", 0, "new") + 1;
         await cluster.AwaitMembersAsync([.. cluster.Nodes.Where(node => node.IsUp).Select(node => node.Id)]);
-        await before.SendAsync(new ListOffsetsRequest { ReplicaId = -1, Topics = [new() { Name = "news", Partitions = [new() { PartitionIndex = 0, Timestamp = -1 }] }] }, 7);
+        await doubting.SendAsync(AskEnd(isConfirmed: true), 7);
+        await before.SendAsync(AskEnd(isConfirmed: false), 7);
         await before.SendAsync(KafkaRequests.Fetch("news", 0, end - 1), 11);
         await before.SendAsync(KafkaRequests.Produce("news", 0, KafkaRequests.Batch("late")), 9);
         cluster.Resume(stale);
@@ -66,6 +71,7 @@ public sealed class ReplicatedTopicSpec(ITestOutputHelper output)
         var fetched = (await before.ReadAsync<FetchResponse>()).Responses[0].Partitions[0];
         var late = (await before.ReadAsync<ProduceResponse>()).Responses[0].PartitionResponses[0];
         Assert.Equal(ErrorCode.NotLeaderOrFollower, (ErrorCode)late.ErrorCode);
+        Assert.Equal(ErrorCode.NotLeaderOrFollower, (ErrorCode)(await doubting.ReadAsync<ListOffsetsResponse>()).Topics[0].Partitions[0].ErrorCode);
         Assert.True((ErrorCode)offsets.ErrorCode == ErrorCode.NotLeaderOrFollower || offsets.Offset < end, $"the stale leader's log ends at {offsets.Offset}");
         Assert.True((ErrorCode)fetched.ErrorCode is ErrorCode.NotLeaderOrFollower or ErrorCode.None && fetched.Records is not { Length: > 0 });
         await AwaitWholeAsync(cluster);
