@@ -36,12 +36,8 @@ internal static class NodeHost
         {
             ConnectSettings? connect = null;
             TraceSettings? traces = null;
-            options = options with
-            {
-                ReadMore = config => (connect, traces) = (ConnectSettings.Read(config), TraceSettings.Read(config)),
-                Prepare = async settings => health = await HealthEndpoint.StartAsync(settings).ConfigureAwait(false),
-            };
-            var node = await BrokerNode.StartAsync(options, end.Token).ConfigureAwait(false);
+            options = options with { ReadMore = config => (connect, traces) = (ConnectSettings.Read(config), TraceSettings.Read(config)) };
+            (var node, health) = await StartAsync(options, end.Token).ConfigureAwait(false);
             using var export = traces is null ? null : TraceExport.Start(traces, node);
             var wasExpelled = false;
             await using (node.ConfigureAwait(false))
@@ -68,6 +64,53 @@ internal static class NodeHost
             if (health is not null)
             {
                 await health.DisposeAsync().ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>The broker and its HTTP port, or neither. Side by side, since each keeps a core busy with compiling.</summary>
+    private static async Task<(BrokerNode Node, HealthEndpoint? Health)> StartAsync(BrokerNodeOptions options, CancellationToken end)
+    {
+        using var giveUp = CancellationTokenSource.CreateLinkedTokenSource(end);
+        var listening = Task.FromResult<HealthEndpoint?>(null);
+        BrokerNode? node = null;
+        try
+        {
+            node = await BrokerNode.StartAsync(options with { Prepare = BeginListening }, giveUp.Token).ConfigureAwait(false);
+            return (node, await listening.ConfigureAwait(false));
+        }
+        catch
+        {
+            if (node is not null)
+            {
+                await node.DisposeAsync().ConfigureAwait(false);
+            }
+
+            // Where both have failed, it is always the port that is told of.
+            if (await listening.ConfigureAwait(false) is { } health)
+            {
+                await health.DisposeAsync().ConfigureAwait(false);
+            }
+
+            throw;
+        }
+
+        Task BeginListening(BrokerSettings settings)
+        {
+            listening = Task.Run(() => ListenAsync(settings), CancellationToken.None);
+            return Task.CompletedTask;
+        }
+
+        async Task<HealthEndpoint?> ListenAsync(BrokerSettings settings)
+        {
+            try
+            {
+                return await HealthEndpoint.StartAsync(settings).ConfigureAwait(false);
+            }
+            catch
+            {
+                await giveUp.CancelAsync().ConfigureAwait(false);    // the broker may wait for its cluster
+                throw;
             }
         }
     }

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.NetworkInformation;
 using System.Net.Sockets;
 
 namespace ActorBroker.Node.Tests;
@@ -79,6 +80,7 @@ public sealed class NodeProgramTests
             "--data", "{folder}/data", "--kafka-port", "0", "--akka-port", "0", "--http-port", $"{port}", "--seed", $"akka.tcp://ActorBroker@127.0.0.1:{missing}");
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
         await node.SaidAsync("Waits for a node of the cluster");
+        await Eventually.TrueAsync(() => IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Any(open => open.Port == port));
 
         Assert.Equal((HttpStatusCode.OK, HttpStatusCode.ServiceUnavailable), (await StatusAsync("/health/live"), await StatusAsync("/health/ready")));
         Assert.Equal(HttpStatusCode.ServiceUnavailable, await StatusAsync("/health"));
@@ -186,6 +188,22 @@ public sealed class NodeProgramTests
         Assert.Equal(1, exitCode);
         Assert.Single(errors.Split('\n'));
         Assert.Contains($"127.0.0.1:{port}: the port is in use", errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_HTTP_port_in_use_is_said_in_one_line_also_by_a_node_that_would_wait_for_its_cluster()
+    {
+        using var taken = new TcpListener(IPAddress.Loopback, 0);
+        taken.Start();
+        var port = ((IPEndPoint)taken.LocalEndpoint).Port;
+        using var node = NodeProcess.Start(
+            "--data", "{folder}/data", "--kafka-port", "0", "--akka-port", "0", "--http-port", $"{port}", "--seed", $"akka.tcp://ActorBroker@127.0.0.1:{FreePort()}");
+
+        var (exitCode, errors) = await node.EndAsync();
+
+        Assert.Equal(1, exitCode);
+        Assert.Single(errors.Split('\n'));
+        Assert.Contains($"cannot listen for HTTP (web console, /health, /metrics) on 127.0.0.1:{port}", errors, StringComparison.Ordinal);
     }
 
     [Fact]

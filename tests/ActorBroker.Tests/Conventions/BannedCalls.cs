@@ -56,6 +56,7 @@ public static class BannedCalls
         new("delay", @"\bTask\.Delay\([^,()]*(\([^()]*\))?[^,()]*\)", "the actor system's scheduler; in a program, Task.Delay with the TimeProvider"),
         new("task or thread of one's own", @"\b(Task\.Run\(|Task\.Factory\b|new Thread\(|ThreadPool\.|Parallel\.|new (System\.Threading\.)?Timer\()",
             "an actor, or PipeTo on the task you have",
+            new Allowance(Node + "NodeHost.cs", "opens the HTTP port while the actor system is made"),
             new Allowance(Cli + "Bench/Crew.cs", "a load generator blocks on its connections: cheaper than a wake-up of the pool for each answer")),
         new("chance without a seed", @"\b(new Random\(|Random\.Shared|RandomNumberGenerator\b)", "the seeded source of the system",
             new Allowance(Broker + "BrokerNode.cs", "makes the node's one source, from its seed"),
