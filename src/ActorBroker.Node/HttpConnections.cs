@@ -1,20 +1,20 @@
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace ActorBroker.Node;
 
-/// <summary>Bounds the connections of the HTTP port. At the limit the one that has been without a request for longest gives way to a new one, as in nginx:
-/// whoever only holds connections keeps no health check out, after which the node would be taken for dead.</summary>
+/// <summary>Bounds the connections of the HTTP port. At the limit the oldest one gives way to a new one: whoever is silent, reads no answers or is refused again and again
+/// keeps no health check out, after which the node would be taken for dead. Only one stays by which a change is under way, whose sender would not learn what became of it.</summary>
 /// <remarks>Any thread.</remarks>
 internal sealed class HttpConnections(int max)
 {
     private readonly Lock _gate = new();
 
-    /// <summary>Those without a request, the oldest first.</summary>
-    private readonly LinkedList<Seat> _idle = [];
-    private readonly HashSet<Seat> _all = [];
+    /// <summary>The oldest first.</summary>
+    private readonly LinkedList<Seat> _seats = [];
 
-    /// <summary>Serves a connection to its end, or closes it at once: all others are in the middle of a request.</summary>
+    /// <summary>Serves a connection to its end, or closes it at once: all others are in the middle of a change.</summary>
     public async Task ServeAsync(ConnectionContext connection, ConnectionDelegate serve)
     {
         var seat = new Seat(connection);
@@ -30,18 +30,19 @@ internal sealed class HttpConnections(int max)
         }
     }
 
-    /// <summary>Answers a request, whose connection stays meanwhile.</summary>
-    public async Task AnswerAsync(HttpContext context, RequestDelegate answer)
+    public Task AnswerAsync(HttpContext context, RequestDelegate answer) => HttpMethods.IsGet(context.Request.Method) ? answer(context) : ChangeAsync(context, answer);
+
+    private async Task ChangeAsync(HttpContext context, RequestDelegate answer)
     {
-        var seat = context.Features.Get<Seat>()!;
-        Count(seat, 1);
+        var (seat, response) = (context.Features.GetRequiredFeature<Seat>(), context.Features.GetRequiredFeature<IHttpResponseFeature>());
+        lock (_gate) seat.Changes.Add(response);
         try
         {
             await answer(context).ConfigureAwait(false);
         }
         finally
         {
-            Count(seat, -1);
+            lock (_gate) seat.Changes.Remove(response);
         }
     }
 
@@ -50,44 +51,33 @@ internal sealed class HttpConnections(int max)
         Seat? oldest = null;
         lock (_gate)
         {
-            if (_all.Count >= max)
+            if (_seats.Count >= max)
             {
-                if ((oldest = _idle.First?.Value) is null) return false;
+                if ((oldest = _seats.FirstOrDefault(each => each.MayGo)) is null) return false;
                 Remove(oldest);
             }
 
-            _all.Add(seat);
-            seat.Idle = _idle.AddLast(seat);
+            seat.Place = _seats.AddLast(seat);
         }
 
         oldest?.Connection.Abort();
         return true;
     }
 
-    private void Count(Seat seat, int requests)
-    {
-        lock (_gate)
-        {
-            if (seat.Idle is { } place) _idle.Remove(place);
-            seat.Requests += requests;
-            seat.Idle = seat.Requests == 0 && _all.Contains(seat) ? _idle.AddLast(seat) : null;
-        }
-    }
-
     private void Remove(Seat seat)
     {
-        if (seat.Idle is { } place) _idle.Remove(place);
-        seat.Idle = null;
-        _all.Remove(seat);
+        if (seat.Place is { List: not null } place) _seats.Remove(place);
     }
 
     private sealed class Seat(ConnectionContext connection)
     {
         public ConnectionContext Connection => connection;
 
-        /// <summary>Under way: with HTTP/2 more than one.</summary>
-        public int Requests { get; set; }
+        public LinkedListNode<Seat>? Place { get; set; }
 
-        public LinkedListNode<Seat>? Idle { get; set; }
+        /// <summary>The answers to those that are under way: with HTTP/2 more than one.</summary>
+        public List<IHttpResponseFeature> Changes { get; } = [];
+
+        public bool MayGo => Changes.TrueForAll(answer => answer.StatusCode >= StatusCodes.Status400BadRequest);
     }
 }

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
+using System.Text;
 
 namespace ActorBroker.Node.Tests;
 
@@ -100,18 +101,21 @@ public sealed class NodeProgramTests
         }
     }
 
-    [Fact]
-    public async Task Silent_connections_give_way_to_a_health_check_and_one_with_a_request_does_not()
+    [Theory]
+    [InlineData("")]
+    [InlineData("GET /metrics HTTP/1.1\r\nHost: localhost\r\n\r\n")]
+    public async Task Who_is_silent_or_reads_no_answers_gives_way_to_a_health_check_and_a_change_does_not(string request)
     {
         using var node = NodeProcess.Start("--data", "{folder}/data", "--kafka-port", "0", "--akka-port", "0", "--http-port", "0", "--set", "broker.http.connections-max=1");
         var address = new Uri($"http://{(await node.ReadyAsync())["http"]}/health");
         using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        using var silent = new TcpClient(address.Host, address.Port);
+        using var holder = new TcpClient { ReceiveBufferSize = 1024 };
+        await holder.ConnectAsync(address.Host, address.Port, patience.Token);
+        await holder.GetStream().WriteAsync(Encoding.ASCII.GetBytes(string.Concat(Enumerable.Repeat(request, 1000))), patience.Token);
+        await Eventually.TrueAsync(() => request.Length == 0 || holder.Available > 0);
         using var check = new HttpClient();
 
-        await Eventually.TrueAsync(IsToldAsync);
-
-        await Assert.ThrowsAnyAsync<IOException>(async () => await silent.GetStream().ReadExactlyAsync(new byte[1], patience.Token));
+        Assert.True(await IsToldAsync());
 
         // The node asks for the body once it works on the request.
         using var busy = new TcpClient(address.Host, address.Port);
