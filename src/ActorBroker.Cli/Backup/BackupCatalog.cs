@@ -10,6 +10,8 @@ internal sealed class BackupCatalog
     /// <summary>Since 2 partitions may have been copied anew, see <see cref="BackedUpPartition.Copies"/>.</summary>
     public const int FormatNow = 2;
 
+    private const int NamesLettersMax = 300;
+
     public int Format { get; set; } = FormatNow;
 
     /// <summary>Id of the cluster that it was taken from.</summary>
@@ -18,12 +20,18 @@ internal sealed class BackupCatalog
     /// <summary>When the last backup into the folder began.</summary>
     public DateTimeOffset Begun { get; set; }
 
-    /// <summary>Null: the last backup was interrupted.</summary>
+    /// <summary>Null: the last backup was interrupted, or topics are <see cref="Unfinished"/>.</summary>
     public DateTimeOffset? Ended { get; set; }
+
+    /// <summary>Topics that a backup was about, and none has finished since; one of other topics does not make up for that.</summary>
+    public SortedSet<string> Unfinished { get; set; } = [];
 
     public List<BackedUpTopic> Topics { get; init; } = [];
 
     public List<BackedUpGroup> Groups { get; set; } = [];
+
+    /// <summary>Why it has not <see cref="Ended"/>, as it follows on "a run".</summary>
+    public string WhyUnfinished() => $"was interrupted or left topics out{(Unfinished.Count == 0 ? "" : $" ({Words.Cut(string.Join(", ", Unfinished), NamesLettersMax)})")}";
 }
 
 /// <summary>One topic, from its creation to its deletion: another one of the same name has an entry of its own.</summary>

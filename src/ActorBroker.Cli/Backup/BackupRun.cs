@@ -62,11 +62,14 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
 
         var chosen = update.Topics(source);
         (catalog.Format, catalog.Begun, catalog.Ended) = (BackupCatalog.FormatNow, io.Clock.GetUtcNow(), null);
+        catalog.Unfinished.UnionWith(source.Topics.Select(topic => topic.Name).Concat(source.Offline));
         folder.Save();
         await CopyAsync([.. chosen.SelectMany(topic => topic.Source.Partitions.Select((_, number) => new Part(topic.Entry, number, topic.Source)))], cancellationToken);
         update.Groups(source.Groups, [.. chosen.Select(topic => topic.Entry)], groups);
         Offline = source.Offline;
-        catalog.Ended = Offline.Count == 0 ? io.Clock.GetUtcNow() : null;
+        catalog.Unfinished.ExceptWith(source.Topics.Select(topic => topic.Name));
+        catalog.Unfinished.RemoveWhere(name => !source.Names.Contains(name) && !hidden.Topics.Contains(name));
+        catalog.Ended = catalog.Unfinished.Count == 0 ? io.Clock.GetUtcNow() : null;
         folder.Save();
         if (IsPruning()) Pruning.Prune(folder, topics, [.. chosen.Select(topic => (topic.Entry, topic.Source))], io.Error.WriteLine);
         return [.. chosen.Select(topic => topic.Entry)];

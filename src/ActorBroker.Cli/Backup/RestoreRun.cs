@@ -189,7 +189,7 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, CliIo i
     private async Task TellPlanAsync(IReadOnlyList<RestoreTopic> topics, CancellationToken cancellationToken)
     {
         var catalog = folder.Catalog!;
-        if (catalog.Ended is null) Tell("warning: the last backup into this folder was interrupted or left topics out: topics may end at different times, and groups may be where they were before; `actorbroker backup` would complete it");
+        if (catalog.Ended is null) Tell($"warning: a backup into this folder {catalog.WhyUnfinished()}: topics may end at different times, and groups may be where they were before; `actorbroker backup` would complete it");
         var partitions = topics.SelectMany(topic => topic.Entry.Partitions).ToArray();
         Tell($"restoring {Words.Count(topics.Count, "topic")} with {Words.Count(partitions.Length, "partition")}, as of {catalog.Ended ?? catalog.Begun:yyyy-MM-dd HH:mm} UTC: {Words.Count(partitions.Sum(partition => partition.Records), "record")}, {Words.Size(partitions.Sum(partition => partition.Bytes))}");
         foreach (var fewer in topics.Where(topic => topic.Existing is null && topic.Replicas < topic.Entry.ReplicationFactor).GroupBy(topic => (topic.Entry.ReplicationFactor, topic.Replicas)))

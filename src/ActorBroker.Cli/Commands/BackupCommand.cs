@@ -33,7 +33,7 @@ internal sealed class BackupCommand
         foreach (var each in damage) await context.Io.Error.WriteLineAsync(each);
         if (damage.Count > 0) throw new CliException($"the backup in '{folder.Path}' is damaged in {Words.Count(damage.Count, "partition")}, named above");
         var there = $"{Words.Count(folder.Catalog!.Topics.Count, "topic")}, {read.Summary}";
-        if (folder.Catalog.Ended is null) throw new CliException($"the backup in '{folder.Path}' is not finished: the last run was interrupted or left topics out, and the next one completes it. What is there is undamaged: {there}");
+        if (folder.Catalog.Ended is null) throw new CliException($"the backup in '{folder.Path}' is not finished: a run {folder.Catalog.WhyUnfinished()}, and the next one of these topics completes it. What is there is undamaged: {there}");
         context.Report(
             $"the backup in '{folder.Path}' is whole: {there}",
             new() { ["folder"] = folder.Path, ["cluster"] = folder.Catalog.Cluster, ["topics"] = folder.Catalog.Topics.Count, ["records"] = read.Records, ["bytes"] = read.Bytes });

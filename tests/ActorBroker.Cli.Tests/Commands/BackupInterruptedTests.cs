@@ -58,8 +58,9 @@ public sealed class BackupInterruptedTests : IAsyncLifetime
             Assert.Matches("error: NOT backed up, as partitions have no leader: away\\. .* 1 other topic", partly.Error);
         }
 
-        Assert.Contains("is not finished", (await CliRun.OfAsync("backup", _bed.Folder, "--check")).FailedWith(1).Error, StringComparison.Ordinal);
-        (await _bed.RestoreAsync()).Ok();
+        (await _bed.BackUpAsync("--topics", "large")).Ok();
+        Assert.Contains("left topics out (away)", (await CliRun.OfAsync("backup", _bed.Folder, "--check")).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains("left topics out (away)", (await _bed.RestoreAsync()).Ok().Error, StringComparison.Ordinal);
         await _bed.AssertSameAsync("large");
         Assert.Equal(["old"], await _bed.RestoredValuesAsync("away"));
         Assert.Contains("1 record", (await _bed.BackUpAsync()).Ok().Output, StringComparison.Ordinal);
@@ -132,10 +133,10 @@ public sealed class BackupInterruptedTests : IAsyncLifetime
 
         var check = await CliRun.OfAsync("backup", _bed.Folder, "--check");
         Assert.Equal(1, check.ExitCode);
-        Assert.Contains("is not finished: the last run was interrupted", check.Error, StringComparison.Ordinal);
+        Assert.Contains("is not finished: a run was interrupted", check.Error, StringComparison.Ordinal);
         var restore = (await _bed.RestoreAsync()).Ok();
 
-        Assert.Contains("warning: the last backup into this folder was interrupted", restore.Error, StringComparison.Ordinal);
+        Assert.Contains("warning: a backup into this folder was interrupted", restore.Error, StringComparison.Ordinal);
         var whole = await CopyBed.RecordsAsync(_bed.Source, "large");
         var restored = await CopyBed.RecordsAsync(_bed.Target, "large");
         Assert.InRange(restored.Length, 1, whole.Length - 1);
