@@ -20,7 +20,7 @@ internal static class ErrorText
             $"{Begin(failure.Message)}. To log in, see --client-config. Or it waits for the other nodes of its cluster: start them; if most are gone for good, see `actorbroker-node go-on-without`",
         BrokerTimeoutException { InnerException: BrokerException last } when Refusal.Parse(last.Reason)?.Code == ErrorCode.NotController =>
             $"{Begin(failure.Message)}. No node leads the metadata, for which most nodes have to be there: start them; if they are gone for good, see `actorbroker-node go-on-without`",
-        BrokerTimeoutException { InnerException: BrokerUnavailableException } => $"{Begin(failure.Message)}. Start the nodes, and look whether it was done",
+        BrokerTimeoutException { InnerException: BrokerUnavailableException } => $"{Begin(failure.Message)}. Start the nodes",
         BrokerTimeoutException => $"{Begin(failure.Message)}: raise --timeout, or look at the broker's log",
         BrokerException { Reason.Length: > 0 } refused => Begin(refused.Message.Replace(refused.Reason, OfReason(refused.Reason), StringComparison.Ordinal)),
         _ => failure.Message,
@@ -40,8 +40,8 @@ internal static class ErrorText
     public static string NameOf(ErrorCode error) =>
         Enum.IsDefined(error) ? JsonNamingPolicy.SnakeCaseUpper.ConvertName(error.ToString()) : $"error code {(short)error}";
 
-    /// <summary>The client's sentences begin with a word of their own.</summary>
-    private static string Begin(string sentence) => $"{char.ToLowerInvariant(sentence[0])}{sentence.AsSpan(1)}";
+    /// <summary>The client's sentences begin with a word of their own, and something follows them.</summary>
+    private static string Begin(string sentence) => $"{char.ToLowerInvariant(sentence[0])}{sentence.AsSpan(1).TrimEnd('.')}";
 
     private static string? Sentence(ErrorCode error) => error switch
     {

@@ -124,7 +124,7 @@ public sealed class BrokerAdmin(AdminOptions options) : IDisposable
         }, timeout, ct).ConfigureAwait(false);
     }
 
-    /// <summary>Has the controller change something.</summary>
+    /// <summary>Has the controller change something, or tell what only it knows.</summary>
     /// <param name="failure">What has not happened if it refuses, as a sentence begins.</param>
     /// <param name="isDone">What it answers where that is so already: no refusal when nobody could say what became of an attempt before.</param>
     internal Task<T> ChangeAsync<T>(
@@ -146,7 +146,7 @@ public sealed class BrokerAdmin(AdminOptions options) : IDisposable
             }
 
             return response;
-        }, timeout, ct, isChange: true);
+        }, timeout, ct, isChange: request is not (DescribeQuorumRequest or ListPartitionReassignmentsRequest));
     }
 
     /// <summary>Somewhat less than the client waits, so that the broker's own word about it still comes.</summary>

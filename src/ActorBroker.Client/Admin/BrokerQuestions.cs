@@ -41,7 +41,7 @@ internal sealed class BrokerQuestions : IDisposable
     /// <summary>Carries out the steps of a call, again while what stands in their way may pass, until its time is over.</summary>
     /// <param name="failure">What has not happened then, as a sentence begins.</param>
     /// <param name="timeout">For all attempts; null: that of the options.</param>
-    /// <param name="isChange">What a broker did not finish in time is not begun again behind the caller's back.</param>
+    /// <param name="isChange">What a broker did not finish in time is not begun again behind the caller's back; and where its answer is missing, the caller hears that it may be done.</param>
     public async Task<T> TryAsync<T>(string failure, Func<CancellationToken, Task<T>> steps, TimeSpan? timeout, CancellationToken ct, bool isChange = false)
     {
         var patience = timeout ?? Options.RequestTimeout;
@@ -77,15 +77,16 @@ internal sealed class BrokerQuestions : IDisposable
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
             throw _closed.IsCancellationRequested ? new ClientClosedException($"{failure}: the client has ended.")
+                : isChange && WasHeard() ? InDoubt(failure, last)
                 : last is BrokerUnavailableException nobody && !WasHeard() ? new BrokerUnavailableException(nobody.Message, nobody) { Reason = nobody.Reason, WasNeverAvailable = nobody.WasNeverAvailable }
                 : new BrokerTimeoutException(
                     $"{failure} within {patience.TotalSeconds} s{(last is null ? "" : ": ")}{last?.Message}",
                     last is null or { Error: SessionError.None } ? SessionError.TimedOut : last.Error,
                     last);
         }
-        catch (BrokerUnavailableException nobody) when (isChange && WasHeard())
+        catch (BrokerException lost) when (isChange && lost is { Error: SessionError.None, IsRetriable: true } && WasHeard())
         {
-            throw new BrokerTimeoutException($"{failure}, as far as is known: {nobody.Message}", innerException: nobody);
+            throw InDoubt(failure, lost);
         }
         catch (Exception wrong) when (wrong is ArgumentOutOfRangeException or InvalidOperationException or KeyNotFoundException)
         {
@@ -218,6 +219,11 @@ internal sealed class BrokerQuestions : IDisposable
                 opened => opened.Result.Dispose(), CancellationToken.None, TaskContinuationOptions.OnlyOnRanToCompletion, TaskScheduler.Default);
         }
     }
+
+    private static BrokerTimeoutException InDoubt(string failure, BrokerException? last) => new(
+        $"{failure}, or only the answer is missing: look whether it was done{(last is null ? "" : $". {last.Message.Replace($"{failure}: ", "", StringComparison.Ordinal)}")}",
+        last is null or { Error: SessionError.None } ? SessionError.TimedOut : last.Error,
+        last);
 
     private static bool IsHopeless(BrokerException failure) => failure.InnerException is ConnectionLostException { IsHopeless: true };
 

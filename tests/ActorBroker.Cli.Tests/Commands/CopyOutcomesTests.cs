@@ -8,7 +8,7 @@ public sealed class CopyOutcomesTests
     public static TheoryData<Exception, string> Passing => new()
     {
         { new OperationCanceledException(), "interrupted; go on" },
-        { new BrokerTimeoutException("Nothing came."), "nothing came.: raise --timeout, or look at the broker's log; go on" },
+        { new BrokerTimeoutException("Nothing came."), "nothing came: raise --timeout, or look at the broker's log; go on" },
         { new IOException("No space left on device"), "No space left on device: free some space, or mend the disk or its access rights; go on" },
     };
 

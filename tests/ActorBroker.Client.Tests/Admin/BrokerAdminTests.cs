@@ -218,6 +218,18 @@ public sealed class BrokerAdminTests : IDisposable
     }
 
     [Fact]
+    public async Task Who_does_not_wait_hears_that_a_change_whose_answer_was_lost_may_be_done()
+    {
+        using var hasty = new BrokerAdmin(Options() with { WaitsForBrokers = false });
+        Answer<DeleteTopicsRequest>((_, _) => new DeleteTopicsResponse());
+        _brokers.Lost.Add(ApiKey.DeleteTopics);
+
+        var doubt = await Assert.ThrowsAsync<BrokerTimeoutException>(() => hasty.DeleteTopicAsync("orders"));
+
+        Assert.StartsWith("Topic 'orders' was not deleted, or only the answer is missing: look whether it was done. Broker n:", doubt.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_node_that_is_starting_is_passed_over_or_waited_for_also_by_a_hasty_call()
     {
         _brokers.Starting.UnionWith([1, 2]);
