@@ -23,6 +23,17 @@ public sealed class ClusterTests
     }
 
     [Fact]
+    public async Task Without_a_majority_the_nodes_are_listed_with_a_warning_that_this_may_be_past()
+    {
+        await using var cluster = Orders();
+        Assert.Empty((await cluster.RunAsync("cluster nodes")).Ok().Error);
+
+        cluster.HasMajority = false;
+
+        Assert.StartsWith("warning: no node leads the metadata", (await cluster.RunAsync("cluster nodes")).Ok().Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_cluster_is_described_with_its_quorum_and_what_is_offline_or_moves()
     {
         await using var cluster = Orders();

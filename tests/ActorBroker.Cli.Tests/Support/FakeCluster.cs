@@ -81,6 +81,8 @@ internal sealed class FakeCluster : IAsyncDisposable
     /// <summary>Moves end without success.</summary>
     public bool LosesMoves { get; set; }
 
+    public bool HasMajority { get; set; } = true;
+
     public Task<CliRun> RunAsync(string line) => CliRun.OfAsync([.. line.Split(' '), "--bootstrap", Bootstrap]);
 
     public async ValueTask DisposeAsync()
@@ -245,7 +247,7 @@ internal sealed class FakeCluster : IAsyncDisposable
         return new MetadataResponse
         {
             ClusterId = "fake",
-            ControllerId = 1,
+            ControllerId = HasMajority ? 1 : -1,
             Brokers = [new() { NodeId = 1, Host = "127.0.0.1", Port = Port }, new() { NodeId = 2, Host = "host-2", Port = 9092, Rack = "r2" }],
             Topics = [.. names.Select(Topic)],
         };
@@ -275,7 +277,7 @@ internal sealed class FakeCluster : IAsyncDisposable
     private DescribeClusterResponse Nodes() => new()
     {
         ClusterId = "fake",
-        ControllerId = 1,
+        ControllerId = HasMajority ? 1 : -1,
         Brokers =
         [
             .. Removed.ContainsKey(3) && Moves.Count == 0 ? Array.Empty<DescribeClusterResponse.DescribeClusterBroker>() : [new() { BrokerId = 3, Host = "host-3", Port = 9093, IsFenced = true }],
