@@ -6,6 +6,9 @@ namespace ActorBroker.Client.Wire;
 /// <summary>Which version of each API to use with one broker.</summary>
 internal sealed class BrokerVersions
 {
+    /// <summary>Has tagged fields, without which <see cref="ListOffsetsRequest.ConfirmsLeader"/> is not sent. Used with brokers that have it, which that mock cluster has not.</summary>
+    private const short ListOffsetsTagged = 9;
+
     // Later versions name topics by id, take several groups at once or tell epochs (which librdkafka's mock cluster writes in a size
     // of its own), which is of no use here.
     private static readonly Dictionary<ApiKey, short> OurMax = new()
@@ -57,7 +60,9 @@ internal sealed class BrokerVersions
             return null;
         }
 
-        var known = !_hasSecondTransactions && FirstThatJoins.TryGetValue(key, out var first) ? (short)(first - 1) : OurMax.GetValueOrDefault(key, ours.Max);
+        var known = !_hasSecondTransactions && FirstThatJoins.TryGetValue(key, out var first) ? (short)(first - 1)
+            : key == ApiKey.ListOffsets && theirs.Max >= ListOffsetsTagged ? ListOffsetsTagged
+            : OurMax.GetValueOrDefault(key, ours.Max);
         var highest = Math.Min(Math.Min(theirs.Max, ours.Max), known);
         return highest >= Math.Max(theirs.Min, ours.Min) ? highest : null;
     }
