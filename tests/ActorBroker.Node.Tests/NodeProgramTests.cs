@@ -47,8 +47,9 @@ public sealed class NodeProgramTests
     {
         const string Plain = "^([0-9-]{10}T[0-9:.]{12}Z INFO  [a-z]+ {2,}[A-Z]|ready node=|stopped node=)";
         var (first, second) = (FreePort(), FreePort());
+        using var kept = new Folder();    // the second may have a vote by the time that it leaves: one of two is no majority without its data
         NodeProcess Start(int id, int port) => NodeProcess.Start(
-            "--data", "{folder}/data", "--node-id", $"{id}", "--kafka-port", "0", "--http-port", "-1", "--akka-port", $"{port}",
+            "--data", Path.Combine(kept.Path, $"node-{id}"), "--node-id", $"{id}", "--kafka-port", "0", "--http-port", "-1", "--akka-port", $"{port}",
             "--seed", $"akka.tcp://ActorBroker@127.0.0.1:{first}", "--seed", $"akka.tcp://ActorBroker@127.0.0.1:{second}");
         using var one = Start(1, first);
         await one.SaidAsync($"Waits for a node of the cluster: 127.0.0.1:{second}");
