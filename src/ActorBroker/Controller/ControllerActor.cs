@@ -291,6 +291,11 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
             _leadership?.Register(Registration(), Self);
         }
 
+        if (_admission.IsReminderDue())
+        {
+            _log.Warning("No leader of the metadata has answered yet. There is one only while most voters run, with their data: start them. If they or their data are lost for good, see `actorbroker-node go-on-without --help`");
+        }
+
         if (_metadata is null && _admission.MayFound)
         {
             Found();

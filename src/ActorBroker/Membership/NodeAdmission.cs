@@ -12,9 +12,13 @@ internal sealed class NodeAdmission(ClusterPeers peers, Func<TimeSpan> now)
     /// <summary>Somebody who does not answer for so long is not waited for.</summary>
     private static readonly TimeSpan AnswersWithin = TimeSpan.FromSeconds(3);
 
+    /// <summary>Longer than an election takes, also after a node was expelled.</summary>
+    private static readonly TimeSpan RemindEvery = TimeSpan.FromSeconds(30);
+
     private readonly Dictionary<Address, bool> _answers = [];
     private TimeSpan _nextQuestion;
     private TimeSpan? _upSince;
+    private TimeSpan? _reminded;
 
     /// <summary>The metadata leader has registered this node.</summary>
     public bool IsAccepted { get; private set; }
@@ -44,6 +48,18 @@ internal sealed class NodeAdmission(ClusterPeers peers, Func<TimeSpan> now)
 
         _nextQuestion = now() + AskEvery;
         return true;
+    }
+
+    /// <summary>Whether it is time to tell people that this member of the cluster still waits to be accepted.</summary>
+    public bool IsReminderDue()
+    {
+        var isDue = !IsAccepted && now() - (_reminded ?? _upSince) >= RemindEvery;
+        if (isDue)
+        {
+            _reminded = now();
+        }
+
+        return isDue;
     }
 
     public void Answered(Address from, bool hasMetadata) => _answers[from] = hasMetadata;

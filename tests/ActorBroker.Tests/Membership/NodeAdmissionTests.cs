@@ -74,6 +74,28 @@ public sealed class NodeAdmissionTests
         Assert.False(_admission.MayServe);
     }
 
+    [Fact]
+    public void A_member_that_nobody_accepts_says_so_twice_a_minute()
+    {
+        Assert.Empty(RemindersWithin(seconds: 100));    // who waits for seeds says that
+        Join(2, joined: 1);
+        Assert.Equal([30, 60, 90], RemindersWithin(seconds: 100));
+        _admission.Accepted(AddressOf(1), 17);
+        Assert.Empty(RemindersWithin(seconds: 100));
+    }
+
+    private List<int> RemindersWithin(int seconds)
+    {
+        List<int> reminders = [];
+        for (var second = 0; second < seconds; second++, _now += TimeSpan.FromSeconds(1))
+        {
+            _ = _admission.IsDue();
+            if (_admission.IsReminderDue()) reminders.Add(second);
+        }
+
+        return reminders;
+    }
+
     private void Join(int node, int joined)
     {
         _members.Add(joined, FakeMetadataLeader.MemberAt(node, FakeMetadataLeader.AddressOf(node)));
