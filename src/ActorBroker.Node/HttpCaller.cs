@@ -26,7 +26,7 @@ internal sealed class HttpCaller(ClientRights rights, string address, AuditTrail
         var isOpen = IsOpenTo(node, address);
         if (node.LogIn(isOpen && !node.Clients.Access.IsOn ? null : user, password, address) is not { } rights)
         {
-            audit?.Add(user!, address, ClientId, "Login", "Basic", "wrong user or password");
+            audit?.Add(user!, address, ClientId, AuditTrail.Login, "Basic", "wrong user or password");
             throw new HttpRefusal(StatusCodes.Status401Unauthorized, "Wrong user or password.");
         }
 

@@ -5,6 +5,7 @@ using System.Text;
 using ActorBroker.Kafka.Sasl;
 using ActorBroker.Messages;
 using ActorBroker.Security.Access;
+using ActorBroker.Security.Audit;
 using ActorBroker.Sessions.Transport;
 using Microsoft.AspNetCore.Http;
 
@@ -71,7 +72,7 @@ internal sealed class Logins(ConsoleHost host)
     {
         var secret = SecretOf(user);    // before the check: a password that is changed meanwhile ends the session
         var caller = Check(user, password, host.VisitorOf(context).Address, "Console");
-        Node.Clients.Audit?.Add(user, caller.Address, ClientId, "Login", "Console");
+        Node.Clients.Audit?.Add(user, caller.Address, ClientId, AuditTrail.Login, "Console");
         MakeRoom(user);
         var token = Base64Url.EncodeToString(RandomNumberGenerator.GetBytes(TokenBytes));
         _sessions[Hash(token)] = new Session(user, secret, host.Clock.GetTimestamp());
@@ -98,7 +99,7 @@ internal sealed class Logins(ConsoleHost host)
     private Caller Check(string user, string password, string address, string how)
     {
         if (Node.LogIn(user, password, address) is { } rights) return new Caller(rights, address);
-        Node.Clients.Audit?.Add(user, address, ClientId, "Login", how, "wrong user or password");
+        Node.Clients.Audit?.Add(user, address, ClientId, AuditTrail.Login, how, "wrong user or password");
         throw new Refusal(StatusCodes.Status401Unauthorized, "Wrong user or password.");
     }
 

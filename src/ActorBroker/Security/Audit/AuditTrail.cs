@@ -1,4 +1,5 @@
 using ActorBroker.Limits;
+using ActorBroker.Security.Access;
 using Akka.Actor;
 
 namespace ActorBroker.Security.Audit;
@@ -8,11 +9,15 @@ namespace ActorBroker.Security.Audit;
 /// <param name="writer">An <see cref="AuditActor"/>.</param>
 internal sealed class AuditTrail(IActorRef writer, int node, TimeProvider clock)
 {
+    /// <summary>The action of who says who it is. Where that is refused, the user is only a name that somebody has claimed.</summary>
+    public const string Login = "Login";
+
     private const int WaitingMax = 10_000;
     private const int LettersMax = 250;
 
-    /// <summary>Nobody washes the log away by being refused: of one address so many refusals are taken down a minute, and of all together so many.</summary>
-    private readonly LogGate _refusals = new(clock, TimeSpan.FromMinutes(1), linesMax: 2000, addressLinesMax: 200);
+    // Nobody washes the log away by being refused, and nobody uses up the room of a user: strangers are counted by address, and apart from users, who are counted by name.
+    private readonly LogGate _strangers = RefusalGate(clock);
+    private readonly LogGate _users = RefusalGate(clock);
     private readonly Backlog _waiting = new(WaitingMax);
 
     /// <summary>How many changes can be taken down for certain: 0 to 5,000. The rest of the room is for those who come meanwhile.</summary>
@@ -21,7 +26,7 @@ internal sealed class AuditTrail(IActorRef writer, int node, TimeProvider clock)
     public void Add(string user, string address, string? clientId, string action, string what, string? refusal = null)
     {
         var held = 0L;
-        if (refusal is not null && !_refusals.TryPass(out held, address))
+        if (refusal is not null && !(action == Login || user == ClientRights.Anonymous ? _strangers.TryPass(out held, address) : _users.TryPass(out held, user)))
         {
             return;
         }
@@ -38,6 +43,8 @@ internal sealed class AuditTrail(IActorRef writer, int node, TimeProvider clock)
     }
 
     public void OnWritten() => _waiting.Remove();
+
+    private static LogGate RefusalGate(TimeProvider clock) => new(clock, TimeSpan.FromMinutes(1), linesMax: 2000, addressLinesMax: 200);
 }
 
 /// <summary>Command to an <see cref="AuditActor"/>.</summary>

@@ -1,6 +1,7 @@
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Messages;
+using ActorBroker.Security.Audit;
 using ActorBroker.Security.Login;
 using Akka.Actor;
 
@@ -39,7 +40,7 @@ internal sealed class SaslAuthenticateHandler() : RequestHandler<SaslAuthenticat
         var why = request.Login.Take(step, lifetime);
         if (step.User is not null || why is not null)
         {
-            request.Audit("Login", request.Login.Mechanism, why, step.Claimed ?? step.User);
+            request.Audit(AuditTrail.Login, request.Login.Mechanism, why, step.Claimed ?? step.User);
         }
 
         if (why is null)

@@ -1,0 +1,45 @@
+using ActorBroker.Security.Audit;
+using ActorBroker.Tests.Controller;
+using Microsoft.Extensions.Time.Testing;
+
+namespace ActorBroker.Tests.Security;
+
+public sealed class AuditTrailTests
+{
+    private const string Proxy = "10.0.0.1";
+
+    private readonly FakeTimeProvider _clock = new();
+    private readonly Letterbox _writer = new();
+    private readonly AuditTrail _trail;
+
+    public AuditTrailTests() => _trail = new AuditTrail(_writer, node: 1, _clock);
+
+    private AuditEntry Last => ((WriteAudit)_writer.Messages[^1]).Entry;
+
+    [Theory]
+    [InlineData("eve", "Login")]
+    [InlineData("ANONYMOUS", "Connect")]
+    [InlineData("ANONYMOUS", "Metadata")]
+    [InlineData("mallory", "Metadata")]
+    public void What_a_user_is_refused_does_not_hide_behind_the_refusals_of_others(string name, string action)
+    {
+        for (var i = 0; i < 5000; i++) _trail.Add(name, $"10.0.0.{i % 20}", null, action, "", "no");
+
+        _trail.Add("eve", Proxy, null, "DeleteTopics", "orders", "no right");
+
+        Assert.Equal(("eve", "DeleteTopics"), (Last.User, Last.Action));
+    }
+
+    [Theory]
+    [InlineData("Login")]
+    [InlineData("DeleteTopics")]
+    public void Refusals_above_the_limit_are_counted_in_the_next_one_that_is_taken_down(string action)
+    {
+        for (var i = 0; i < 250; i++) _trail.Add("eve", Proxy, null, action, "", "no");
+        _clock.Advance(TimeSpan.FromMinutes(1));
+
+        _trail.Add("eve", Proxy, null, action, "", "no");
+
+        Assert.Equal((201, 50), (_writer.Messages.Count, Last.Missing));
+    }
+}
