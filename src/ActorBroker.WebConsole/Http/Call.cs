@@ -115,6 +115,10 @@ internal sealed class Call(HttpContext context, IReadOnlyDictionary<string, stri
         {
             throw Refusal.BadRequest($"The body cannot be read: {TopicNames.Shorten(cause.Message)} /api/v1/openapi.json says how it has to be.");
         }
+        catch (IOException cause) when (cause is not BadHttpRequestException)
+        {
+            throw Refusal.BadRequest("The connection has ended before the body. Send it again.");
+        }
     }
 
     public Task SendAsync<T>(T answer) => context.Response.WriteAsJsonAsync(answer, ApiJson.Options, context.RequestAborted);

@@ -1,4 +1,6 @@
 using System.Net;
+using System.Net.Sockets;
+using System.Text;
 using ActorBroker.Node.Tests;
 using ActorBroker.WebConsole.Api;
 using ActorBroker.WebConsole.Figures;
@@ -27,6 +29,30 @@ public sealed class SiteTests(Stage stage)
         Assert.Contains("<title>ActorBroker</title>", await page.Content.ReadAsStringAsync(), StringComparison.Ordinal);
         Assert.StartsWith("default-src 'none'; script-src 'self';", page.Headers.GetValues("Content-Security-Policy").Single(), StringComparison.Ordinal);
         Assert.True(node.HasLoaded(Assembly));
+    }
+
+    [SkippableTheory]
+    [InlineData("/api/v1/topics/orders")]
+    [InlineData("/topics/orders")]
+    public async Task Who_hangs_up_in_the_middle_of_a_body_writes_nothing_into_the_log(string path)
+    {
+        Skip.If(OperatingSystem.IsWindows(), "The node is ended by a signal.");
+        using var node = NodeProcess.Start("--data", "{folder}/data", "--kafka-port", "0", "--akka-port", "0", "--http-port", "0");
+        var console = new Uri((await node.ReadyAsync())["console"]);
+        var head = Encoding.ASCII.GetBytes($"POST {path} HTTP/1.1\r\nHost: {console.Authority}\r\nContent-Type: application/json\r\nContent-Length: 1000\r\nExpect: 100-continue\r\n\r\n");
+
+        for (var i = 0; i < 50; i++)
+        {
+            using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { LingerState = new(enable: true, seconds: 0) };
+            await socket.ConnectAsync(console.Host, console.Port);
+            await socket.SendAsync(head);
+            var answer = new byte[100];
+            Assert.StartsWith("HTTP/1.1 100", Encoding.ASCII.GetString(answer, 0, await socket.ReceiveAsync(answer)), StringComparison.Ordinal);    // it waits for the body
+        }
+
+        node.Signal("TERM");
+        Assert.Equal((0, ""), await node.EndAsync());
+        Assert.DoesNotContain(node.Lines, line => line.Contains(" ERROR ", StringComparison.Ordinal));
     }
 
     [Fact]
