@@ -53,6 +53,15 @@ internal sealed record ClusterState(ClusterDescription Cluster, IReadOnlyList<To
             where T : class => isPartEnough ? answer.OrNothingAsync() : answer.IfServedAsync();
     }
 
+    /// <summary>For who shows this: without a metadata leader nobody notes that nodes go.</summary>
+    public async Task WarnIfPastAsync(CliIo io)
+    {
+        if (Cluster.Controller == NodeId.None)
+        {
+            await io.WarnAsync("no node leads the metadata, for which most nodes have to be there: this is how they were last known, and some that are called online may be away");
+        }
+    }
+
     /// <summary>online, draining or offline (known, but not reachable).</summary>
     public string StatusOf(NodeDescription node) => node.IsFenced ? "offline" : Draining.Contains(node.Id) ? "draining" : "online";
 

@@ -15,11 +15,29 @@ internal static class ClusterDescribeCommand
 
     public static Command Create(CliIo io) => new Command("describe", "Show the cluster: who keeps its metadata, what is offline, what moves.").Does(io, async context =>
     {
-        var state = await ClusterState.ReadAsync(context.Admin, context.Cancellation);
-        var quorum = await context.Admin.DescribeQuorumAsync(ct: context.Cancellation).IfServedAsync();
+        var (state, quorum) = await ReadAsync(context.Admin, context.Cancellation);
+        await state.WarnIfPastAsync(context.Io);
         if (context.IsJson) context.Json.Write(ToJson(state, quorum));
         else WriteText(context.Output, state, quorum);
     });
+
+    /// <summary>The question about the quorum waits for a leader: when that is another one afterwards, or none, what was read before is past.</summary>
+    private static async Task<(ClusterState State, MetadataQuorum? Quorum)> ReadAsync(BrokerAdmin admin, CancellationToken ct)
+    {
+        var state = await ClusterState.ReadAsync(admin, ct);
+        if (state.Cluster.Controller == NodeId.None) return (state, null);
+        try
+        {
+            var quorum = await admin.DescribeQuorumAsync(ct: ct).IfServedAsync();
+            return (quorum is null || quorum.Leader == state.Cluster.Controller ? state : await ClusterState.ReadAsync(admin, ct), quorum);
+        }
+        catch (BrokerTimeoutException)
+        {
+            state = await ClusterState.ReadAsync(admin, ct);
+            if (state.Cluster.Controller != NodeId.None) throw;
+            return (state, null);
+        }
+    }
 
     private static void WriteText(ByteOutput output, ClusterState state, MetadataQuorum? quorum)
     {

@@ -3,7 +3,6 @@ using System.Text.Json.Nodes;
 using ActorBroker.Cli.Administration;
 using ActorBroker.Cli.Output;
 using ActorBroker.Client;
-using ActorBroker.Messages;
 
 namespace ActorBroker.Cli.Commands;
 
@@ -13,11 +12,7 @@ internal static class ClusterNodesCommand
     public static Command Create(CliIo io) => new Command("nodes", "List the nodes: where they are, whether they can be reached, what they lead.").Does(io, async context =>
     {
         var state = await ClusterState.ReadAsync(context.Admin, isPartEnough: true, context.Cancellation);
-        if (state.Cluster.Controller == NodeId.None)
-        {
-            await context.Io.WarnAsync("no node leads the metadata, for which most nodes have to be there: this is how they were last known, and some that are called online may be away");
-        }
-
+        await state.WarnIfPastAsync(context.Io);
         context.List(Table(state), state.Cluster.Nodes, node => ToJson(state, node));
     });
 

@@ -21,6 +21,11 @@ internal static class TopicsDescribeCommand
             var starts = await context.Admin.AnsweredOffsetsAsync(topic.Name, [.. topic.Led()], OffsetSpec.Earliest, context.Cancellation);
             var ends = await context.Admin.AnsweredOffsetsAsync(topic.Name, [.. starts.Keys], OffsetSpec.Latest, context.Cancellation);
             var configs = await context.Admin.DescribeConfigsAsync(topic.Name, ct: context.Cancellation).IfServedAsync() ?? [];
+            if (ends.Count < topic.Led().Count())
+            {
+                await context.Io.WarnAsync("some leaders do not answer: this is how they were last known, and they may be away. `actorbroker doctor` says more");
+            }
+
             if (context.IsJson) context.Json.Write(ToJson(topic, starts, ends, configs));
             else WriteText(context.Output, topic, starts, ends, configs);
         });

@@ -11,6 +11,7 @@ internal static class DoctorCommand
 {
     /// <summary>Findings of one kind that a person is shown: a node that is away makes one for each topic.</summary>
     private const int OfAKindMax = 3;
+    private const string NotChecked = "not-checked";
     private const string Indent = "         ";
 
     public static Command Create(CliIo io)
@@ -60,7 +61,7 @@ internal static class DoctorCommand
         }
         catch (Exception failure) when (failure is BrokerException or CliException)
         {
-            return [new Finding(Severity.Advice, "not-checked", what, $"{what} are not checked: {failure.Message.TrimEnd('.')}", "when that has changed, ask again", "doctor")];
+            return [new Finding(Severity.Advice, NotChecked, what, $"{what} are not checked: {failure.Message.TrimEnd('.')}", "when that has changed, ask again", "doctor")];
         }
     }
 
@@ -105,6 +106,7 @@ internal static class DoctorCommand
 
         var (problems, warnings) = (findings.Count(finding => finding.Severity == Severity.Problem), findings.Count(finding => finding.Severity == Severity.Warning));
         var verdict = findings.Length == 0 ? "nothing to change" : $"{Words.Count(problems, "problem")}, {Words.Count(warnings, "warning")}";
+        if (findings.Count(finding => finding.Check == NotChecked) is > 0 and var open) verdict += $", {Words.Count(open, "check")} not made";
         var groups = load.Groups.Select(group => group.GroupId).Union(load.Positions.Select(position => position.GroupId)).Count();
         output.WriteLine($"{Words.Count(load.State.Cluster.Nodes.Length, "node")}, {Words.Count(load.State.Topics.Count(topic => !topic.IsInternal), "topic")}, "
             + $"{Words.Count(groups, "group")}: {palette.Paint(verdict, problems > 0 ? Tone.Bad : warnings > 0 ? Tone.Warning : Tone.Good)}");

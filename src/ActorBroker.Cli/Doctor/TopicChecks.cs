@@ -62,7 +62,8 @@ internal static class TopicChecks
                 "see which, and start its node if that is away", "topics", "describe", topic.Name);
         }
 
-        if (!isMoving && led.Count(partition => partition.Replicas is [var first, ..] && first != partition.Leader && partition.InSync.Contains(first) && HasRoom(first)) is > 0 and var other)
+        if (!isMoving && load.State.Cluster.Controller != NodeId.None
+            && led.Count(partition => partition.Replicas is [var first, ..] && first != partition.Leader && partition.InSync.Contains(first) && HasRoom(first)) is > 0 and var other)
         {
             yield return new(Advice, "leader-not-preferred", topic.Name, $"{Some(other)}: not led by the preferred node, so that the load is uneven",
                 "hand them back now", "topics", "elect", topic.Name);

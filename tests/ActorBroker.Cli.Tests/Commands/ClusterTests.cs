@@ -22,15 +22,17 @@ public sealed class ClusterTests
             $"{node.GetProperty("node")} {node.GetProperty("status")} {node.GetProperty("leads")}"));
     }
 
-    [Fact]
-    public async Task Without_a_majority_the_nodes_are_listed_with_a_warning_that_this_may_be_past()
+    [Theory]
+    [InlineData("cluster nodes")]
+    [InlineData("cluster describe")]
+    public async Task Without_a_majority_the_cluster_is_shown_with_a_warning_that_this_may_be_past(string command)
     {
         await using var cluster = Orders();
-        Assert.Empty((await cluster.RunAsync("cluster nodes")).Ok().Error);
+        Assert.Empty((await cluster.RunAsync(command)).Ok().Error);
 
         cluster.HasMajority = false;
 
-        Assert.StartsWith("warning: no node leads the metadata", (await cluster.RunAsync("cluster nodes")).Ok().Error, StringComparison.Ordinal);
+        Assert.StartsWith("warning: no node leads the metadata", (await cluster.RunAsync(command)).Ok().Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -74,6 +76,7 @@ public sealed class ClusterTests
         var run = (await cluster.RunAsync("topics describe orders")).Ok();
 
         Assert.Contains("5 offsets in use (and 1 partition that did not answer)", run.Lines[0], StringComparison.Ordinal);
+        Assert.StartsWith("warning: some leaders do not answer", run.Error, StringComparison.Ordinal);
         Assert.Equal(["0", "1", "4", "0", "5", "1", "1", "-"], Words(run.Lines[2]));
         Assert.Equal(["1", "1", "4", "-", "-", "1", "1", "-"], Words(run.Lines[3]));
     }
