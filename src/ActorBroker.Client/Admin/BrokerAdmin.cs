@@ -124,7 +124,7 @@ public sealed class BrokerAdmin(AdminOptions options) : IDisposable
         }, timeout, ct).ConfigureAwait(false);
     }
 
-    /// <summary>Has the controller change something, or tell what only it knows.</summary>
+    /// <summary>Has the controller change something.</summary>
     /// <param name="failure">What has not happened if it refuses, as a sentence begins.</param>
     /// <param name="isDone">What it answers where that is so already: no refusal when nobody could say what became of an attempt before.</param>
     internal Task<T> ChangeAsync<T>(
@@ -146,8 +146,19 @@ public sealed class BrokerAdmin(AdminOptions options) : IDisposable
             }
 
             return response;
-        }, timeout, ct, isChange: request is not (DescribeQuorumRequest or ListPartitionReassignmentsRequest));
+        }, timeout, ct, isChange: true);
     }
+
+    /// <summary>Has the controller tell what only it knows.</summary>
+    /// <param name="failure">What has not happened if it refuses, as a sentence begins.</param>
+    internal Task<T> AskControllerAsync<T>(string failure, IRequest request, Func<T, (short Error, string? Message)> refusalOf, TimeSpan? timeout, CancellationToken ct)
+        where T : IResponse => Brokers.TryAsync(failure, async end =>
+        {
+            var response = await Brokers.AskAsync<T>(await Brokers.ToControllerAsync(end).ConfigureAwait(false), request, end, mayTakeLong: true).ConfigureAwait(false);
+            var (error, message) = refusalOf(response);
+            Refusal.ThrowIf(error, failure, message);
+            return response;
+        }, timeout, ct);
 
     /// <summary>Somewhat less than the client waits, so that the broker's own word about it still comes.</summary>
     internal int BrokersTimeoutMs(TimeSpan? timeout) => (int)Math.Clamp((timeout ?? Options.RequestTimeout).TotalMilliseconds * 0.9, 1, int.MaxValue);

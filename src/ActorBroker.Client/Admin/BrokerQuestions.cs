@@ -79,10 +79,7 @@ internal sealed class BrokerQuestions : IDisposable
             throw _closed.IsCancellationRequested ? new ClientClosedException($"{failure}: the client has ended.")
                 : isChange && WasHeard() ? InDoubt(failure, last)
                 : last is BrokerUnavailableException nobody && !WasHeard() ? new BrokerUnavailableException(nobody.Message, nobody) { Reason = nobody.Reason, WasNeverAvailable = nobody.WasNeverAvailable }
-                : new BrokerTimeoutException(
-                    $"{failure} within {patience.TotalSeconds} s{(last is null ? "" : ": ")}{last?.Message}",
-                    last is null or { Error: SessionError.None } ? SessionError.TimedOut : last.Error,
-                    last);
+                : TimedOut($"{failure} within {patience.TotalSeconds} s{(last is null ? "" : ": ")}{last?.Message}", last);
         }
         catch (BrokerException lost) when (isChange && lost is { Error: SessionError.None, IsRetriable: true } && WasHeard())
         {
@@ -162,11 +159,11 @@ internal sealed class BrokerQuestions : IDisposable
 
     /// <summary>A connection to the broker that keeps a group.</summary>
     public Task<KafkaConnection> ToCoordinatorAsync(string group, CancellationToken end) =>
-        ToCoordinatorAsync(new FindCoordinatorRequest { Key = group }, $"Group '{group}' has no coordinator", end);
+        ToCoordinatorAsync(new FindCoordinatorRequest { Key = group }, $"Group '{group}' is not reached", end);
 
     /// <summary>A connection to the broker that decides on the transactions of a transactional id.</summary>
     public Task<KafkaConnection> ToTransactionCoordinatorAsync(string transactionalId, CancellationToken end) =>
-        ToCoordinatorAsync(new FindCoordinatorRequest { Key = transactionalId, KeyType = 1 }, $"Transactional id '{transactionalId}' has no coordinator", end);
+        ToCoordinatorAsync(new FindCoordinatorRequest { Key = transactionalId, KeyType = 1 }, $"Transactional id '{transactionalId}' is not reached", end);
 
     private async Task<KafkaConnection> ToCoordinatorAsync(FindCoordinatorRequest request, string failure, CancellationToken end)
     {
@@ -220,9 +217,16 @@ internal sealed class BrokerQuestions : IDisposable
         }
     }
 
-    private static BrokerTimeoutException InDoubt(string failure, BrokerException? last) => new(
-        $"{failure}, or only the answer is missing: look whether it was done{(last is null ? "" : $". {last.Message.Replace($"{failure}: ", "", StringComparison.Ordinal)}")}",
-        last is null or { Error: SessionError.None } ? SessionError.TimedOut : last.Error,
+    private static BrokerTimeoutException TimedOut(string message, BrokerException? last) =>
+        new(message, last is null or { Error: SessionError.None } ? SessionError.TimedOut : last.Error, last);
+
+    private static BrokerTimeoutException InDoubt(string failure, BrokerException? last) => TimedOut(
+        last switch
+        {
+            null => $"{failure}, or only the answer is missing: look whether it was done",
+            { Error: not SessionError.None, Reason: not "" } => $"{failure}, or that is not known yet: {last.Reason}",    // a broker's own words say what to do
+            _ => $"{failure}, or only the answer is missing: look whether it was done. {last.Message}",
+        },
         last);
 
     private static bool IsHopeless(BrokerException failure) => failure.InnerException is ConnectionLostException { IsHopeless: true };

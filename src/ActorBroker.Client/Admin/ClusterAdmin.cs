@@ -89,7 +89,7 @@ public static class ClusterAdmin
     /// <exception cref="BrokerException">UnsupportedVersion: the brokers keep it in another way.</exception>
     public static async Task<MetadataQuorum> DescribeQuorumAsync(this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default)
     {
-        var response = await admin.ChangeAsync<DescribeQuorumResponse>(
+        var response = await admin.AskControllerAsync<DescribeQuorumResponse>(
             "The metadata log is not described",
             new DescribeQuorumRequest { Topics = [new() { TopicName = OwnNames.ClusterMetadata, Partitions = [new() { PartitionIndex = 0 }] }] },
             answer => (answer.ErrorCode != 0 ? answer.ErrorCode : answer.Topics[0].Partitions[0].ErrorCode, null),
@@ -108,7 +108,7 @@ public static class ClusterAdmin
     public static async Task<IReadOnlyList<PartitionMove>> ListMovesAsync(
         this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default)
     {
-        var response = await admin.ChangeAsync<ListPartitionReassignmentsResponse>(
+        var response = await admin.AskControllerAsync<ListPartitionReassignmentsResponse>(
             "Moves are not listed",
             new ListPartitionReassignmentsRequest { TimeoutMs = admin.BrokersTimeoutMs(timeout), Topics = null },
             answer => (answer.ErrorCode, answer.ErrorMessage),
