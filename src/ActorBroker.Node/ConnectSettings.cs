@@ -25,14 +25,13 @@ internal sealed record ConnectSettings(bool IsEnabled = true, string Group = Con
         var (at, settings) = (new SettingsReader(config, Path), new ConnectSettings());
         var section = config.Root.GetChildObject("actorbroker")?.GetChildObject("connect")?.GetObject()
             ?? throw new SettingsException(Path, $"{Path} is a section: its settings go in braces");
-        foreach (var (name, value) in section.Items)
+        foreach (var name in section.Items.Keys)
         {
             settings = name switch
             {
                 "enabled" => settings with { IsEnabled = at.Flag(name) },
                 "group" => settings with { Group = CheckedGroup(at.OptionalText(name) ?? "") },
-                "folders" when value.IsString() && at.OptionalText(name) is { } folder => settings with { Folders = [folder] },
-                "folders" when value.GetStringList() is { Count: > 0 } folders && !folders.Any(string.IsNullOrWhiteSpace) => settings with { Folders = [.. folders] },
+                "folders" when at.List(name) is { Count: > 0 } folders && !folders.Any(string.IsNullOrWhiteSpace) => settings with { Folders = [.. folders] },
                 "folders" => throw Wrong(name, "names no folder. Write one or more: [\"connect\", \"/srv/lake\"]."),
                 "secrets-folder" => settings with { SecretsFolder = at.OptionalText(name) ?? throw Wrong(name, "is empty. Name a folder.") },
                 _ => throw Wrong(name, "is unknown. There are: enabled, group, folders, secrets-folder."),

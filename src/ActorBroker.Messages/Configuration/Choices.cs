@@ -1,4 +1,4 @@
-using System.Text;
+using System.Text.Json;
 
 namespace ActorBroker.Messages.Configuration;
 
@@ -22,19 +22,5 @@ public static class Choices
 
     public static IEnumerable<string> Names<T>() where T : struct, Enum => Enum.GetValues<T>().Select(Name);
 
-    public static string Name<T>(T value) where T : struct, Enum
-    {
-        var name = new StringBuilder();
-        foreach (var letter in value.ToString())
-        {
-            if (char.IsUpper(letter) && name.Length > 0)
-            {
-                name.Append('-');
-            }
-
-            name.Append(char.ToLowerInvariant(letter));
-        }
-
-        return name.ToString();
-    }
+    public static string Name<T>(T value) where T : struct, Enum => JsonNamingPolicy.KebabCaseLower.ConvertName(value.ToString());
 }
