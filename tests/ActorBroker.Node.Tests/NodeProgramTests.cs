@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using System.Text;
+using ActorBroker.MultiNode.Support;
 
 namespace ActorBroker.Node.Tests;
 
@@ -46,7 +47,7 @@ public sealed class NodeProgramTests
     public async Task Nodes_that_come_and_go_in_order_say_so_in_a_few_plain_lines_and_one_that_is_killed_is_missed()
     {
         const string Plain = "^([0-9-]{10}T[0-9:.]{12}Z INFO  [a-z]+ {2,}[A-Z]|ready node=|stopped node=)";
-        var (first, second) = (FreePort(), FreePort());
+        var (first, second) = (FreePorts.Take(), FreePorts.Take());
         using var kept = new Folder();    // the second may have a vote by the time that it leaves: one of two is no majority without its data
         NodeProcess Start(int id, int port) => NodeProcess.Start(
             "--data", Path.Combine(kept.Path, $"node-{id}"), "--node-id", $"{id}", "--kafka-port", "0", "--http-port", "-1", "--akka-port", $"{port}",
@@ -77,7 +78,7 @@ public sealed class NodeProgramTests
     [Fact]
     public async Task It_lives_before_it_is_ready_and_tells_its_metrics()
     {
-        var (port, missing) = (FreePort(), FreePort());
+        var (port, missing) = (FreePorts.Take(), FreePorts.Take());
         using var node = NodeProcess.Start(
             "--data", "{folder}/data", "--kafka-port", "0", "--akka-port", "0", "--http-port", $"{port}", "--seed", $"akka.tcp://ActorBroker@127.0.0.1:{missing}");
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
@@ -202,7 +203,7 @@ public sealed class NodeProgramTests
         taken.Start();
         var port = ((IPEndPoint)taken.LocalEndpoint).Port;
         using var node = NodeProcess.Start(
-            "--data", "{folder}/data", "--kafka-port", "0", "--akka-port", "0", "--http-port", $"{port}", "--seed", $"akka.tcp://ActorBroker@127.0.0.1:{FreePort()}");
+            "--data", "{folder}/data", "--kafka-port", "0", "--akka-port", "0", "--http-port", $"{port}", "--seed", $"akka.tcp://ActorBroker@127.0.0.1:{FreePorts.Take()}");
 
         var (exitCode, errors) = await node.EndAsync();
 
@@ -274,13 +275,6 @@ public sealed class NodeProgramTests
             using var other = NodeProcess.StartIn(folder.Path, "--data", "{folder}/data", "--node-id", "2", "--kafka-port", "0", "--akka-port", "0", "--http-port", "-1");
             Assert.Contains("belongs to another node", (await other.EndAsync()).Errors, StringComparison.Ordinal);
         }
-    }
-
-    private static int FreePort()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
     }
 
     private sealed class Folder : IDisposable
