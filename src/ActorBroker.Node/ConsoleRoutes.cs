@@ -41,7 +41,7 @@ internal sealed class ConsoleRoutes(BrokerNode node, OwnClient client, DataRoute
         {
             var address = HealthEndpoint.AddressOf(context);
             var (user, password) = BasicLogin.Read(context.Request.Headers.Authorization);
-            return new Visitor(address, user, password, HttpCaller.IsOpenTo(node, address));
+            return new Visitor(address, user, password, DataCallers.IsOpenTo(node, address));
         }
     }
 }

@@ -37,7 +37,7 @@ internal sealed class DataRoutes(BrokerNode node, OwnClient client) : IAsyncDisp
         context.Response.Headers.XContentTypeOptions = "nosniff";
         try
         {
-            await ServeAsync(context, HttpCaller.LogIn(node, context));
+            await ServeAsync(context, DataCallers.LogIn(node, context));
         }
         catch (Exception cause) when (!context.Response.HasStarted && RefusalOf(cause) is { } refusal)
         {

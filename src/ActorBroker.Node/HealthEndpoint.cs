@@ -182,7 +182,7 @@ internal sealed class HealthEndpoint : IAsyncDisposable
         {
             if (Node is { } node)
             {
-                HttpCaller.LogIn(node, context).Demand("Metrics", Need.OnCluster(AccessOperation.Describe));
+                DataCallers.LogIn(node, context).Demand("Metrics", Need.OnCluster(AccessOperation.Describe));
             }
 
             return RefuseAsync(context, StatusCodes.Status401Unauthorized);

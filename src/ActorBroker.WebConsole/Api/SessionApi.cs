@@ -32,7 +32,7 @@ internal static class SessionApi
         return Task.CompletedTask;
     }
 
-    private static SessionView ViewOf(Call call, Caller caller) => new(
+    private static SessionView ViewOf(Call call, HttpCaller caller) => new(
         caller.User == ClientRights.Anonymous ? null : caller.User,
         call.Services.Host.Node.NodeId,
         OpenApi.Version,

@@ -14,7 +14,7 @@ namespace ActorBroker.WebConsole.Http;
 /// <remarks>One thread at a time. What cannot be read is a <see cref="Refusal"/>.</remarks>
 /// <param name="names">What stands in the path for those of the route.</param>
 /// <param name="action">The route's name.</param>
-internal sealed class Call(HttpContext context, IReadOnlyDictionary<string, string> names, Caller caller, ConsoleServices services, string action, CancellationToken ct)
+internal sealed class Call(HttpContext context, IReadOnlyDictionary<string, string> names, HttpCaller caller, ConsoleServices services, string action, CancellationToken ct)
 {
     private const int PageSizeMax = 1000;
 
@@ -28,7 +28,7 @@ internal sealed class Call(HttpContext context, IReadOnlyDictionary<string, stri
 
     public HttpContext Context => context;
 
-    public Caller Caller => caller;
+    public HttpCaller Caller => caller;
 
     public ConsoleServices Services => services;
 
@@ -46,6 +46,8 @@ internal sealed class Call(HttpContext context, IReadOnlyDictionary<string, stri
 
     /// <summary>What the audit log says of a change, besides the names in its path. Never the content of a record.</summary>
     public string Details { get; set; } = "";
+
+    private string What => string.Join(", ", names.Select(each => $"{each.Key} {each.Value}").Append(Details).Where(part => part.Length > 0));
 
     public string this[string name] => names[name];
 
@@ -89,15 +91,11 @@ internal sealed class Call(HttpContext context, IReadOnlyDictionary<string, stri
     /// <summary>For what the route's own rights cannot know before: a topic that a record names.</summary>
     public void Demand(Need need)
     {
-        if (caller.Has(need)) return;
-        var why = $"{caller.User} is not allowed to: {need}";
-        Audit(why);
-        throw new Refusal(StatusCodes.Status403Forbidden, $"{why}. An administrator allows it: actorbroker access allow.");
+        if (caller.RefusalOf(need, action, What) is { } refusal) throw new Refusal(StatusCodes.Status403Forbidden, refusal);
     }
 
     /// <param name="refusal">Null: it is done.</param>
-    public void Audit(string? refusal) => services.Host.Node.Clients.Audit?.Add(
-        caller.User, caller.Address, Logins.ClientId, action, string.Join(", ", names.Select(each => $"{each.Key} {each.Value}").Append(Details).Where(part => part.Length > 0)), refusal);
+    public void Audit(string? refusal) => caller.Audit(action, What, refusal);
 
     public async Task<T> BodyAsync<T>()
     {

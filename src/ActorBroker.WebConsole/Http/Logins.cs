@@ -3,7 +3,6 @@ using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text;
 using ActorBroker.Kafka.Sasl;
-using ActorBroker.Messages;
 using ActorBroker.Security.Access;
 using ActorBroker.Security.Audit;
 using ActorBroker.Sessions.Transport;
@@ -18,8 +17,7 @@ internal sealed class Logins(ConsoleHost host)
     /// <summary>The pages send it with each request. A cookie counts only beside it: no other site can have a browser set it.</summary>
     public const string PageHeader = "X-ActorBroker-Console";
 
-    public const string ClientId = "console";
-
+    private const string ClientId = "console";
     private const int TokenBytes = 32;
     private const int SessionsMax = 1000;
     private const int UserSessionsMax = 20;
@@ -34,7 +32,7 @@ internal sealed class Logins(ConsoleHost host)
     private BrokerNode Node => host.Node;
 
     /// <exception cref="Refusal">The login is wrong, or missing.</exception>
-    public Caller Admit(HttpContext context)
+    public HttpCaller Admit(HttpContext context)
     {
         var visitor = host.VisitorOf(context);
         if (visitor.User is not null)
@@ -44,14 +42,14 @@ internal sealed class Logins(ConsoleHost host)
 
         if (context.Request.Headers.ContainsKey(PageHeader) && KeyOf(context) is { } key && _sessions.TryGetValue(key, out var session) && IsValid(session))
         {
-            return new Caller(RightsOf(session.User, visitor.Address), visitor.Address);
+            return CallerOf(session.User, visitor.Address);
         }
 
-        var rights = RightsOf(ClientRights.Anonymous, visitor.Address);
+        var stranger = CallerOf(ClientRights.Anonymous, visitor.Address);
         var isNear = HostAddress.IsLocal(visitor.Address) || Node.Settings.HttpConsoleServesStrangers;
-        if (visitor.MayBeStranger && isNear && rights.AllowsSome(AccessOperation.Describe, ResourceKind.Topic))
+        if (visitor.MayBeStranger && isNear && stranger.SeesSomeTopic)
         {
-            return new Caller(rights, visitor.Address);
+            return stranger;
         }
 
         throw new Refusal(StatusCodes.Status401Unauthorized, isNear || Node.Clients.Access.IsOn
@@ -60,19 +58,15 @@ internal sealed class Logins(ConsoleHost host)
     }
 
     /// <summary>For routes that need no login.</summary>
-    public Caller Nobody(HttpContext context)
-    {
-        var address = host.VisitorOf(context).Address;
-        return new Caller(RightsOf(ClientRights.Anonymous, address), address);
-    }
+    public HttpCaller Nobody(HttpContext context) => CallerOf(ClientRights.Anonymous, host.VisitorOf(context).Address);
 
     /// <summary>Begins a session, and gives its cookie.</summary>
     /// <exception cref="Refusal">User or password are wrong.</exception>
-    public Caller LogIn(HttpContext context, string user, string password)
+    public HttpCaller LogIn(HttpContext context, string user, string password)
     {
         var secret = SecretOf(user);    // before the check: a password that is changed meanwhile ends the session
         var caller = Check(user, password, host.VisitorOf(context).Address, "Console");
-        Node.Clients.Audit?.Add(user, caller.Address, ClientId, AuditTrail.Login, "Console");
+        caller.Audit(AuditTrail.Login, "Console", refusal: null);
         MakeRoom(user);
         var token = Base64Url.EncodeToString(RandomNumberGenerator.GetBytes(TokenBytes));
         _sessions[Hash(token)] = new Session(user, secret, host.Clock.GetTimestamp());
@@ -96,14 +90,11 @@ internal sealed class Logins(ConsoleHost host)
 
     private static string Hash(string token) => Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(token)));
 
-    private Caller Check(string user, string password, string address, string how)
-    {
-        if (Node.LogIn(user, password, address) is { } rights) return new Caller(rights, address);
-        Node.Clients.Audit?.Add(user, address, ClientId, AuditTrail.Login, how, "wrong user or password");
-        throw new Refusal(StatusCodes.Status401Unauthorized, "Wrong user or password.");
-    }
+    private HttpCaller Check(string user, string password, string address, string how) =>
+        HttpCaller.LogIn(Node, ClientId, user, password, address, how) ?? throw new Refusal(StatusCodes.Status401Unauthorized, "Wrong user or password.");
 
-    private ClientRights RightsOf(string user, string address) => new(Node.Clients.Access, () => Node.Metadata.Current.Access, address) { User = user };
+    private HttpCaller CallerOf(string user, string address) =>
+        new(Node, ClientId, new ClientRights(Node.Clients.Access, () => Node.Metadata.Current.Access, address) { User = user }, address);
 
     /// <summary>Another one when the user is removed, or has a new password.</summary>
     private byte[] SecretOf(string user) =>

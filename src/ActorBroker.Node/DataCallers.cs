@@ -1,0 +1,59 @@
+using ActorBroker.Cluster;
+using ActorBroker.Messages;
+using ActorBroker.Security.Access;
+using ActorBroker.Security.Tls;
+using ActorBroker.Sessions;
+using ActorBroker.Sessions.Rights;
+using ActorBroker.Sessions.Transport;
+using Microsoft.AspNetCore.Http;
+
+namespace ActorBroker.Node;
+
+/// <summary>Who may call the <see cref="DataRoutes"/>, and how much. Their rights are checked here, and nowhere later.</summary>
+internal static class DataCallers
+{
+    private const string ClientId = "http";
+
+    /// <exception cref="HttpRefusal">The login is wrong, or missing.</exception>
+    public static HttpCaller LogIn(BrokerNode node, HttpContext context)
+    {
+        var address = HealthEndpoint.AddressOf(context);
+        var (user, password) = BasicLogin.Read(context.Request.Headers.Authorization);
+        var isOpen = IsOpenTo(node, address);
+        var caller = HttpCaller.LogIn(node, ClientId, isOpen && !node.Clients.Access.IsOn ? null : user, password, address, "Basic")
+            ?? throw new HttpRefusal(StatusCodes.Status401Unauthorized, "Wrong user or password.");
+        return user is not null || (isOpen && caller.SeesSomeTopic)
+            ? caller
+            : throw new HttpRefusal(StatusCodes.Status401Unauthorized, $"This node serves no strangers from {address} (broker.kafka, broker.security). Send user and password.");
+    }
+
+    /// <param name="topic">Null: the cluster.</param>
+    public static bool Allows(this HttpCaller caller, AccessOperation operation, string? topic) =>
+        caller.Has(topic is null ? Need.OnCluster(operation) : new Need(operation, ResourceKind.Topic, topic));
+
+    /// <exception cref="HttpRefusal">The caller lacks it.</exception>
+    public static void Demand(this HttpCaller caller, string action, Need need)
+    {
+        if (caller.RefusalOf(need, action, need.ToString()) is { } refusal) throw new HttpRefusal(StatusCodes.Status403Forbidden, refusal);
+    }
+
+    /// <summary>Counts records against the quota of the caller's user, which it shares with its Kafka clients at this node.</summary>
+    /// <exception cref="HttpRefusal">It has had more than that.</exception>
+    public static void Produce(this HttpCaller caller, BrokerNode node, int bytes)
+    {
+        if (caller.User == ClientRights.Anonymous) return;    // the node's own client is counted for them
+        var quotas = new SessionQuotas(node.Services, caller.Address, wake: _ => { });
+        quotas.Meet(ClientId, caller.User);
+        if (quotas.DebtOf(QuotaKey.ProducerByteRate) is { Ticks: > 0 } debt)
+        {
+            var seconds = (int)Math.Ceiling(debt.TotalSeconds);
+            throw new HttpRefusal(StatusCodes.Status429TooManyRequests, $"{caller.User} has sent more than its {QuotaKey.ProducerByteRate}. Send it again in {seconds} s.") { RetrySeconds = seconds };
+        }
+
+        quotas.Spend(QuotaKey.ProducerByteRate, bytes);
+    }
+
+    /// <summary>Only who could come to the Kafka port without a login comes here without one: a port that was opened for metrics opens no topics.</summary>
+    public static bool IsOpenTo(BrokerNode node, string address) =>
+        node.Settings.Kafka.Listeners[0] is { Mechanisms.Count: 0, Certificates: not ClientCertificates.Required } listener && (!HostAddress.IsLocal(listener.Host) || HostAddress.IsLocal(address));
+}
