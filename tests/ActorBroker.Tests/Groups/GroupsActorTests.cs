@@ -91,6 +91,22 @@ public sealed class GroupsActorTests : SessionKit
         Client.ExpectMsg(new GroupRefused(new RequestId(3, 0), GroupError.NotCoordinator));
     }
 
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(-1, true)]
+    [InlineData(2, false)]
+    public void Who_asks_for_positions_is_sent_away_only_when_another_node_leads(int leader, bool shallWait)
+    {
+        Image = Image with { Nodes = Cluster(new NodeImage(new NodeId(1), "localhost", 9092, null), new NodeImage(new NodeId(2), "localhost", 9093, null)) };
+        Topic(Offsets);
+        Unroute(Offsets);
+        Lead(0, new NodeId(leader));
+
+        Groups().Tell(new FetchOffsets(new RequestId(1, 0), "g", null), Client);
+
+        Assert.Equal(shallWait ? GroupError.CoordinatorLoading : GroupError.NotCoordinator, Client.ExpectMsg<GroupRefused>().Error);
+    }
+
     [Fact]
     public void Only_groups_of_partitions_that_are_led_here_are_listed()
     {
