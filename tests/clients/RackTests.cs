@@ -3,6 +3,7 @@ using System.Text.Json;
 using ActorBroker.Clients.Acceptance.Drivers;
 using ActorBroker.Clients.Acceptance.Programs;
 using ActorBroker.Clients.Acceptance.Records;
+using ActorBroker.Tests.Support;
 using Confluent.Kafka;
 
 namespace ActorBroker.Clients.Acceptance;
@@ -21,7 +22,7 @@ public sealed class RackTests
     {
         await using var cluster = await ThreeNodes.StartAsync();
         await cluster[0].CreateTopicAsync("near", 1);
-        var near = LeaderOf(cluster, "near") % 3 + 1;    // one that follows
+        var near = await LeaderAsync(cluster, "near") % 3 + 1;    // one that follows
         KafkaRecord[] sent = [.. Enumerable.Range(0, Count).Select(i => KafkaRecord.ToSend("near", 0, null, Encoding.UTF8.GetBytes($"{i}")))];
         var producing = ClientDrivers.ConfluentNet.ProduceAsync(cluster.Brokers, sent, new ProduceOptions(RecordsPerSecond: 1_500), new AckLog());
 
@@ -60,9 +61,10 @@ public sealed class RackTests
         }).Build();
     }
 
-    private static int LeaderOf(ThreeNodes cluster, string topic)
+    private static async Task<int> LeaderAsync(ThreeNodes cluster, string topic)
     {
         using var admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = cluster.Brokers }).Build();
-        return admin.GetMetadata(topic, Patience).Topics.Single().Partitions.Single().Leader;
+        // The node that is asked may not have heard of the topic yet.
+        return await Eventually.GetAsync(() => admin.GetMetadata(topic, Patience).Topics.Single().Partitions.SingleOrDefault()?.Leader ?? -1, leader => leader > 0);
     }
 }

@@ -144,7 +144,7 @@ public sealed class BrokerAdminTests : IDisposable
     [Fact]
     public async Task A_broker_that_says_nothing_is_followed_by_the_next_one()
     {
-        using var admin = new BrokerAdmin(Options() with { ContactPoints = ["n:8", "n:9", "n:1"], ConnectTimeout = TimeSpan.FromMilliseconds(200) });
+        using var admin = new BrokerAdmin(Options() with { ContactPoints = ["n:8", "n:9", "n:1"], ConnectTimeout = TimeSpan.FromSeconds(2) });
         _brokers.Gone.Add(8);
         _brokers.Answer = (port, request) => port == 9 && _brokers.Gone.Add(9) ? null : Metadata(request);
 
