@@ -4,6 +4,7 @@ using ActorBroker.Messages.Door;
 using Akka.Actor;
 using Akka.TestKit;
 using Akka.TestKit.Xunit2;
+using Microsoft.Extensions.Time.Testing;
 
 namespace ActorBroker.Tests.History;
 
@@ -18,7 +19,7 @@ public sealed class EventWriterTests : TestKit
         : base("""akka { loglevel = OFF, scheduler.implementation = "Akka.TestKit.TestScheduler, Akka.TestKit", test.single-expect-default = 60s }""")
     {
         _mailbox = CreateTestProbe();
-        var trail = _trail = new EventTrail(_mailbox, new NodeId(2), new StandingClock());
+        var trail = _trail = new EventTrail(_mailbox, new NodeId(2), new FakeTimeProvider());
         Action<Produce, IActorRef> write = TestActor.Tell;
         _writer = ActorOfAsTestActorRef<EventWriterActor>(Props.Create(() => new EventWriterActor(trail, write)));
     }
@@ -132,10 +133,5 @@ public sealed class EventWriterTests : TestKit
         }
 
         return written;
-    }
-
-    private sealed class StandingClock : TimeProvider
-    {
-        public override long GetTimestamp() => 1;
     }
 }

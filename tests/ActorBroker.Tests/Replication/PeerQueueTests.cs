@@ -1,11 +1,12 @@
 using ActorBroker.Replication;
+using Microsoft.Extensions.Time.Testing;
 
 namespace ActorBroker.Tests.Replication;
 
 public sealed class PeerQueueTests
 {
     private const int MiB = 1 << 20;
-    private readonly Clock _clock = new();
+    private readonly FakeTimeProvider _clock = new();
     private readonly List<int> _dropped = [];
     private readonly PeerQueue<int> _queue;
 
@@ -35,9 +36,9 @@ public sealed class PeerQueueTests
     public void What_has_waited_for_too_long_is_dropped()
     {
         _queue.Add(1, 10);
-        _clock.Now += TimeSpan.FromSeconds(3);
+        _clock.Advance(TimeSpan.FromSeconds(3));
         _queue.Add(2, 10);
-        _clock.Now += TimeSpan.FromSeconds(3);
+        _clock.Advance(TimeSpan.FromSeconds(3));
 
         Assert.Equal([2], TakeAll());
         Assert.Equal([1], _dropped);
@@ -52,14 +53,5 @@ public sealed class PeerQueueTests
         }
 
         return taken;
-    }
-
-    private sealed class Clock : TimeProvider
-    {
-        public TimeSpan Now { get; set; }
-
-        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
-
-        public override long GetTimestamp() => Now.Ticks;
     }
 }
