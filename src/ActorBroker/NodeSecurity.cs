@@ -32,7 +32,7 @@ internal sealed class NodeSecurity
     public NodeSecurity(SecuritySettings settings, TimeProvider clock)
     {
         _settings = settings;
-        _wrongPasswords = new LogGate(clock, TimeSpan.FromSeconds(5), linesMax: 5, addressLinesMax: 1);
+        _wrongPasswords = new LogGate(clock, TimeSpan.FromSeconds(5), linesMax: 5, sourceLinesMax: 1);
         try
         {
             Certificates = settings.Tls is { } tls ? new NodeCertificates(tls, clock, what => _system?.Log.Warning("{0}", what)) : null;

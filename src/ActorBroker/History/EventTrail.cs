@@ -18,7 +18,7 @@ internal sealed class EventTrail(IActorRef writer, NodeId node, TimeProvider clo
     private const int PartitionBytes = 16;
 
     /// <summary>Anybody who reaches the port can have a connection closed: such events get so little room that they wash nothing else away.</summary>
-    private readonly LogGate _clients = new(clock, TimeSpan.FromMinutes(1), linesMax: 60, addressLinesMax: 20);
+    private readonly LogGate _clients = new(clock, TimeSpan.FromMinutes(1), linesMax: 60, sourceLinesMax: 20);
 
     private volatile CausalEvent? _outage;
 

@@ -5,24 +5,24 @@ namespace ActorBroker.Limits;
 /// <summary>Lets one line of a kind into the log every few seconds, however many events there are, and counts the others.</summary>
 /// <remarks>Any thread.</remarks>
 /// <param name="linesMax">So many lines a period pass.</param>
-/// <param name="addressLinesMax">So many of them about clients of one address, so that they leave room for others ...</param>
-/// <param name="clientLinesMax">... and so many about each of these, by the name that it gives itself.</param>
-internal sealed class LogGate(TimeProvider clock, TimeSpan period, int linesMax = 1, int addressLinesMax = int.MaxValue, int clientLinesMax = int.MaxValue)
+/// <param name="sourceLinesMax">So many of them about one source, such as an address or a user, so that they leave room for others ...</param>
+/// <param name="clientLinesMax">... and so many about each of its clients, by the name that it gives itself.</param>
+internal sealed class LogGate(TimeProvider clock, TimeSpan period, int linesMax = 1, int sourceLinesMax = int.MaxValue, int clientLinesMax = int.MaxValue)
 {
     private readonly Lock _lock = new();
     private readonly HashSet<object> _told = [];
 
-    /// <summary>Lines of each client in this period, and, without a name, of each address.</summary>
-    private readonly Dictionary<(string Address, string? Client), int> _linesOf = [];
+    /// <summary>Lines of each client in this period, and, without a name, of each source.</summary>
+    private readonly Dictionary<(string Source, string? Client), int> _linesOf = [];
     private long? _began;
     private int _lines;
     private long _held;
 
     /// <param name="held">Events since the last line that were not told.</param>
-    /// <param name="address">Of the client that it is about; null: it is about none.</param>
-    /// <param name="client">Its name.</param>
+    /// <param name="source">Whom it is about; null: nobody.</param>
+    /// <param name="client">The name of their client.</param>
     /// <param name="subject">What is told: the same passes once a period; null: it is not compared.</param>
-    public bool TryPass(out long held, string? address = null, string client = "", object? subject = null)
+    public bool TryPass(out long held, string? source = null, string client = "", object? subject = null)
     {
         var now = clock.GetTimestamp();
         lock (_lock)
@@ -35,7 +35,7 @@ internal sealed class LogGate(TimeProvider clock, TimeSpan period, int linesMax 
             }
 
             var isFull = _lines == linesMax
-                || (address is not null && (_linesOf.GetValueOrDefault((address, null)) == addressLinesMax || _linesOf.GetValueOrDefault((address, client)) == clientLinesMax));
+                || (source is not null && (_linesOf.GetValueOrDefault((source, null)) == sourceLinesMax || _linesOf.GetValueOrDefault((source, client)) == clientLinesMax));
             if (isFull || (subject is not null && !_told.Add(subject)))
             {
                 held = ++_held;
@@ -43,10 +43,10 @@ internal sealed class LogGate(TimeProvider clock, TimeSpan period, int linesMax 
             }
 
             _lines++;
-            if (address is not null)
+            if (source is not null)
             {
-                CollectionsMarshal.GetValueRefOrAddDefault(_linesOf, (address, null), out _)++;
-                CollectionsMarshal.GetValueRefOrAddDefault(_linesOf, (address, client), out _)++;
+                CollectionsMarshal.GetValueRefOrAddDefault(_linesOf, (source, null), out _)++;
+                CollectionsMarshal.GetValueRefOrAddDefault(_linesOf, (source, client), out _)++;
             }
 
             (held, _held) = (_held, 0);

@@ -47,12 +47,12 @@ internal sealed class NodeLimits(KafkaSettings settings, TimeProvider clock)
     public void CountPause(TimeSpan time) => Interlocked.Add(ref _paused, time.Ticks);
 
     /// <summary>Lines about connections that are refused, or closed for what their client does.</summary>
-    public LogGate Refused { get; } = new(clock, LogPeriod, linesMax: 5, addressLinesMax: 1);
+    public LogGate Refused { get; } = new(clock, LogPeriod, linesMax: 5, sourceLinesMax: 1);
 
-    public LogGate Closed { get; } = new(clock, LogPeriod, linesMax: 20, addressLinesMax: 5);
+    public LogGate Closed { get; } = new(clock, LogPeriod, linesMax: 20, sourceLinesMax: 5);
 
     /// <summary>Lines about requests that are refused while their connection goes on.</summary>
-    public LogGate RefusedRequests { get; } = new(clock, RefusalPeriod, linesMax: 200, addressLinesMax: 100, clientLinesMax: 5);
+    public LogGate RefusedRequests { get; } = new(clock, RefusalPeriod, linesMax: 200, sourceLinesMax: 100, clientLinesMax: 5);
 
     public LogGate NotAccepted { get; } = new(clock, LogPeriod);
 }

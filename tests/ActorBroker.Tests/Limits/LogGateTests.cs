@@ -1,4 +1,5 @@
 using ActorBroker.Limits;
+using Microsoft.Extensions.Time.Testing;
 
 namespace ActorBroker.Tests.Limits;
 
@@ -7,14 +8,14 @@ public sealed class LogGateTests
     [Fact]
     public void One_line_a_period_passes_and_the_next_one_tells_how_many_did_not()
     {
-        var clock = new HandClock();
+        var clock = new FakeTimeProvider();
         var gate = new LogGate(clock, TimeSpan.FromSeconds(5));
 
         Assert.True(gate.TryPass(out var held));
         Assert.Equal(0, held);
         Assert.False(gate.TryPass(out _));
         Assert.False(gate.TryPass(out _));
-        clock.Seconds = 5;
+        clock.Advance(TimeSpan.FromSeconds(5));
         Assert.True(gate.TryPass(out held));
         Assert.Equal(2, held);
         Assert.Equal(" (and 2 more since the last such line)", LogGate.More(held));
@@ -23,7 +24,7 @@ public sealed class LogGateTests
     [Fact]
     public void The_same_passes_once_a_period_and_leaves_room_for_others()
     {
-        var clock = new HandClock();
+        var clock = new FakeTimeProvider();
         var gate = new LogGate(clock, TimeSpan.FromSeconds(5), linesMax: 2);
 
         Assert.True(gate.TryPass(out _, subject: "a"));
@@ -31,7 +32,7 @@ public sealed class LogGateTests
         Assert.True(gate.TryPass(out var held, subject: "b"));
         Assert.Equal(1, held);
         Assert.False(gate.TryPass(out _, subject: "c"));
-        clock.Seconds = 5;
+        clock.Advance(TimeSpan.FromSeconds(5));
         Assert.True(gate.TryPass(out held, subject: "a"));
         Assert.Equal(1, held);
     }
@@ -39,15 +40,15 @@ public sealed class LogGateTests
     [Fact]
     public void A_client_with_much_to_tell_of_leaves_room_for_others()
     {
-        var clock = new HandClock();
-        var gate = new LogGate(clock, TimeSpan.FromSeconds(5), linesMax: 4, addressLinesMax: 2);
+        var clock = new FakeTimeProvider();
+        var gate = new LogGate(clock, TimeSpan.FromSeconds(5), linesMax: 4, sourceLinesMax: 2);
 
         Assert.Equal([true, true, false], [.. Enumerable.Range(0, 3).Select(n => gate.TryPass(out _, "loud", subject: n))]);
         Assert.True(gate.TryPass(out var held, "other", subject: "another"));
         Assert.Equal(1, held);
         Assert.True(gate.TryPass(out _, subject: "about no client"));
         Assert.False(gate.TryPass(out _, "third"));
-        clock.Seconds = 5;
+        clock.Advance(TimeSpan.FromSeconds(5));
         Assert.True(gate.TryPass(out held, "loud", subject: 0));
         Assert.Equal(1, held);
     }
@@ -55,20 +56,11 @@ public sealed class LogGateTests
     [Fact]
     public void Clients_of_one_address_leave_room_for_each_other()
     {
-        var gate = new LogGate(new HandClock(), TimeSpan.FromSeconds(5), linesMax: 10, addressLinesMax: 3, clientLinesMax: 2);
+        var gate = new LogGate(new FakeTimeProvider(), TimeSpan.FromSeconds(5), linesMax: 10, sourceLinesMax: 3, clientLinesMax: 2);
 
         Assert.Equal([true, true, false], [.. Enumerable.Range(0, 3).Select(_ => gate.TryPass(out var _, "here", "loud"))]);
         Assert.True(gate.TryPass(out _, "here", "other"));
         Assert.False(gate.TryPass(out _, "here", "made up"));
         Assert.True(gate.TryPass(out _, "there", "loud"));
-    }
-
-    private sealed class HandClock : TimeProvider
-    {
-        public long Seconds { get; set; }
-
-        public override long TimestampFrequency => 1;
-
-        public override long GetTimestamp() => Seconds;
     }
 }

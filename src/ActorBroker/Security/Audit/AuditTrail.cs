@@ -15,7 +15,7 @@ internal sealed class AuditTrail(IActorRef writer, int node, TimeProvider clock)
     private const int WaitingMax = 10_000;
     private const int LettersMax = 250;
 
-    // Nobody washes the log away by being refused, and nobody uses up the room of a user: strangers are counted by address, and apart from users, who are counted by name.
+    // Nobody washes the log away by being refused, and nobody alone uses up the room of a user: strangers are counted by address, and apart from users, who are counted by name.
     private readonly LogGate _strangers = RefusalGate(clock);
     private readonly LogGate _users = RefusalGate(clock);
     private readonly Backlog _waiting = new(WaitingMax);
@@ -44,7 +44,7 @@ internal sealed class AuditTrail(IActorRef writer, int node, TimeProvider clock)
 
     public void OnWritten() => _waiting.Remove();
 
-    private static LogGate RefusalGate(TimeProvider clock) => new(clock, TimeSpan.FromMinutes(1), linesMax: 2000, addressLinesMax: 200);
+    private static LogGate RefusalGate(TimeProvider clock) => new(clock, TimeSpan.FromMinutes(1), linesMax: 2000, sourceLinesMax: 200);
 }
 
 /// <summary>Command to an <see cref="AuditActor"/>.</summary>
