@@ -36,6 +36,18 @@ public sealed class ClusterTests
     }
 
     [Fact]
+    public async Task A_majority_that_is_lost_while_the_cluster_is_described_is_not_shown()
+    {
+        await using var cluster = Orders();
+        cluster.LosesMajority = true;
+
+        var run = (await cluster.RunAsync("cluster describe --timeout 3")).Ok();
+
+        Assert.Equal("cluster fake: 3 nodes, no metadata leader", run.Lines[0]);
+        Assert.StartsWith("warning: no node leads the metadata", run.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_cluster_is_described_with_its_quorum_and_what_is_offline_or_moves()
     {
         await using var cluster = Orders();

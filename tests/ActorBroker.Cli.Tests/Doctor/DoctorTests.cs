@@ -3,6 +3,7 @@ using ActorBroker.Cli.Administration;
 using ActorBroker.Cli.Doctor;
 using ActorBroker.Cli.Tests.Support;
 using ActorBroker.Client;
+using ActorBroker.Kafka;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 
@@ -65,6 +66,24 @@ public sealed class DoctorTests
         var load = Loads.Of(Loads.Topic("t", leader: 2)).With(new NodeFigures(new DiskFigures(1_000, 1, true), 0, [], []));
 
         Assert.Empty(TopicChecks.Of(load, new Dictionary<string, IReadOnlyList<ConfigEntry>>()));
+    }
+
+    [Fact]
+    public void No_election_is_advised_while_nobody_could_hold_it()
+    {
+        var load = Loads.Of(Loads.Topic("t", leader: 2));
+        var headless = load with { State = load.State with { Cluster = load.State.Cluster with { Controller = NodeId.None } } };
+
+        Assert.Empty(TopicChecks.Of(headless, new Dictionary<string, IReadOnlyList<ConfigEntry>>()));
+    }
+
+    [Fact]
+    public async Task The_verdict_counts_the_checks_that_could_not_be_made()
+    {
+        await using var cluster = new FakeCluster();
+        cluster.Missing.UnionWith([ApiKey.ListGroups, ApiKey.ListTransactions]);
+
+        Assert.Matches(@", \d checks not made$", (await cluster.RunAsync("doctor --timeout 3")).Lines[^1]);
     }
 
     [Fact]

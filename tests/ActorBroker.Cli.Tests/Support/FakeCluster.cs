@@ -83,6 +83,9 @@ internal sealed class FakeCluster : IAsyncDisposable
 
     public bool HasMajority { get; set; } = true;
 
+    /// <summary>The majority is lost just when somebody asks about it.</summary>
+    public bool LosesMajority { get; set; }
+
     public Task<CliRun> RunAsync(string line) => CliRun.OfAsync([.. line.Split(' '), "--bootstrap", Bootstrap]);
 
     public async ValueTask DisposeAsync()
@@ -298,7 +301,13 @@ internal sealed class FakeCluster : IAsyncDisposable
         })],
     };
 
-    private static DescribeQuorumResponse Quorum() => new()
+    private DescribeQuorumResponse Quorum()
+    {
+        if (LosesMajority) HasMajority = false;
+        return HasMajority ? Voters() : new() { ErrorCode = (short)ErrorCode.NotController };
+    }
+
+    private static DescribeQuorumResponse Voters() => new()
     {
         Topics =
         [
