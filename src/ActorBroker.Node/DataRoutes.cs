@@ -1,6 +1,6 @@
-using System.Collections.Concurrent;
 using ActorBroker.Client;
 using ActorBroker.Connect.Schemas;
+using ActorBroker.Limits;
 using Akka.Configuration;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -12,8 +12,6 @@ namespace ActorBroker.Node;
 internal sealed class DataRoutes(BrokerNode node, OwnClient client) : IAsyncDisposable
 {
     private const int BodyBytesMax = ByteSizes.MiB;
-    private const int RequestsMax = 64;
-    private const int UserRequestsMax = 16;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan EndPatience = TimeSpan.FromSeconds(2);
 
@@ -23,8 +21,7 @@ internal sealed class DataRoutes(BrokerNode node, OwnClient client) : IAsyncDisp
     private readonly Lazy<RegistryRoute> _registry = new(() => new RegistryRoute(client));
     private readonly CancellationTokenSource _end = new();
     private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly ConcurrentDictionary<string, int> _requestsByUser = [];
-    private int _requests;
+    private readonly Turns _requests = new("requests", max: 64, userMax: 16);
     private bool _isEnding;
 
     /// <summary>Made at the first call.</summary>
@@ -49,7 +46,7 @@ internal sealed class DataRoutes(BrokerNode node, OwnClient client) : IAsyncDisp
     public async ValueTask DisposeAsync()
     {
         Interlocked.Exchange(ref _isEnding, true);
-        if (Volatile.Read(ref _requests) > 0) await _drained.Task.WaitAsync(EndPatience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!_requests.IsIdle) await _drained.Task.WaitAsync(EndPatience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _end.CancelAsync();
         _end.Dispose();
     }
@@ -84,15 +81,10 @@ internal sealed class DataRoutes(BrokerNode node, OwnClient client) : IAsyncDisp
 
     private async Task ServeAsync(HttpContext context, HttpCaller caller)
     {
-        var ofUser = Count(caller, 1);
         try
         {
-            if (Interlocked.Increment(ref _requests) > RequestsMax || ofUser > UserRequestsMax)
-            {
-                throw new HttpRefusal(StatusCodes.Status429TooManyRequests, $"The node takes {RequestsMax} requests at a time, and {UserRequestsMax} of one user. Try again, and send records in batches.");
-            }
-
             // A caller who hangs up keeps its place until its work is done: the limit is one of work.
+            using var turn = _requests.TryTake(caller.BoundUser) ?? throw new HttpRefusal(StatusCodes.Status429TooManyRequests, $"{_requests.Refusal} Send records in batches.");
             using var patience = CancellationTokenSource.CreateLinkedTokenSource(_end.Token);
             patience.CancelAfter(Patience);
             var (path, body) = (PathOf(context), await ReadBodyAsync(context, patience.Token));
@@ -105,12 +97,9 @@ internal sealed class DataRoutes(BrokerNode node, OwnClient client) : IAsyncDisp
         }
         finally
         {
-            Count(caller, -1);
-            if (Interlocked.Decrement(ref _requests) == 0 && Volatile.Read(ref _isEnding)) _drained.TrySetResult();
+            if (_requests.IsIdle && Volatile.Read(ref _isEnding)) _drained.TrySetResult();
         }
     }
-
-    private int Count(HttpCaller caller, int more) => caller.BoundUser is { } user ? _requestsByUser.AddOrUpdate(user, more, (_, count) => count + more) : 0;
 
     /// <summary>A class of its own, so that the registry's assembly is loaded with it and no sooner.</summary>
     private sealed class RegistryRoute(OwnClient client)

@@ -1,5 +1,6 @@
 using ActorBroker.Client;
 using ActorBroker.Cluster;
+using ActorBroker.Limits;
 using ActorBroker.WebConsole.Figures;
 using ActorBroker.WebConsole.Http;
 

@@ -1,4 +1,5 @@
 using ActorBroker.Client;
+using ActorBroker.Limits;
 using ActorBroker.WebConsole.Api;
 using ActorBroker.WebConsole.Http;
 using Akka.Configuration;

@@ -3,6 +3,7 @@ using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text;
 using ActorBroker.Kafka.Sasl;
+using ActorBroker.Limits;
 using ActorBroker.Security.Access;
 using ActorBroker.Security.Audit;
 using ActorBroker.Sessions.Transport;

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using ActorBroker.Limits;
 using ActorBroker.Node.Tests;
 using ActorBroker.WebConsole.Api;
 using ActorBroker.WebConsole.Figures;

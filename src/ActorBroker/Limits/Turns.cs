@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
-using Microsoft.AspNetCore.Http;
 
-namespace ActorBroker.WebConsole.Http;
+namespace ActorBroker.Limits;
 
 /// <summary>Bounds how much of something is under way, in all and for one user. Who finds no room is refused, and does not wait.</summary>
 /// <remarks>Any thread.</remarks>
@@ -10,15 +9,17 @@ internal sealed class Turns(string what, int max, int userMax)
 {
     private ImmutableList<Turn> _taken = [];
 
+    public bool IsIdle => Volatile.Read(ref _taken).IsEmpty;
+
+    /// <summary>What to tell who gets none.</summary>
+    public string Refusal => $"The node takes {max} {what} at a time, and {userMax} of one user. Try again in a moment.";
+
     /// <param name="user">Null: somebody who may take all.</param>
-    /// <returns>To be disposed of when the work is done.</returns>
-    /// <exception cref="Refusal">There is no room.</exception>
-    public IDisposable Take(string? user)
+    /// <returns>To be disposed of when the work is done; null: there is no room.</returns>
+    public IDisposable? TryTake(string? user)
     {
         var turn = new Turn(this, user);
-        return ImmutableInterlocked.Update(ref _taken, taken => HasRoom(taken, user) ? taken.Add(turn) : taken)
-            ? turn
-            : throw new Refusal(StatusCodes.Status429TooManyRequests, $"The node takes {max} {what} at a time, and {userMax} of one user. Try again in a moment.");
+        return ImmutableInterlocked.Update(ref _taken, taken => HasRoom(taken, user) ? taken.Add(turn) : taken) ? turn : null;
     }
 
     private bool HasRoom(ImmutableList<Turn> taken, string? user) => taken.Count < max && (user is null || taken.Count(each => each.User == user) < userMax);
