@@ -22,6 +22,9 @@ internal sealed record ClusterLoad(
     /// <summary>Records that a group has not come to; null: the partition's end is not known.</summary>
     public long? LagOf(PositionFigures position) => Ends.TryGetValue(position.Partition, out var end) ? Math.Max(0, end - position.Offset) : null;
 
+    /// <summary>Nodes that the cluster misses, or that do not answer: without a majority nobody misses any.</summary>
+    public IEnumerable<NodeId> Absent => State.Cluster.Nodes.Where(node => node.IsFenced || Silent.ContainsKey(node.Id)).Select(node => node.Id);
+
     /// <summary>Partitions whose leader can be asked.</summary>
     public HashSet<TopicPartition> Reachable() => Reachable(State, Silent);
 

@@ -4,7 +4,6 @@ using System.Text.Json.Nodes;
 using ActorBroker.Cli.Administration;
 using ActorBroker.Cli.Output;
 using ActorBroker.Client;
-using ActorBroker.Messages;
 using Offsets = System.Collections.Generic.IReadOnlyDictionary<int, long>;
 
 namespace ActorBroker.Cli.Commands;
@@ -34,7 +33,7 @@ internal static class TopicsDescribeCommand
     private static void WriteText(ByteOutput output, TopicDescription topic, Offsets starts, Offsets ends, IReadOnlyList<ConfigEntry> configs)
     {
         var records = ends.Sum(end => end.Value - starts[end.Key]);
-        var silent = topic.Partitions.Count(partition => partition.Leader != NodeId.None && !ends.ContainsKey(partition.Number));
+        var silent = topic.Partitions.Length - ends.Count;
         output.WriteLine($"topic {topic.Name}: {Words.Count(topic.Partitions.Length, "partition")}, replication factor {topic.ReplicationFactor()}, {Words.Count(records, "offset")} in use{(silent == 0 ? "" : $" (and {Words.Count(silent, "partition")} that did not answer)")}, id {Id(topic.Id)}");
         output.WriteLine();
         var table = new TextTable("PARTITION", "LEADER", "EPOCH", "START", "END", "REPLICAS", "IN SYNC", "OFFLINE");

@@ -109,6 +109,6 @@ internal static class DoctorCommand
         if (findings.Count(finding => finding.Check == NotChecked) is > 0 and var open) verdict += $", {Words.Count(open, "check")} not made";
         var groups = load.Groups.Select(group => group.GroupId).Union(load.Positions.Select(position => position.GroupId)).Count();
         output.WriteLine($"{Words.Count(load.State.Cluster.Nodes.Length, "node")}, {Words.Count(load.State.Topics.Count(topic => !topic.IsInternal), "topic")}, "
-            + $"{Words.Count(groups, "group")}: {palette.Paint(verdict, problems > 0 ? Tone.Bad : warnings > 0 ? Tone.Warning : Tone.Good)}");
+            + $"{(load.Silent.Count > 0 ? "not all groups known" : Words.Count(groups, "group"))}: {palette.Paint(verdict, problems > 0 ? Tone.Bad : warnings > 0 ? Tone.Warning : Tone.Good)}");
     }
 }

@@ -15,7 +15,7 @@ internal static class NodeChecks
         if (cluster.Controller == NodeId.None)
         {
             yield return new(Problem, "no-metadata-leader", "", "no node leads the metadata: no topic can be changed, and no partition moves",
-                "start the nodes that are away; they are shown by", "cluster", "describe");
+                load.Absent.ToArray() is [_, ..] absent ? $"start {Words.Nodes(absent)}, and look again" : "all nodes answer: look again in a moment, and then at their logs", "doctor");
         }
 
         if (cluster.Nodes.Length == 2)

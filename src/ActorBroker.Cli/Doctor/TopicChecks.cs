@@ -41,13 +41,12 @@ internal static class TopicChecks
 
     private static IEnumerable<Finding> OfService(ClusterLoad load, TopicDescription topic, int least, bool isMoving)
     {
-        var state = load.State;
         var led = topic.Partitions.Where(partition => partition.Leader != NodeId.None).ToArray();
         if (topic.Partitions.Except(led).ToArray() is [_, ..] offline)
         {
-            var away = state.Cluster.Nodes.Where(node => node.IsFenced && offline.Any(partition => partition.Replicas.Contains(node.Id))).Select(node => node.Id).ToArray();
+            var away = load.Absent.Where(node => offline.Any(partition => partition.Replicas.Contains(node))).ToArray();
             yield return new(Problem, "offline", topic.Name, $"nobody leads {Some(offline.Length)}",
-                away.Length > 0 ? $"start node {string.Join(", ", away)}; the replicas are shown by" : "their nodes are there; if it lasts, see what is left of them",
+                away.Length > 0 ? $"start {Words.Nodes(away)}; the replicas are shown by" : "their nodes are there; if it lasts, see what is left of them",
                 away.Length > 0 ? ["topics", "describe", topic.Name] : ["cluster", "describe"]);
         }
 

@@ -44,6 +44,8 @@ public sealed class ClusterTests
         var run = (await cluster.RunAsync("cluster describe --timeout 3")).Ok();
 
         Assert.Equal("cluster fake: 3 nodes, no metadata leader", run.Lines[0]);
+        Assert.Contains("\nstart the nodes that are away", run.Output, StringComparison.Ordinal);
+        Assert.DoesNotContain("--accept-loss", run.Output, StringComparison.Ordinal);
         Assert.StartsWith("warning: no node leads the metadata", run.Error, StringComparison.Ordinal);
     }
 
@@ -87,7 +89,7 @@ public sealed class ClusterTests
 
         var run = (await cluster.RunAsync("topics describe orders")).Ok();
 
-        Assert.Contains("5 offsets in use (and 1 partition that did not answer)", run.Lines[0], StringComparison.Ordinal);
+        Assert.Contains("5 offsets in use (and 2 partitions that did not answer)", run.Lines[0], StringComparison.Ordinal);
         Assert.StartsWith("warning: some leaders do not answer", run.Error, StringComparison.Ordinal);
         Assert.Equal(["0", "1", "4", "0", "5", "1", "1", "-"], Words(run.Lines[2]));
         Assert.Equal(["1", "1", "4", "-", "-", "1", "1", "-"], Words(run.Lines[3]));

@@ -78,6 +78,18 @@ public sealed class DoctorTests
     }
 
     [Fact]
+    public void Without_a_majority_the_nodes_to_start_are_those_that_do_not_answer()
+    {
+        var load = Loads.Of(Loads.Topic("t", leader: -1)) with { Silent = new Dictionary<NodeId, string> { [new(1)] = "refused", [new(2)] = "refused" } };
+        load = load with { State = load.State with { Cluster = load.State.Cluster with { Controller = NodeId.None } } };
+
+        Finding[] found = [NodeChecks.Of(load, ClientSecurity.None).First(), .. TopicChecks.Of(load, new Dictionary<string, IReadOnlyList<ConfigEntry>>())];
+
+        Assert.Equal("no-metadata-leader: doctor; offline: topics describe t", Text(found));
+        Assert.All(found, finding => Assert.StartsWith("start nodes 1, 2", finding.Remedy, StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task The_verdict_counts_the_checks_that_could_not_be_made()
     {
         await using var cluster = new FakeCluster();
