@@ -54,6 +54,9 @@ internal sealed class BackedUpTopic
     /// <summary>How long the cluster kept its records, set for the topic or not, in ms; −1: for ever.</summary>
     public long RetentionMs { get; set; } = -1;
 
+    /// <summary>When the last backup began that has copied all of it; null: none has, or one of an older version.</summary>
+    public DateTimeOffset? AsOf { get; set; }
+
     /// <summary>When a backup found the topic gone from the cluster; null: it was there at the last one.</summary>
     public DateTimeOffset? Gone { get; set; }
 

@@ -36,7 +36,10 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
     /// <summary>Topics that were left out for want of a leader. With any, the backup counts as not finished, and nothing is pruned.</summary>
     public IReadOnlyList<string> Offline { get; private set; } = [];
 
-    /// <summary>Comes back when the folder has all that was committed when the backup began, but for what is <see cref="Offline"/>.</summary>
+    /// <summary>Topics of the folder that were left out since the user may not describe them. With any, the backup counts as not finished.</summary>
+    public IReadOnlyList<string> Hidden { get; private set; } = [];
+
+    /// <summary>Comes back when the folder has all that was committed when the backup began, but for what is <see cref="Offline"/> or <see cref="Hidden"/>.</summary>
     /// <param name="mustPrune">What the cluster has no longer is deleted from the folder, of the topics that are chosen.</param>
     /// <returns>The entries of the topics that it was about.</returns>
     public async Task<IReadOnlyList<BackedUpTopic>> RunAsync(NameFilter topics, NameFilter groups, bool mustPrune, CancellationToken cancellationToken)
@@ -53,7 +56,8 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
         folder.DropStrayCopies();
         await TakeInventoryAsync(catalog, cancellationToken);
         var hidden = await HiddenNames.FindAsync(admin, catalog, source, groups, cancellationToken);
-        foreach (var warning in hidden.Warnings(topics)) Tell(warning);
+        foreach (var warning in hidden.GroupWarnings) Tell(warning);
+        Hidden = [.. hidden.Topics.Where(topics.Takes).Order(StringComparer.Ordinal)];
         var update = new CatalogUpdate(catalog, io.Clock.GetUtcNow(), io.Error.WriteLine) { Hidden = hidden, IsPruned = entry => IsPruning() && Pruning.Takes(entry, topics, source.Topics) };
         for (var again = new Backoff(io.Clock, NewLeaderWithin); update.IsShorter(source) && await again.WaitAsync(cancellationToken);)
         {
@@ -62,11 +66,12 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
 
         var chosen = update.Topics(source);
         (catalog.Format, catalog.Begun, catalog.Ended) = (BackupCatalog.FormatNow, io.Clock.GetUtcNow(), null);
-        catalog.Unfinished.UnionWith(source.Topics.Select(topic => topic.Name).Concat(source.Offline));
+        catalog.Unfinished.UnionWith(source.Topics.Select(topic => topic.Name).Concat(source.Offline).Concat(Hidden));
         folder.Save();
         await CopyAsync([.. chosen.SelectMany(topic => topic.Source.Partitions.Select((_, number) => new Part(topic.Entry, number, topic.Source)))], cancellationToken);
         update.Groups(source.Groups, [.. chosen.Select(topic => topic.Entry)], groups);
         Offline = source.Offline;
+        foreach (var topic in chosen) topic.Entry.AsOf = catalog.Begun;
         catalog.Unfinished.ExceptWith(source.Topics.Select(topic => topic.Name));
         catalog.Unfinished.RemoveWhere(name => !source.Names.Contains(name) && !hidden.Topics.Contains(name));
         catalog.Ended = catalog.Unfinished.Count == 0 ? io.Clock.GetUtcNow() : null;

@@ -24,7 +24,6 @@ internal sealed record HiddenNames(IReadOnlySet<string> Topics, IReadOnlySet<str
         return new HiddenNames(hiddenTopics, hiddenGroups);
     }
 
-    /// <summary>One for each that was to be backed up.</summary>
-    public IEnumerable<string> Warnings(NameFilter topics) => Topics.Where(topics.Takes).Select(name => $"topic {name}").Concat(Groups.Select(name => $"group {name}"))
-        .Select(what => $"warning: {what} is NOT backed up, as this user may not describe it; the folder keeps what it has of it. `actorbroker access allow` gives the right");
+    public IEnumerable<string> GroupWarnings =>
+        Groups.Select(name => $"warning: group {name} is NOT backed up, as this user may not describe it; the folder keeps what it has of it. `actorbroker access allow` gives the right");
 }

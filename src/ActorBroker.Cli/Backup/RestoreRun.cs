@@ -191,7 +191,9 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, CliIo i
         var catalog = folder.Catalog!;
         if (catalog.Ended is null) Tell($"warning: a backup into this folder {catalog.WhyUnfinished()}: topics may end at different times, and groups may be where they were before; `actorbroker backup` would complete it");
         var partitions = topics.SelectMany(topic => topic.Entry.Partitions).ToArray();
-        Tell($"restoring {Words.Count(topics.Count, "topic")} with {Words.Count(partitions.Length, "partition")}, as of {catalog.Ended ?? catalog.Begun:yyyy-MM-dd HH:mm} UTC: {Words.Count(partitions.Sum(partition => partition.Records), "record")}, {Words.Size(partitions.Sum(partition => partition.Bytes))}");
+        DateTimeOffset[] copied = [.. topics.Select(topic => topic.Entry.AsOf ?? catalog.Begun).DefaultIfEmpty(catalog.Begun)];
+        var times = new[] { copied.Min(), copied.Max() }.Select(time => $"{time:yyyy-MM-dd HH:mm}").Distinct();
+        Tell($"restoring {Words.Count(topics.Count, "topic")} with {Words.Count(partitions.Length, "partition")}, as of {string.Join(" to ", times)} UTC: {Words.Count(partitions.Sum(partition => partition.Records), "record")}, {Words.Size(partitions.Sum(partition => partition.Bytes))}");
         foreach (var fewer in topics.Where(topic => topic.Existing is null && topic.Replicas < topic.Entry.ReplicationFactor).GroupBy(topic => (topic.Entry.ReplicationFactor, topic.Replicas)))
         {
             Tell($"{Words.Count(fewer.Count(), "topic")} had {fewer.Key.ReplicationFactor} replicas, and will have {fewer.Key.Replicas}: the cluster has no more nodes; `actorbroker topics alter` changes that later");

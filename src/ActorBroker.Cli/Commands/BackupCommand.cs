@@ -48,10 +48,15 @@ internal sealed class BackupCommand
         var run = new BackupRun(admin, folder, context.Io, admin.Options.RequestTimeout);
         var topics = await run.RunAsync(new NameFilter("--topics", context.Get(_topics)), new NameFilter("--groups", context.Get(_groups)), context.Get(_prune), context.Cancellation)
             .OrSay($"what was copied is in '{folder.Path}', and {GoesOn}");
+        var kept = $"The folder keeps what it had of these, and has {Words.Count(topics.Count, "other topic")}: {run.Progress.Summary} new";
         if (run.Offline.Count > 0)
         {
-            throw new CliException($"NOT backed up, as partitions have no leader: {string.Join(", ", run.Offline)}. `actorbroker doctor` says why; then {GoesOn}. "
-                + $"The folder keeps what it had of these, and has {Words.Count(topics.Count, "other topic")}: {run.Progress.Summary} new");
+            throw new CliException($"NOT backed up, as partitions have no leader: {string.Join(", ", run.Offline)}. `actorbroker doctor` says why; then {GoesOn}. {kept}");
+        }
+
+        if (run.Hidden.Count > 0)
+        {
+            throw new CliException($"NOT backed up, as this user may not describe them: {string.Join(", ", run.Hidden)}. `actorbroker access allow` gives the right; to do without them, name another folder. {kept}");
         }
 
         if (topics.Count == 0 && context.Get(_topics) is null) await context.Io.WarnAsync("no topic is backed up: the cluster has none, or none that this user may describe");

@@ -1,3 +1,4 @@
+using ActorBroker.Cli.Backup;
 using ActorBroker.Cli.Tests.Support;
 using ActorBroker.Tests.Support;
 
@@ -63,7 +64,7 @@ public sealed class BackupOfClosedTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task What_its_user_may_not_see_is_not_taken_for_deleted()
+    public async Task What_its_user_may_not_see_is_not_taken_for_deleted_nor_for_backed_up()
     {
         (await AsAdminAsync(_source, "topics create payments")).Ok();
         (await AsAdminAsync(_source, "topics create old")).Ok();
@@ -74,14 +75,36 @@ public sealed class BackupOfClosedTests : IAsyncLifetime, IDisposable
         (await AsAdminAsync(_source, "access allow night reader --topic o*")).Ok();
         (await AsAdminAsync(_source, "access allow night describe-configs --topic o*")).Ok();
 
-        var pruned = (await AsNightAsync("backup FOLDER --prune --json")).Ok();
+        var pruned = await AsNightAsync("backup FOLDER --prune");
 
-        Assert.Contains("warning: topic payments is NOT backed up", pruned.Error, StringComparison.Ordinal);
+        Assert.Equal(1, pruned.ExitCode);
+        Assert.Contains("error: NOT backed up, as this user may not describe them: payments.", pruned.Error, StringComparison.Ordinal);
+        Assert.Contains("left topics out (payments)", (await CliRun.OfAsync("backup", Backup, "--check")).FailedWith(1).Error, StringComparison.Ordinal);
         Assert.Contains("warning: group billing is NOT backed up", pruned.Error, StringComparison.Ordinal);
         Assert.Contains("topic old is gone", pruned.Error, StringComparison.Ordinal);
-        Assert.Equal(1, pruned.Json[^1].GetProperty("groups").GetInt32());
+        Assert.Equal(1, (await AsNightAsync("backup FOLDER --topics orders --json")).Ok().Json[^1].GetProperty("groups").GetInt32());
         (await AsAdminAsync(_source, "restore FOLDER --topics payments --prefix old-")).Ok();
         Assert.Equal(["c"], (await AsAdminAsync(_source, "consume old-payments")).Ok().Lines);
+        (await AsAdminAsync(_source, "backup FOLDER --topics payments")).Ok();
+        (await CliRun.OfAsync("backup", Backup, "--check")).Ok();
+    }
+
+    [Fact]
+    public async Task A_restore_tells_when_its_topics_were_copied_and_not_when_others_were()
+    {
+        (await AsAdminAsync(_source, "topics create payments")).Ok();
+        (await AsAdminAsync(_source, "backup FOLDER --topics orders")).Ok();
+        using (var folder = BackupFolder.Claim(Backup, mayBeNew: false))
+        {
+            Assert.Equal(folder.Catalog!.Begun, folder.Catalog.Topics[0].AsOf);
+            folder.Catalog.Topics[0].AsOf = new DateTimeOffset(2020, 1, 2, 3, 4, 0, TimeSpan.Zero);
+            folder.Save();
+        }
+
+        (await AsAdminAsync(_source, "backup FOLDER --topics payments")).Ok();
+
+        Assert.Contains("as of 2020-01-02 03:04 UTC", (await AsAdminAsync(_source, "restore FOLDER --topics orders --prefix one-")).Ok().Error, StringComparison.Ordinal);
+        Assert.Contains("as of 2020-01-02 03:04 to 20", (await AsAdminAsync(_source, "restore FOLDER --prefix all-")).Ok().Error, StringComparison.Ordinal);
     }
 
     public async Task DisposeAsync() => await _source.DisposeAsync();
