@@ -85,7 +85,7 @@ public sealed class ClusterTests
     [Fact]
     public async Task A_topic_is_described_when_a_partition_does_not_answer()
     {
-        await using var cluster = new FakeCluster { Partitions = { [("orders", 0)] = 1, [("orders", 1)] = 1 }, Silent = { ("orders", 1) }, Records = ([], 5) };
+        await using var cluster = new FakeCluster { Partitions = { [("orders", 0)] = 1, [("orders", 1)] = 1, [("orders", 2)] = 3 }, Silent = { ("orders", 1) }, Records = ([], 5) };
 
         var run = (await cluster.RunAsync("topics describe orders")).Ok();
 
