@@ -36,6 +36,9 @@ internal sealed class SocketNetwork : IBrokerNetwork
         }
     }
 
+    /// <summary>What a socket throws, in words for a person.</summary>
+    public static IOException Lost(Exception cause) => new(cause is ObjectDisposedException ? "the connection is closed" : cause.Message, cause);
+
     private sealed class BrokerSocket(Socket socket) : IBrokerSocket
     {
         /// <summary>Below this, one copy is cheaper than a gathered send.</summary>
@@ -55,7 +58,7 @@ internal sealed class SocketNetwork : IBrokerNetwork
             }
             catch (Exception cause) when (cause is SocketException or ObjectDisposedException)
             {
-                throw new IOException(cause.Message, cause);
+                throw Lost(cause);
             }
         }
 
@@ -67,7 +70,7 @@ internal sealed class SocketNetwork : IBrokerNetwork
             }
             catch (Exception cause) when (cause is SocketException or ObjectDisposedException)
             {
-                throw new IOException(cause.Message, cause);
+                throw Lost(cause);
             }
         }
 

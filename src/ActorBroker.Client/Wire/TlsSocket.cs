@@ -48,7 +48,7 @@ internal sealed class TlsSocket : IBrokerSocket
         }
         catch (ObjectDisposedException cause)
         {
-            throw new IOException(cause.Message, cause);
+            throw SocketNetwork.Lost(cause);
         }
     }
 
@@ -60,7 +60,7 @@ internal sealed class TlsSocket : IBrokerSocket
         }
         catch (ObjectDisposedException cause)
         {
-            throw new IOException(cause.Message, cause);
+            throw SocketNetwork.Lost(cause);
         }
     }
 
