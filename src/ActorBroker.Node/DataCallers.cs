@@ -21,11 +21,24 @@ internal static class DataCallers
         var (user, password) = BasicLogin.Read(context.Request.Headers.Authorization);
         var isOpen = IsOpenTo(node, address);
         var caller = HttpCaller.LogIn(node, ClientId, isOpen && !node.Clients.Access.IsOn ? null : user, password, address, "Basic")
-            ?? throw new HttpRefusal(StatusCodes.Status401Unauthorized, "Wrong user or password.");
+            ?? throw HttpRefusal.WrongLogin();
         return user is not null || (isOpen && caller.SeesSomeTopic)
             ? caller
-            : throw new HttpRefusal(StatusCodes.Status401Unauthorized, $"This node serves no strangers from {address} (broker.kafka, broker.security). Send user and password.");
+            : throw TurnAway(node, context, StatusCodes.Status401Unauthorized, $"This node serves no strangers from {address} (broker.kafka, broker.security). Send user and password.");
     }
+
+    /// <summary>Who asks for the node's state: there the rules alone say what a stranger may.</summary>
+    /// <returns>Null: user or password are wrong.</returns>
+    public static HttpCaller? Observer(BrokerNode node, HttpContext context)
+    {
+        var (user, password) = BasicLogin.Read(context.Request.Headers.Authorization);
+        return HttpCaller.LogIn(node, ClientId, user, password, HealthEndpoint.AddressOf(context), "Basic");
+    }
+
+    /// <inheritdoc cref="HttpCaller.TurnAway" path="/summary"/>
+    /// <param name="node">Null: it starts, or ends.</param>
+    public static HttpRefusal TurnAway(BrokerNode? node, HttpContext context, int status, string why) =>
+        new(status, HttpCaller.TurnAway(node, ClientId, HealthEndpoint.AddressOf(context), $"{context.Request.Method} {context.Request.Path}", why));
 
     /// <param name="topic">Null: the cluster.</param>
     public static bool Allows(this HttpCaller caller, AccessOperation operation, string? topic) =>

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using ActorBroker.Messages;
+using ActorBroker.Security.Access;
 using ActorBroker.Security.Tls;
 using ActorBroker.Sessions.Rights;
 using ActorBroker.Sessions.Transport;
@@ -129,7 +130,7 @@ internal sealed class HealthEndpoint : IAsyncDisposable
 
     /// <summary>A link on another site may lead to a page of the console: pages hold no data, and cannot be framed.</summary>
     private Task AnswerAsync(HttpContext context) => _hasConsole && ConsoleRoutes.IsPage(context.Request) ? AnswerForConsoleAsync(context)
-        : IsForged(context.Request) ? new HttpRefusal(StatusCodes.Status403Forbidden, "A page of another site has asked, or this node was asked by a name that is not its own.").SendAsync(context)
+        : IsForged(context.Request) ? DataCallers.TurnAway(Node, context, StatusCodes.Status403Forbidden, "A page of another site has asked, or this node was asked by a name that is not its own.").SendAsync(context)
         : _hasConsole && ConsoleRoutes.IsApi(context.Request.Path) ? AnswerForConsoleAsync(context)
         : DataRoutes.Has(context.Request.Path) ? Data?.AnswerAsync(context) ?? HttpRefusal.NotReady().SendAsync(context)
         : HttpMethods.IsGet(context.Request.Method) ? TellAsync(context) : RefuseAsync(context);
@@ -141,7 +142,7 @@ internal sealed class HealthEndpoint : IAsyncDisposable
         "/health" => TellHealthAsync(context),
         "/health/live" => TellAsync(context, "live", isWell: true),
         "/health/ready" => Node is null ? TellAsync(context, "not ready", isWell: false) : TellAsync(context, "ready", isWell: true),
-        "/metrics" => MayLook(context) ? TellMetricsAsync(context) : RefuseMetricsAsync(context),
+        "/metrics" => _keepsRights ? GuardMetricsAsync(context) : TellMetricsAsync(context),
         _ => RefuseAsync(context),
     };
 
@@ -163,34 +164,14 @@ internal sealed class HealthEndpoint : IAsyncDisposable
         || (request.Headers.Origin is [{ Length: > 0 } origin] && origin != $"{request.Scheme}://{request.Headers.Host}")
         || (_isLocal && new HostString(request.Headers.Host.ToString()).Host is { Length: > 0 } host && host != "localhost" && !IPAddress.TryParse(host, out _));
 
-    /// <summary>Before the node is there nobody knows who may.</summary>
-    private bool MayLook(HttpContext context)
+    /// <summary>Says whether it is the login or the right that lacks, also in the audit log. Before the node is there nobody knows who may.</summary>
+    private Task GuardMetricsAsync(HttpContext context)
     {
-        if (!_keepsRights)
-        {
-            return true;
-        }
-
-        var (user, password) = BasicLogin.Read(context.Request.Headers.Authorization);
-        return Node is { } node && node.MayLook(user, password, AddressOf(context));
-    }
-
-    /// <summary>Says whether it is the login or the right that lacks, also in the audit log.</summary>
-    private Task RefuseMetricsAsync(HttpContext context)
-    {
-        try
-        {
-            if (Node is { } node)
-            {
-                DataCallers.LogIn(node, context).Demand("Metrics", Need.OnCluster(AccessOperation.Describe));
-            }
-
-            return RefuseAsync(context, StatusCodes.Status401Unauthorized);
-        }
-        catch (HttpRefusal refusal)
-        {
-            return refusal.SendAsync(context);
-        }
+        if (Node is not { } node) return RefuseAsync(context, StatusCodes.Status401Unauthorized);
+        if (DataCallers.Observer(node, context) is not { } caller) return HttpRefusal.WrongLogin().SendAsync(context);
+        var need = Need.OnCluster(AccessOperation.Describe);
+        return caller.RefusalOf(need, "Metrics", need.ToString()) is not { } refusal ? TellMetricsAsync(context)
+            : new HttpRefusal(caller.User == ClientRights.Anonymous ? StatusCodes.Status401Unauthorized : StatusCodes.Status403Forbidden, refusal).SendAsync(context);
     }
 
     /// <summary>As rules name it.</summary>
@@ -211,7 +192,7 @@ internal sealed class HealthEndpoint : IAsyncDisposable
 
         var health = node.Health();
         context.Response.StatusCode = health.Status == "ok" ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
-        return MayLook(context)
+        return !_keepsRights || DataCallers.Observer(node, context) is { SeesCluster: true }
             ? context.Response.WriteAsJsonAsync(health, context.RequestAborted)
             : context.Response.WriteAsJsonAsync(new { health.Status }, context.RequestAborted);
     }

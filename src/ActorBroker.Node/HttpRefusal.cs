@@ -20,6 +20,8 @@ internal sealed class HttpRefusal(int status, string message) : Exception(messag
 
     public static HttpRefusal NotReady() => new(StatusCodes.Status503ServiceUnavailable, "The node starts, or ends. Try again, or ask another one.");
 
+    public static HttpRefusal WrongLogin() => new(StatusCodes.Status401Unauthorized, "Wrong user or password.");
+
     public static HttpRefusal BadRequest(string message) => new(StatusCodes.Status400BadRequest, message);
 
     public async Task SendAsync(HttpContext context)

@@ -246,11 +246,6 @@ public sealed class BrokerNode : IAsyncDisposable
             shortage);
     }
 
-    /// <summary>Whether somebody may look at the cluster: who has the password of a user with the right to describe it, and anybody where no rules are kept, or they allow it.</summary>
-    /// <param name="user">Null: who has not said who they are.</param>
-    /// <param name="address">That the question comes from.</param>
-    public bool MayLook(string? user, string password, string address) => _security.MayLook(user, password, address);
-
     /// <inheritdoc cref="NodeSecurity.LogIn"/>
     internal Security.Access.ClientRights? LogIn(string? user, string password, string address) => _security.LogIn(user, password, address);
 

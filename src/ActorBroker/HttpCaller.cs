@@ -22,15 +22,29 @@ internal sealed class HttpCaller(BrokerNode node, string clientId, ClientRights 
 
     public bool SeesCluster => Has(Need.OnCluster(AccessOperation.Describe));
 
-    /// <summary>Checks a password.</summary>
+    /// <summary>Checks a password, and takes down what came of it.</summary>
     /// <param name="user">Null: a stranger.</param>
     /// <param name="how">The way of logging in, for the audit log.</param>
-    /// <returns>Null: user or password are wrong, which is taken down.</returns>
+    /// <returns>Null: user or password are wrong.</returns>
     public static HttpCaller? LogIn(BrokerNode node, string clientId, string? user, string password, string address, string how)
     {
-        if (node.LogIn(user, password, address) is { } rights) return new HttpCaller(node, clientId, rights, address);
-        node.Clients.Audit?.Add(user!, address, clientId, AuditTrail.Login, how, "wrong user or password");
-        return null;
+        if (node.LogIn(user, password, address) is not { } rights)
+        {
+            node.Clients.Audit?.Add(user!, address, clientId, AuditTrail.Login, how, "wrong user or password");
+            return null;
+        }
+
+        if (user is not null) node.Clients.Audit?.AddRepeatedLogin(user, address, clientId, how);
+        return new HttpCaller(node, clientId, rights, address);
+    }
+
+    /// <summary>Takes down that somebody of whom nothing is known is not served.</summary>
+    /// <param name="request">Method and path.</param>
+    /// <returns><paramref name="why"/>, to tell them.</returns>
+    public static string TurnAway(BrokerNode? node, string clientId, string address, string request, string why)
+    {
+        node?.Clients.Audit?.Add(ClientRights.Anonymous, address, clientId, AuditTrail.Connect, request, why);
+        return why;
     }
 
     public bool Has(Need need) => need.IsMet(rights);

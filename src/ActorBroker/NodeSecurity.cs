@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using ActorBroker.Cluster;
 using ActorBroker.Limits;
-using ActorBroker.Messages;
 using ActorBroker.Security;
 using ActorBroker.Security.Access;
 using ActorBroker.Security.Login;
@@ -71,10 +70,6 @@ internal sealed class NodeSecurity
         _desk = new LoginDesk(_settings.Logins, user => image.Current.Users.GetValueOrDefault(user)?.Credentials ?? [], RandomNumberGenerator.GetBytes, ReadKeysAsync, clock);
         return new ClientSecurity(_settings.Access, _settings.CertificateUser, _desk) { CertificateRules = _settings.CertificateRules };
     }
-
-    /// <inheritdoc cref="BrokerNode.MayLook"/>
-    public bool MayLook(string? user, string password, string address) =>
-        !_settings.Access.IsOn || LogIn(user, password, address)?.Allows(AccessOperation.Describe, ResourceKind.Cluster, AccessRule.ClusterName) == true;
 
     /// <summary>The rights of a caller of the HTTP port.</summary>
     /// <param name="user">Null: who has not said who they are.</param>

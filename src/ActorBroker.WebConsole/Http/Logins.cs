@@ -5,7 +5,6 @@ using System.Text;
 using ActorBroker.Kafka.Sasl;
 using ActorBroker.Limits;
 using ActorBroker.Security.Access;
-using ActorBroker.Security.Audit;
 using ActorBroker.Sessions.Transport;
 using Microsoft.AspNetCore.Http;
 
@@ -53,9 +52,10 @@ internal sealed class Logins(ConsoleHost host)
             return stranger;
         }
 
-        throw new Refusal(StatusCodes.Status401Unauthorized, isNear || Node.Clients.Access.IsOn
+        var why = isNear || Node.Clients.Access.IsOn
             ? "Log in as a user of the cluster."
-            : $"Without a login the console serves its own machine only, and you come from {visitor.Address}. Log in, or set broker.http.console-for-strangers = on.");
+            : $"Without a login the console serves its own machine only, and you come from {visitor.Address}. Log in, or set broker.http.console-for-strangers = on.";
+        throw new Refusal(StatusCodes.Status401Unauthorized, HttpCaller.TurnAway(Node, ClientId, visitor.Address, $"{context.Request.Method} {context.Request.Path}", why));
     }
 
     /// <summary>For routes that need no login.</summary>
@@ -67,7 +67,6 @@ internal sealed class Logins(ConsoleHost host)
     {
         var secret = SecretOf(user);    // before the check: a password that is changed meanwhile ends the session
         var caller = Check(user, password, host.VisitorOf(context).Address, "Console");
-        caller.Audit(AuditTrail.Login, "Console", refusal: null);
         MakeRoom(user);
         var token = Base64Url.EncodeToString(RandomNumberGenerator.GetBytes(TokenBytes));
         _sessions[Hash(token)] = new Session(user, secret, host.Clock.GetTimestamp());

@@ -6,7 +6,6 @@ using ActorBroker.Kafka.Wire;
 using ActorBroker.Limits;
 using ActorBroker.Log;
 using ActorBroker.Replication;
-using ActorBroker.Security.Access;
 using ActorBroker.Sessions.Fetching;
 using ActorBroker.Sessions.Transport;
 using Akka.Actor;
@@ -367,7 +366,7 @@ internal sealed class ClientSessionActor : ReceiveActor, IWithTimers
             return;
         }
 
-        if (Login.WhyNot(header.Key) is { } refusal)
+        if (Login.Admit(header.Key, header.ClientId) is { } refusal)
         {
             Close(refusal);
             return;
@@ -573,7 +572,7 @@ internal sealed class ClientSessionActor : ReceiveActor, IWithTimers
             if (_connection.Refusal is { } refusal)
             {
                 _log.TellClosed(refusal);
-                Node.Security.Audit?.Add(ClientRights.Anonymous, ClientAddress, null, "Connect", "TLS", refusal);
+                Login.OnTlsRefused(refusal);
             }
             else if (_connection.Loss is { } loss)
             {

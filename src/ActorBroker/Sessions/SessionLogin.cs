@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ActorBroker.Cluster;
 using ActorBroker.Kafka;
 using ActorBroker.Security.Access;
+using ActorBroker.Security.Audit;
 using ActorBroker.Security.Login;
 using ActorBroker.Security.Tls;
 using ActorBroker.Sessions.Transport;
@@ -55,23 +56,28 @@ internal sealed class SessionLogin(NodeServices node, IClientConnection connecti
             ? _certificateRefusal ?? $"a request of {bytes} bytes; the limit is {RequestBytesMax} while {Rights.User} has no rights. An administrator gives them: actorbroker access allow"
         : null;
 
-    /// <summary>Why such a request is not served; null: it is.</summary>
-    public string? WhyNot(ApiKey request)
+    /// <summary>Decides whether such a request is served, and takes it down if not.</summary>
+    /// <returns>Why not; null: it is.</returns>
+    public string? Admit(ApiKey request, string? clientId)
     {
         if (RequestTable.IsForPeers(request))
         {
             return null;    // nodes prove by themselves who they are
         }
 
-        if (LookAtCertificate() is { } refusal)
+        var refusal = LookAtCertificate() ?? (request is ApiKey.ApiVersions or ApiKey.SaslHandshake or ApiKey.SaslAuthenticate ? null
+            : IsWanted ? NoLogin(request)
+            : WhyOver());
+        if (refusal is not null)
         {
-            return refusal;
+            node.Security.Audit?.Add(Rights.User, connection.Address, clientId, AuditTrail.Connect, request.ToString(), refusal);
         }
 
-        return request is ApiKey.ApiVersions or ApiKey.SaslHandshake or ApiKey.SaslAuthenticate ? null
-            : IsWanted ? $"it has not logged in, and asks for {request}: set security.protocol to one with SASL, and sasl.mechanism to {string.Join(" or ", _mechanisms)}"
-            : WhyOver();
+        return refusal;
     }
+
+    /// <summary>Takes down a handshake that has failed.</summary>
+    public void OnTlsRefused(string why) => node.Security.Audit?.Add(ClientRights.Anonymous, connection.Address, null, AuditTrail.Connect, "TLS", why);
 
     /// <summary>Why the login holds no longer; null: it does.</summary>
     public string? WhyOver() =>
@@ -137,6 +143,9 @@ internal sealed class SessionLogin(NodeServices node, IClientConnection connecti
         _until = lifetime == TimeSpan.MaxValue ? lifetime : node.Now() + lifetime;
         return null;
     }
+
+    private string NoLogin(ApiKey request) =>
+        $"it has not logged in, and asks for {request}: set security.protocol to one with SASL, and sasl.mechanism to {string.Join(" or ", _mechanisms)}";
 
     /// <summary>Names at an issuer or an authority are not chosen by whoever runs the cluster.</summary>
     private static string NoPassword(string administrator, string proof) =>

@@ -48,6 +48,36 @@ public sealed class AuditTests(ClosedNode node)
         await node.AuditedAsync("shop", "\"action\":\"Metrics\"");
     }
 
+    [Theory]
+    [InlineData("POST /topics/unknown", null, 401, "POST /topics/unknown")]
+    [InlineData("DELETE /api/v1/topics/unknown", null, 401, "DELETE /api/v1/topics/unknown")]
+    [InlineData("GET /metrics", null, 401, "\"action\":\"Metrics\"")]
+    [InlineData("GET /subjects/forged", "https://elsewhere.example", 403, "GET /subjects/forged")]
+    public async Task Strangers_who_try_no_login_are_taken_down(string line, string? origin, int status, string entry)
+    {
+        Assert.Equal(status, (await node.AskAsync(user: null, line, origin: origin)).Status);
+
+        await node.AuditedAsync("ANONYMOUS", entry);
+    }
+
+    [Fact]
+    public async Task A_request_without_a_login_at_the_Kafka_port_is_taken_down()
+    {
+        await Assert.ThrowsAnyAsync<BrokerException>(() => node.ClientOf(user: null).Admin.ListTopicsAsync(timeout: TimeSpan.FromSeconds(5)));
+
+        await node.AuditedAsync("ANONYMOUS", "it has not logged in");
+    }
+
+    [Fact]
+    public async Task A_password_is_not_tried_unseen_at_the_health_check()
+    {
+        await node.AskAsync("guesser", "GET /health");
+        await node.AskAsync("shop", "GET /health");
+
+        await node.AuditedAsync("guesser", "wrong user or password");
+        await node.AuditedAsync("shop", "\"action\":\"Login\",\"what\":\"Basic\",\"allowed\":true");
+    }
+
     [Fact]
     public async Task No_default_of_the_cluster_reaches_its_topic()
     {

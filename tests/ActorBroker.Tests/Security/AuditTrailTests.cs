@@ -30,6 +30,17 @@ public sealed class AuditTrailTests
         Assert.Equal(("eve", "DeleteTopics"), (Last.User, Last.Action));
     }
 
+    [Fact]
+    public void A_login_that_comes_with_each_request_is_taken_down_once_a_minute_for_each_address()
+    {
+        for (var i = 0; i < 100; i++) _trail.AddRepeatedLogin("eve", $"10.0.0.{i % 2}", "http", "Basic");
+        _clock.Advance(TimeSpan.FromMinutes(1));
+
+        _trail.AddRepeatedLogin("eve", Proxy, "http", "Basic");
+
+        Assert.Equal((3, "Login", 0), (_writer.Messages.Count, Last.Action, Last.Missing));
+    }
+
     [Theory]
     [InlineData("Login")]
     [InlineData("DeleteTopics")]

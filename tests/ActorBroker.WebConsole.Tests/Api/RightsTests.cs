@@ -193,6 +193,6 @@ public sealed class RightsTests(Stage stage)
     private static async Task<(string Action, bool IsAllowed, string What)[]> AuditOfAsync(TestCluster cluster, string user) =>
     [
         .. (cluster.Nodes[0].Topics.ContainsKey("audit") ? await cluster.ValuesAsync("audit") : []).Select(line => JsonNode.Parse(line)!)
-            .Where(entry => $"{entry["user"]}" == user).Select(entry => ($"{entry["action"]}", (bool)entry["allowed"]!, $"{entry["what"]}")),
+            .Where(entry => $"{entry["user"]}" == user && $"{entry["action"]}" != "Login").Select(entry => ($"{entry["action"]}", (bool)entry["allowed"]!, $"{entry["what"]}")),
     ];
 }

@@ -12,12 +12,16 @@ internal sealed class AuditTrail(IActorRef writer, int node, TimeProvider clock)
     /// <summary>The action of who says who it is. Where that is refused, the user is only a name that somebody has claimed.</summary>
     public const string Login = "Login";
 
+    /// <summary>The action of who is turned away before any request of theirs is looked at.</summary>
+    public const string Connect = "Connect";
+
     private const int WaitingMax = 10_000;
     private const int LettersMax = 250;
 
     // Nobody washes the log away by being refused, and nobody alone uses up the room of a user: strangers are counted by address, and apart from users, who are counted by name.
-    private readonly LogGate _strangers = RefusalGate(clock);
-    private readonly LogGate _users = RefusalGate(clock);
+    private readonly LogGate _strangers = Gate(clock);
+    private readonly LogGate _users = Gate(clock);
+    private readonly LogGate _repeatedLogins = Gate(clock);
     private readonly Backlog _waiting = new(WaitingMax);
 
     /// <summary>How many changes can be taken down for certain: 0 to 5,000. The rest of the room is for those who come meanwhile.</summary>
@@ -42,9 +46,18 @@ internal sealed class AuditTrail(IActorRef writer, int node, TimeProvider clock)
             refusal is null ? null : Words.Cut(refusal, 2 * LettersMax), (int)_waiting.TakeMissing())), ActorRefs.NoSender);
     }
 
+    /// <summary>Takes down a login of the kind that comes with each request: the same one once a minute.</summary>
+    public void AddRepeatedLogin(string user, string address, string clientId, string how)
+    {
+        if (_repeatedLogins.TryPass(out _, user, subject: (user, address, clientId, how)))
+        {
+            Add(user, address, clientId, Login, how);
+        }
+    }
+
     public void OnWritten() => _waiting.Remove();
 
-    private static LogGate RefusalGate(TimeProvider clock) => new(clock, TimeSpan.FromMinutes(1), linesMax: 2000, sourceLinesMax: 200);
+    private static LogGate Gate(TimeProvider clock) => new(clock, TimeSpan.FromMinutes(1), linesMax: 2000, sourceLinesMax: 200);
 }
 
 /// <summary>Command to an <see cref="AuditActor"/>.</summary>
