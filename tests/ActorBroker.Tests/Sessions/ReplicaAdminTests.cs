@@ -82,6 +82,15 @@ public sealed class ReplicaAdminTests : KafkaKit
     }
 
     [Fact]
+    public async Task Without_a_metadata_leader_nobody_is_told_that_no_election_is_needed()
+    {
+        Lead("t", 1);
+        MetadataLeader = NodeId.None;
+
+        Assert.Equal(ErrorCode.NotController, Error((await AskAsync<ElectLeadersResponse>(new ElectLeadersRequest { ElectionType = Unclean, TopicPartitions = null }, 2)).ErrorCode));
+    }
+
+    [Fact]
     public async Task An_election_of_an_unknown_type_is_refused() =>
         Assert.Equal(ErrorCode.InvalidRequest, Error((await AskAsync<ElectLeadersResponse>(new ElectLeadersRequest { ElectionType = 2, TopicPartitions = null }, 2)).ErrorCode));
 

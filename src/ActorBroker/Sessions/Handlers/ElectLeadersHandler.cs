@@ -55,6 +55,14 @@ internal sealed class ElectLeadersHandler() : RequestHandler<ElectLeadersRequest
                 return;
             }
 
+            if (Request.Node.Metadata.Leader == NodeId.None)
+            {
+                // Nobody notes then that nodes go: that a partition has its leader is not known.
+                _response.ErrorCode = (short)ErrorCode.NotController;
+                Request.Reply(_response);
+                return;
+            }
+
             var isPreferred = body.ElectionType == Preferred;
             var elected = Sort(Request.Node.Metadata.Current, body.TopicPartitions, isPreferred);
             if (elected.Count > 0)
