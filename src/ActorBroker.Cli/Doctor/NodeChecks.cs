@@ -15,7 +15,8 @@ internal static class NodeChecks
         if (cluster.Controller == NodeId.None)
         {
             yield return new(Problem, "no-metadata-leader", "", "no node leads the metadata: no topic can be changed, and no partition moves",
-                load.Absent.ToArray() is [_, ..] absent ? $"start {Words.Nodes(absent)}, and look again" : "all nodes answer: look again in a moment, and then at their logs", "doctor");
+                load.Absent.ToArray() is [_, ..] absent ? $"start {Words.Nodes(absent)} (if most are gone for good, see `actorbroker-node go-on-without`), and look again"
+                : "all nodes answer: look again in a moment, and then at their logs", "doctor");
         }
 
         if (cluster.Nodes.Length == 2)

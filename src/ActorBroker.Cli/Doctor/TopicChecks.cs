@@ -16,6 +16,14 @@ internal static class TopicChecks
     public static IEnumerable<Finding> Of(ClusterLoad load, IReadOnlyDictionary<string, IReadOnlyList<ConfigEntry>> configs)
     {
         var state = load.State;
+        if (state.Cluster.Controller == NodeId.None)
+        {
+            // Nothing can be changed then, and leaders are those that were last known.
+            var absent = load.Absent.ToHashSet();
+            foreach (var finding in state.Topics.SelectMany(topic => OfOffline(load, topic, partition => partition.Leader == NodeId.None || HasNoMajority(partition, absent)))) yield return finding;
+            yield break;
+        }
+
         var names = state.Topics.Select(topic => topic.Name).ToHashSet();
         var moving = state.Moves.Select(move => move.Partition.Topic).ToHashSet();
         foreach (var topic in state.Topics)
@@ -39,40 +47,46 @@ internal static class TopicChecks
         string? Setting(TopicDescription topic, string name) => configs.GetValueOrDefault(topic.Name)?.FirstOrDefault(entry => entry.Name == name)?.Value;
     }
 
-    private static IEnumerable<Finding> OfService(ClusterLoad load, TopicDescription topic, int least, bool isMoving)
+    private static bool HasNoMajority(PartitionDescription partition, HashSet<NodeId> absent) => 2 * partition.Replicas.Count(absent.Contains) >= partition.Replicas.Length;
+
+    private static IEnumerable<Finding> OfOffline(ClusterLoad load, TopicDescription topic, Func<PartitionDescription, bool> isOffline)
     {
-        var led = topic.Partitions.Where(partition => partition.Leader != NodeId.None).ToArray();
-        if (topic.Partitions.Except(led).ToArray() is [_, ..] offline)
+        if (topic.Partitions.Where(isOffline).ToArray() is [_, ..] offline)
         {
             var away = load.Absent.Where(node => offline.Any(partition => partition.Replicas.Contains(node))).ToArray();
-            yield return new(Problem, "offline", topic.Name, $"nobody leads {Some(offline.Length)}",
+            yield return new(Problem, "offline", topic.Name, $"nobody leads {PartOf(topic, offline.Length)}",
                 away.Length > 0 ? $"start {Words.Nodes(away)}; the replicas are shown by" : "their nodes are there; if it lasts, see what is left of them",
                 away.Length > 0 ? ["topics", "describe", topic.Name] : ["cluster", "describe"]);
         }
+    }
 
+    private static IEnumerable<Finding> OfService(ClusterLoad load, TopicDescription topic, int least, bool isMoving)
+    {
+        foreach (var finding in OfOffline(load, topic, partition => partition.Leader == NodeId.None)) yield return finding;
+        var led = topic.Partitions.Where(partition => partition.Leader != NodeId.None).ToArray();
         if (led.Count(partition => partition.InSync.Length < least && partition.Replicas.Length >= least) is > 0 and var refusing)
         {
-            yield return new(Problem, "too-few-in-sync", topic.Name, $"{Some(refusing)}: fewer than {least} replicas are in sync, and producers with acks=all are refused",
+            yield return new(Problem, "too-few-in-sync", topic.Name, $"{PartOf(topic, refusing)}: fewer than {least} replicas are in sync, and producers with acks=all are refused",
                 "start the nodes that are away; or go on with fewer copies", "topics", "alter", topic.Name, "--config", $"{MinInSync}={Math.Max(1, led.Min(each => each.InSync.Length))}");
         }
         else if (led.Count(partition => partition.InSync.Length < partition.Replicas.Length) is > 0 and var lagging)
         {
-            yield return new(isMoving ? Advice : Warning, "under-replicated", topic.Name, $"{Some(lagging)}: a replica is {(isMoving ? "on its way" : "away or behind")}",
+            yield return new(isMoving ? Advice : Warning, "under-replicated", topic.Name, $"{PartOf(topic, lagging)}: a replica is {(isMoving ? "on its way" : "away or behind")}",
                 "see which, and start its node if that is away", "topics", "describe", topic.Name);
         }
 
-        if (!isMoving && load.State.Cluster.Controller != NodeId.None
-            && led.Count(partition => partition.Replicas is [var first, ..] && first != partition.Leader && partition.InSync.Contains(first) && HasRoom(first)) is > 0 and var other)
+        if (!isMoving && led.Count(partition => partition.Replicas is [var first, ..] && first != partition.Leader && partition.InSync.Contains(first) && HasRoom(first)) is > 0 and var other)
         {
-            yield return new(Advice, "leader-not-preferred", topic.Name, $"{Some(other)}: not led by the preferred node, so that the load is uneven",
+            yield return new(Advice, "leader-not-preferred", topic.Name, $"{PartOf(topic, other)}: not led by the preferred node, so that the load is uneven",
                 "hand them back now", "topics", "elect", topic.Name);
         }
 
         // A node whose disk is full hands its partitions over on purpose.
         bool HasRoom(NodeId node) => load.Figures.GetValueOrDefault(node)?.Disk?.IsFull != true;
-
-        string Some(int count) => count == topic.Partitions.Length ? topic.Name : $"{count} of {topic.Partitions.Length} partitions of {topic.Name}";
     }
+
+    private static string PartOf(TopicDescription topic, int count) =>
+        count == topic.Partitions.Length ? topic.Name : $"{count} of {topic.Partitions.Length} partitions of {topic.Name}";
 
     private static IEnumerable<Finding> OfSettings(ClusterState state, TopicDescription topic, int least)
     {

@@ -80,7 +80,7 @@ public sealed class DoctorTests
     [Fact]
     public void Without_a_majority_the_nodes_to_start_are_those_that_do_not_answer()
     {
-        var load = Loads.Of(Loads.Topic("t", leader: -1)) with { Silent = new Dictionary<NodeId, string> { [new(1)] = "refused", [new(2)] = "refused" } };
+        var load = Loads.Of(Loads.Topic("t"), Loads.Topic("well", leader: 3, replicas: "3")) with { Silent = new Dictionary<NodeId, string> { [new(1)] = "refused", [new(2)] = "refused" } };
         load = load with { State = load.State with { Cluster = load.State.Cluster with { Controller = NodeId.None } } };
 
         Finding[] found = [NodeChecks.Of(load, ClientSecurity.None).First(), .. TopicChecks.Of(load, new Dictionary<string, IReadOnlyList<ConfigEntry>>())];
