@@ -178,6 +178,11 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
 
             return true;
         }
+        catch (BrokerException refused) when (refused.Error == SessionError.NotAllowed)
+        {
+            throw new CliException($"this user may not read {part.Topic.Name}, so the backup ends here, and is NOT finished for other topics either: "
+                + $"`actorbroker access allow USER reader --topic {part.Topic.Name}` gives the right, or leave it out with --topics", refused);
+        }
         catch (UnknownTopicOrPartitionException)
         {
             if ((await admin.ListTopicsAsync(ct: cancellationToken)).Any(topic => topic.Name == part.Topic.Name && topic.Id == part.Topic.Id)) throw;

@@ -189,7 +189,7 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, CliIo i
     private async Task TellPlanAsync(IReadOnlyList<RestoreTopic> topics, CancellationToken cancellationToken)
     {
         var catalog = folder.Catalog!;
-        if (catalog.Ended is null) Tell($"warning: a backup into this folder {catalog.WhyUnfinished()}: topics may end at different times, and groups may be where they were before; `actorbroker backup` would complete it");
+        if (catalog.Ended is null) Tell($"warning: a backup into this folder {catalog.WhyUnfinished()}: of those it may have old records, a part, or none, whatever time is told below, and groups may be where they were before; `actorbroker backup` would complete it");
         var partitions = topics.SelectMany(topic => topic.Entry.Partitions).ToArray();
         DateTimeOffset[] copied = [.. topics.Select(topic => topic.Entry.AsOf ?? catalog.Begun).DefaultIfEmpty(catalog.Begun)];
         var times = new[] { copied.Min(), copied.Max() }.Select(time => $"{time:yyyy-MM-dd HH:mm}").Distinct();

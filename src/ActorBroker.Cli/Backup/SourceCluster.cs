@@ -47,7 +47,7 @@ internal sealed record SourceCluster(
     {
         var id = (await admin.DescribeClusterAsync(ct: cancellationToken)).ClusterId;
         var all = await admin.ListTopicsAsync(ct: cancellationToken);
-        var chosen = topics.Among(all, topic => topic.Name, "topic of the cluster", former).ExceptBy(offline, topic => topic.Name).ToArray();
+        var chosen = topics.Among(all, topic => topic.Name, "topic of the cluster that this user may describe", former).ExceptBy(offline, topic => topic.Name).ToArray();
         var positions = new Dictionary<string, IReadOnlyDictionary<TopicPartition, CommittedOffset>>(StringComparer.Ordinal);
         foreach (var group in groups.Among(groups.IsNone ? [] : await admin.ListGroupsAsync(ct: cancellationToken), group => group.GroupId, "group of the cluster"))
         {

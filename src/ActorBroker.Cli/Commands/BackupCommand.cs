@@ -35,8 +35,16 @@ internal sealed class BackupCommand
         var there = $"{Words.Count(folder.Catalog!.Topics.Count, "topic")}, {read.Summary}";
         if (folder.Catalog.Ended is null) throw new CliException($"the backup in '{folder.Path}' is not finished: a run {folder.Catalog.WhyUnfinished()}, and the next one of these topics completes it. What is there is undamaged: {there}");
         context.Report(
-            $"the backup in '{folder.Path}' is whole: {there}",
-            new() { ["folder"] = folder.Path, ["cluster"] = folder.Catalog.Cluster, ["topics"] = folder.Catalog.Topics.Count, ["records"] = read.Records, ["bytes"] = read.Bytes });
+            $"the backup in '{folder.Path}' is whole: {there}; its last run began {folder.Catalog.Begun:yyyy-MM-dd HH:mm} UTC",
+            new()
+            {
+                ["folder"] = folder.Path,
+                ["cluster"] = folder.Catalog.Cluster,
+                ["begun"] = folder.Catalog.Begun,
+                ["topics"] = folder.Catalog.Topics.Count,
+                ["records"] = read.Records,
+                ["bytes"] = read.Bytes,
+            });
     }
 
     private async Task BackUpAsync(CommandContext context)

@@ -50,6 +50,18 @@ public sealed class BackupOfClosedTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task Who_may_not_read_a_topic_is_told_that_the_backup_is_not_finished()
+    {
+        (await AsAdminAsync(_source, "access allow night describe --topic orders")).Ok();
+        (await AsAdminAsync(_source, "access allow night describe-configs --topic orders")).Ok();
+
+        var refused = await AsNightAsync("backup FOLDER");
+
+        Assert.Equal(1, refused.ExitCode);
+        Assert.Contains("may not read orders, so the backup ends here", refused.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Who_sees_no_topic_or_cannot_count_what_waits_is_warned()
     {
         Assert.Contains("warning: no topic is backed up", (await AsNightAsync("backup FOLDER")).Ok().Error, StringComparison.Ordinal);

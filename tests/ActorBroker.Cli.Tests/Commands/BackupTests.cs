@@ -32,7 +32,7 @@ public sealed class BackupTests : IAsyncLifetime
         var backup = (await _bed.BackUpAsync("--json")).Ok();
         Assert.Equal((2, 1, 6), (Number(backup, "topics"), Number(backup, "groups"), Number(backup, "records")));
         Assert.Contains("2 topics with 5 partitions", backup.Error, StringComparison.Ordinal);
-        Assert.Contains("is whole: 2 topics, 6 records", (await CliRun.OfAsync("backup", _bed.Folder, "--check")).Ok().Output, StringComparison.Ordinal);
+        Assert.Matches(@"is whole: 2 topics, 6 records.*; its last run began \d{4}-", (await CliRun.OfAsync("backup", _bed.Folder, "--check")).Ok().Output);
 
         var restore = (await _bed.RestoreAsync("--config", "retention.ms=-1")).Ok();
 
