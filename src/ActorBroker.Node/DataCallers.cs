@@ -47,7 +47,7 @@ internal static class DataCallers
     /// <exception cref="HttpRefusal">The caller lacks it.</exception>
     public static void Demand(this HttpCaller caller, string action, Need need)
     {
-        if (caller.RefusalOf(need, action, need.ToString()) is { } refusal) throw new HttpRefusal(StatusCodes.Status403Forbidden, refusal);
+        if (!caller.Has(need)) throw new HttpRefusal(StatusCodes.Status403Forbidden, caller.Refuse(need, action, need.ToString()));
     }
 
     /// <summary>Counts records against the quota of the caller's user, which it shares with its Kafka clients at this node.</summary>

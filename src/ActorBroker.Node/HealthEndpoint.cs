@@ -169,9 +169,12 @@ internal sealed class HealthEndpoint : IAsyncDisposable
     {
         if (Node is not { } node) return RefuseAsync(context, StatusCodes.Status401Unauthorized);
         if (DataCallers.Observer(node, context) is not { } caller) return HttpRefusal.WrongLogin().SendAsync(context);
+        if (caller.SeesCluster) return TellMetricsAsync(context);
         var need = Need.OnCluster(AccessOperation.Describe);
-        return caller.RefusalOf(need, "Metrics", need.ToString()) is not { } refusal ? TellMetricsAsync(context)
-            : new HttpRefusal(caller.User == ClientRights.Anonymous ? StatusCodes.Status401Unauthorized : StatusCodes.Status403Forbidden, refusal).SendAsync(context);
+        var refusal = caller.User == ClientRights.Anonymous
+            ? DataCallers.TurnAway(node, context, StatusCodes.Status401Unauthorized, "Metrics are for who may describe the cluster. Send user and password.")
+            : new HttpRefusal(StatusCodes.Status403Forbidden, caller.Refuse(need, "Metrics", need.ToString()));
+        return refusal.SendAsync(context);
     }
 
     /// <summary>As rules name it.</summary>

@@ -49,12 +49,11 @@ internal sealed class HttpCaller(BrokerNode node, string clientId, ClientRights 
 
     public bool Has(Need need) => need.IsMet(rights);
 
-    /// <summary>Takes it down if they lack a right.</summary>
+    /// <summary>Takes down that they lack a right.</summary>
     /// <param name="what">What the request is about.</param>
-    /// <returns>What to tell them; null: they have it.</returns>
-    public string? RefusalOf(Need need, string action, string what)
+    /// <returns>What to tell them.</returns>
+    public string Refuse(Need need, string action, string what)
     {
-        if (Has(need)) return null;
         var why = $"{User} is not allowed to: {need}";
         Audit(action, what, why);
         return $"{why}. An administrator allows it: actorbroker access allow.";

@@ -91,7 +91,7 @@ internal sealed class Call(HttpContext context, IReadOnlyDictionary<string, stri
     /// <summary>For what the route's own rights cannot know before: a topic that a record names.</summary>
     public void Demand(Need need)
     {
-        if (caller.RefusalOf(need, action, What) is { } refusal) throw new Refusal(StatusCodes.Status403Forbidden, refusal);
+        if (!caller.Has(need)) throw new Refusal(StatusCodes.Status403Forbidden, caller.Refuse(need, action, What));
     }
 
     /// <param name="refusal">Null: it is done.</param>

@@ -51,7 +51,7 @@ public sealed class AuditTests(ClosedNode node)
     [Theory]
     [InlineData("POST /topics/unknown", null, 401, "POST /topics/unknown")]
     [InlineData("DELETE /api/v1/topics/unknown", null, 401, "DELETE /api/v1/topics/unknown")]
-    [InlineData("GET /metrics", null, 401, "\"action\":\"Metrics\"")]
+    [InlineData("GET /metrics", null, 401, "GET /metrics")]
     [InlineData("GET /subjects/forged", "https://elsewhere.example", 403, "GET /subjects/forged")]
     public async Task Strangers_who_try_no_login_are_taken_down(string line, string? origin, int status, string entry)
     {
@@ -60,12 +60,14 @@ public sealed class AuditTests(ClosedNode node)
         await node.AuditedAsync("ANONYMOUS", entry);
     }
 
-    [Fact]
-    public async Task A_request_without_a_login_at_the_Kafka_port_is_taken_down()
+    [Theory]
+    [InlineData(null, "it has not logged in")]
+    [InlineData("shop", "there is no mechanism PLAIN")]
+    public async Task Who_comes_to_the_Kafka_port_without_a_login_that_it_offers_is_taken_down(string? user, string entry)
     {
-        await Assert.ThrowsAnyAsync<BrokerException>(() => node.ClientOf(user: null).Admin.ListTopicsAsync(timeout: TimeSpan.FromSeconds(5)));
+        await Assert.ThrowsAnyAsync<BrokerException>(() => node.ClientOf(user, "PLAIN").Admin.ListTopicsAsync(timeout: TimeSpan.FromSeconds(5)));
 
-        await node.AuditedAsync("ANONYMOUS", "it has not logged in");
+        await node.AuditedAsync("ANONYMOUS", entry);
     }
 
     [Fact]

@@ -50,10 +50,10 @@ public sealed class ClosedNode : IAsyncLifetime
     }
 
     /// <param name="user">Null: it does not log in.</param>
-    public BrokerClient ClientOf(string? user)
+    public BrokerClient ClientOf(string? user, string mechanism = "SCRAM-SHA-256")
     {
         var security = new ClientSecurity { UsesTls = true, Authorities = _files.AuthorityFile };
-        if (user is not null) security = security with { Mechanism = "SCRAM-SHA-256", User = user, Password = Password };
+        if (user is not null) security = security with { Mechanism = mechanism, User = user, Password = Password };
         var config = $$"""akka.loglevel = ERROR, actorbroker.client { contact-points = ["{{Bootstrap}}"], first-contact-timeout = 60s }""";
         _systems.Add(ActorSystem.Create(user ?? "stranger", ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(config), new ClientSetup { Security = security })));
         return BrokerClient.Get(_systems[^1]);

@@ -1,5 +1,6 @@
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
+using ActorBroker.Security.Audit;
 
 namespace ActorBroker.Sessions.Handlers;
 
@@ -15,9 +16,11 @@ internal sealed class SaslHandshakeHandler() : RequestHandler<SaslHandshakeReque
         var error = login.Begin(body.Mechanism, areTokensRaw: request.Header.Version == 0);
         if (error != ErrorCode.None)
         {
-            request.TellRefusal(login.Mechanisms.Count == 0 ? NotHere
+            var why = login.Mechanisms.Count == 0 ? NotHere
                 : error == ErrorCode.IllegalSaslState ? "it has begun to log in before"
-                : $"there is no mechanism {body.Mechanism} here; {string.Join(", ", login.Mechanisms)} can be used");
+                : $"there is no mechanism {body.Mechanism} here; {string.Join(", ", login.Mechanisms)} can be used";
+            request.TellRefusal(why);
+            request.Audit(AuditTrail.Login, body.Mechanism, why);
         }
 
         request.Reply(new SaslHandshakeResponse { ErrorCode = (short)error, Mechanisms = [.. login.Mechanisms] });
