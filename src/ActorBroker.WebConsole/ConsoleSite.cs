@@ -61,16 +61,20 @@ internal sealed class ConsoleSite(ConsoleHost host) : IAsyncDisposable
         await (route.IsChange ? ChangeAsync(route, call) : route.AnswerAsync(call));
     }
 
+    /// <summary>The caller's name is taken down first: the node's own client does the work, and the node may end during it.</summary>
     private async Task ChangeAsync(Route route, Call call)
     {
         try
         {
+            call.Audit();
             await route.AnswerAsync(call);
-            call.Audit(refusal: null);
+            call.Audit("done");
         }
         catch (Exception cause) when (cause is not Refusal { Status: StatusCodes.Status403Forbidden })
         {
-            call.Audit(cause.Message);
+            call.Audit(cause is Refusal or BrokerException { IsRetriable: false } and not (BrokerTimeoutException or ClientClosedException)
+                ? $"failed: {cause.Message}"
+                : "it is not known whether it was done");
             throw;
         }
         finally
@@ -89,6 +93,7 @@ internal sealed class ConsoleSite(ConsoleHost host) : IAsyncDisposable
         }
 
         context.Response.StatusCode = refusal.Status;
+        if (refusal.Status is StatusCodes.Status429TooManyRequests or StatusCodes.Status503ServiceUnavailable) context.Response.Headers.RetryAfter = "1";
         if (refusal.Status == StatusCodes.Status401Unauthorized)
         {
             // At "Basic" a browser would open a dialog of its own over the page for logins.

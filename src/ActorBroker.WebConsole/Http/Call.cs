@@ -94,8 +94,9 @@ internal sealed class Call(HttpContext context, IReadOnlyDictionary<string, stri
         if (!caller.Has(need)) throw new Refusal(StatusCodes.Status403Forbidden, caller.Refuse(need, action, What));
     }
 
-    /// <param name="refusal">Null: it is done.</param>
-    public void Audit(string? refusal) => caller.Audit(action, What, refusal);
+    /// <summary>Takes down a change that the caller may make, with what is known of it now.</summary>
+    /// <param name="outcome">Null: it is yet to be tried.</param>
+    public void Audit(string? outcome = null) => caller.Audit(action, outcome is null ? What : $"{What}: {outcome}", refusal: null);
 
     public async Task<T> BodyAsync<T>()
     {

@@ -89,11 +89,13 @@ public sealed class RightsTests(Stage stage)
             }
         }
 
-        var audit = await Eventually.GetAsync(() => AuditOfAsync(cluster, "walker"), entries => entries.Any(entry => entry is ("DeleteTopics", true, _)));
+        var audit = await Eventually.GetAsync(() => AuditOfAsync(cluster, "walker"), entries => entries.Any(entry => entry is ("DeleteTopics", true, "topic w: done")));
         string[] reading = ["SearchRecords", "PlanOffsets"];
-        Assert.Equal(Walk.Select(step => step.Route).Where(name => routes[name].Method != "GET").Except(reading), audit.Where(entry => entry.IsAllowed).Select(entry => entry.Action));
+        Assert.Equal(
+            Walk.Select(step => step.Route).Where(name => routes[name].Method != "GET").Except(reading),
+            audit.Where(entry => entry.IsAllowed && entry.What.EndsWith(": done", StringComparison.Ordinal)).Select(entry => entry.Action));
         Assert.Equal(Walk.Select(step => step.Route), audit.Where(entry => !entry.IsAllowed).Select(entry => entry.Action).Distinct());
-        Assert.Contains(("AlterConfigs", true, "topic w, retention.ms=86400000"), audit);
+        Assert.Equal(["topic w", "topic w, retention.ms=86400000: done"], audit.Where(entry => entry is ("AlterConfigs", true, _)).Select(entry => entry.What));
         Assert.DoesNotContain(audit, entry => entry.What.Contains("secret", StringComparison.Ordinal));
     }
 
