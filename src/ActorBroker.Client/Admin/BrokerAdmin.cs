@@ -27,6 +27,8 @@ public sealed class BrokerAdmin(AdminOptions options) : IDisposable
 
     internal BrokerQuestions Brokers { get; } = new(options);
 
+    internal FreshTopics FreshTopics { get; } = new(options.Clock);
+
     /// <summary>Closes the connections. What is under way fails with <see cref="ClientClosedException"/>.</summary>
     public void Dispose() => Brokers.Dispose();
 
@@ -97,6 +99,7 @@ public sealed class BrokerAdmin(AdminOptions options) : IDisposable
             var metadata = await Brokers.MetadataAsync(open.Select(partition => partition.Topic).Distinct(StringComparer.Ordinal), end).ConfigureAwait(false);
             var known = metadata.Topics.ByPartition(topic => topic.Name ?? "", topic => topic.Partitions, partition => partition.PartitionIndex);
             var leaders = open.ToLookup(partition => known.TryGetValue(partition, out var there) ? there.LeaderId
+                : FreshTopics.Contains(partition.Topic) && !known.ContainsKey(partition with { Partition = 0 }) ? NodeId.None.Value
                 : throw new UnknownTopicOrPartitionException($"{failure}: there is no partition {partition}."));
             var answers = await Task.WhenAll(leaders.Where(leader => leader.Key >= 0).Select(async leader =>
                 await ask(await Brokers.ToNodeAsync(new NodeId(leader.Key), end).ConfigureAwait(false), [.. leader], end).ConfigureAwait(false))).ConfigureAwait(false);

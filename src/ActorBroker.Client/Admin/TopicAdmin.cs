@@ -16,7 +16,12 @@ public static class TopicAdmin
         var (clock, began) = (admin.Options.Clock, admin.Options.Clock.GetTimestamp());
         while (true)
         {
-            if (await admin.FindTopicAsync(topic.Name, ct).ConfigureAwait(false) is { } found) return found;
+            if (await admin.FindTopicAsync(topic.Name, ct).ConfigureAwait(false) is { } found)
+            {
+                admin.FreshTopics.Add(topic.Name);
+                return found;
+            }
+
             try
             {
                 await admin.CreateTopicAsync(topic, ct: ct).ConfigureAwait(false);

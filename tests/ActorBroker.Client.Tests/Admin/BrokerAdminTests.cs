@@ -142,6 +142,18 @@ public sealed class BrokerAdminTests : IDisposable
     }
 
     [Fact]
+    public async Task A_topic_that_was_just_made_sure_of_is_waited_for_where_nodes_have_not_heard_of_it()
+    {
+        await _admin.EnsureTopicAsync(new NewTopic("orders"));
+        var asked = 0;
+        _brokers.Answer = (_, request) => request is ListOffsetsRequest offsets ? Offsets(offsets, ErrorCode.None)
+            : Metadata(++asked <= 4 ? new MetadataRequest { Topics = [new() { Name = "gone" }] } : request);
+
+        Assert.Equal(new Offset(42), (await _admin.OffsetsAsync([Orders], OffsetSpec.Latest))[Orders].Offset);
+        await Assert.ThrowsAsync<UnknownTopicOrPartitionException>(() => _admin.OffsetsAsync([new TopicPartition("gone", 0)], OffsetSpec.Latest));
+    }
+
+    [Fact]
     public async Task A_broker_that_says_nothing_is_followed_by_the_next_one()
     {
         using var admin = new BrokerAdmin(Options() with { ContactPoints = ["n:8", "n:9", "n:1"], ConnectTimeout = TimeSpan.FromSeconds(2) });
