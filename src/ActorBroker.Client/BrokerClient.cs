@@ -3,7 +3,6 @@ using ActorBroker.Client.Cluster;
 using ActorBroker.Client.Consuming;
 using ActorBroker.Client.Processing;
 using ActorBroker.Client.Producing;
-using ActorBroker.Client.Wire;
 using Akka.Actor;
 using Akka.Configuration;
 
@@ -32,7 +31,7 @@ public sealed class BrokerClient : IExtension
             FirstContactTimeout = Settings.FirstContactTimeout,
             FirstContact = Cluster.FirstContact,
             Backoff = Settings.MetadataBackoff,
-            Network = ClientSetup.Of(system).Network,
+            Network = Cluster.Network,
             Clock = Cluster.Clock,
         });
         system.RegisterOnTermination(Admin.Dispose);

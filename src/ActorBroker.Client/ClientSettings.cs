@@ -7,7 +7,7 @@ using Akka.Actor;
 namespace ActorBroker.Client;
 
 /// <summary>actorbroker.client.* – documented in reference.conf, where the defaults are. Read once, when the client is made.</summary>
-/// <param name="ContactPoints"><c>host:port</c>; at least one.</param>
+/// <param name="ContactPoints"><c>host:port</c>, or a node's Akka address; at least one.</param>
 /// <param name="MetadataBackoff">Pauses between renewals of the view, and between attempts of a request.</param>
 public sealed record ClientSettings(
     ImmutableArray<string> ContactPoints,
@@ -39,12 +39,18 @@ public sealed record ClientSettings(
         var at = new SettingsReader(system.Settings.Config, Path);
         var backoffMin = at.Duration("metadata-backoff-min", TimeSpan.FromMilliseconds(1), TimeSpan.FromMinutes(1));
         var clientId = at.Text("client-id");
+        var contactPoints = ReadContactPoints(system, at);
+        var requestTimeout = at.Duration("request-timeout", TimeSpan.FromMilliseconds(1), DurationMax);
+        var firstContact = at.Duration("first-contact-timeout", TimeSpan.Zero, DurationMax);
+
+        // Akka.Remote pauses for 5 s after a failed attempt, and programs with such contact points rely on the request timeout.
+        var isAkkaSlower = requestTimeout > firstContact && contactPoints.Any(point => new BrokerAddress(point, 0).IsAkkaAddress);
         return new ClientSettings(
-            ReadContactPoints(at),
+            contactPoints,
             clientId.Length == 0 ? system.Name : clientId,
-            at.Duration("request-timeout", TimeSpan.FromMilliseconds(1), DurationMax),
+            requestTimeout,
             at.Duration("connect-timeout", TimeSpan.FromMilliseconds(1), DurationMax),
-            at.Duration("first-contact-timeout", TimeSpan.Zero, DurationMax),
+            isAkkaSlower ? requestTimeout : firstContact,
             at.Duration("metadata-max-age", TimeSpan.FromMilliseconds(10), DurationMax),
             new BackoffSettings(backoffMin, at.Duration("metadata-backoff-max", backoffMin, TimeSpan.FromHours(1))))
         {
@@ -73,7 +79,7 @@ public sealed record ClientSettings(
         }
     }
 
-    private static ImmutableArray<string> ReadContactPoints(SettingsReader at)
+    private static ImmutableArray<string> ReadContactPoints(ActorSystem system, SettingsReader at)
     {
         const string Key = $"{Path}.contact-points";
         var points = at.List("contact-points");
@@ -82,7 +88,26 @@ public sealed record ClientSettings(
             throw new SettingsException(Key, $"{Key} is empty: the client knows no broker to begin with. Set it, for example to [\"localhost:9092\"].");
         }
 
-        return [.. points.Select(point => BrokerAddress.Parse(point)?.ToString()
-            ?? throw new SettingsException(Key, $"{Key}: \"{point}\" is no address of a broker. Write \"host:port\", as for any Kafka client.")).Distinct(StringComparer.Ordinal)];
+        return [.. points.Select(point => BrokerAddress.Parse(point)?.ToString() ?? AkkaAddress(point)).Distinct(StringComparer.Ordinal)];
+
+        string AkkaAddress(string point)
+        {
+            // Unlike Address.Parse, this keeps the case of a local system's name.
+            var address = point.StartsWith("akka", StringComparison.Ordinal) && Address.TryParse(point, out var parsed) ? parsed : null;
+            var problem = address is null ? "is no address of a broker" : ProblemOf(address, system);
+            return problem is null
+                ? address!.ToString()
+                : throw new SettingsException(Key, $"{Key}: \"{point}\" {problem}. Write \"host:port\", as for any Kafka client.");
+        }
     }
+
+    /// <returns>Null: <paramref name="system"/> can send to a node there.</returns>
+    private static string? ProblemOf(Address node, ActorSystem system) => node switch
+    {
+        { Protocol: "akka", HasLocalScope: true } => node.System == system.Name ? null : $"names another actor system than {system.Name}",
+        { Protocol: not ("akka.tcp" or "akka.ssl.tcp") } or { Port: not > 0 } => "is not akka.tcp://ActorBroker@host:port",
+        _ when system is ExtendedActorSystem { Provider: LocalActorRefProvider } =>
+            "is an Akka address, which needs akka.actor.provider = remote",
+        _ => null,
+    };
 }

@@ -49,7 +49,10 @@ public sealed class ClientSettingsTests
 
     [Theory]
     [InlineData("", "contact-points is empty")]
-    [InlineData("contact-points = [\"akka.tcp://b@host:2551\"]", "\"akka.tcp://b@host:2551\" is no address of a broker")]
+    [InlineData("contact-points = [\"akka.tcp://b@host:2551\"]", "is an Akka address, which needs akka.actor.provider = remote")]
+    [InlineData("contact-points = [\"akka.udp://b@host:2551\"]", "is not akka.tcp://ActorBroker@host:port")]
+    [InlineData("contact-points = [\"akka://other\"]", "names another actor system")]
+    [InlineData("contact-points = [\"http://b:9092\"]", "\"http://b:9092\" is no address of a broker")]
     [InlineData("contact-points = \"a:9092\"", "contact-points = a:9092 is not a list")]
     [InlineData("contact-points = [\"a:9092\"], client-id = [shop]", "is not a text")]
     [InlineData("contact-points = [\"a:9092\"], security { protocol = ssl, authorities = nowhere.crt }", "nowhere.crt")]

@@ -28,7 +28,8 @@ internal sealed class BrokerQuestions : IDisposable
     {
         Options = options;
         _firstContact = options.FirstContact ?? new FirstContact(options.FirstContactTimeout);
-        _contacts = [.. options.ContactPoints.Select(point => BrokerAddress.Parse(point)
+        Func<string, BrokerAddress?> parse = options.Network is AkkaContactNetwork ? BrokerAddress.ParseContactPoint : BrokerAddress.Parse;
+        _contacts = [.. options.ContactPoints.Select(point => parse(point)
             ?? throw new ArgumentException($"\"{point}\" is no address of a broker: write \"host:port\".", nameof(options)))];
         if (_contacts.IsEmpty)
         {

@@ -19,8 +19,8 @@ internal sealed class ClusterAccess
 
     private ClusterAccess(ActorSystem system, ClientSettings settings)
     {
-        var setup = ClientSetup.Of(system);
-        (Settings, Clock) = (settings, setup.Clock);
+        var setup = ClientSetup.Of(system).WithAkkaContactPoints(system);
+        (Settings, Clock, Network) = (settings, setup.Clock, setup.Network);
         Contacts = new ContactList(settings.ContactPoints);
         FirstContact = new FirstContact(settings.FirstContactTimeout);
         if (setup.WayTo is { } wayTo)
@@ -37,6 +37,8 @@ internal sealed class ClusterAccess
     public ClientSettings Settings { get; }
 
     public TimeProvider Clock { get; }
+
+    public IBrokerNetwork Network { get; }
 
     public ContactList Contacts { get; }
 

@@ -26,8 +26,16 @@ public sealed record BrokerAddress(string Host, int Port)
             : null;
     }
 
+    /// <summary><see cref="Host"/> is a node's whole Akka address, which <see cref="AkkaContactNetwork"/> resolves.</summary>
+    internal bool IsAkkaAddress => Host.Contains("://", StringComparison.Ordinal);
+
+    /// <summary>Reads <c>host:port</c>, or an Akka address that <see cref="ClientSettings"/> has validated.</summary>
+    /// <returns>Null: it is neither.</returns>
+    internal static BrokerAddress? ParseContactPoint(string text) =>
+        new BrokerAddress(text, 0) is { IsAkkaAddress: true } akka ? akka : Parse(text);
+
     /// <summary>As <see cref="Parse"/> reads it.</summary>
-    public override string ToString() => Host.Contains(':', StringComparison.Ordinal)
+    public override string ToString() => IsAkkaAddress ? Host : Host.Contains(':', StringComparison.Ordinal)
         ? string.Create(CultureInfo.InvariantCulture, $"[{Host}]:{Port}")
         : string.Create(CultureInfo.InvariantCulture, $"{Host}:{Port}");
 }

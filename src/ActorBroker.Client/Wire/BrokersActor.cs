@@ -134,7 +134,9 @@ internal sealed class BrokersActor : ReceiveActor
     public static async Task<KafkaConnection> ConnectAsync(ClientSetup setup, string address, ClientSettings settings)
     {
         using var patience = new CancellationTokenSource(settings.ConnectTimeout, setup.Clock);
-        return await KafkaConnection.OpenAsync(setup.Network, BrokerAddress.Parse(address)!, settings.ClientId, settings.Security, patience.Token).ConfigureAwait(false);
+        var broker = BrokerAddress.ParseContactPoint(address)!;
+        return await KafkaConnection.OpenAsync(setup.Network, broker, settings.ClientId, settings.Security, patience.Token)
+            .ConfigureAwait(false);
     }
 
     private sealed class Way

@@ -59,6 +59,11 @@ internal sealed class KafkaConnection : IDisposable
         IBrokerSocket? socket = null;
         try
         {
+            if (network is AkkaContactNetwork contacts)
+            {
+                address = await contacts.ResolveAsync(address, cancellationToken).ConfigureAwait(false);
+            }
+
             socket = await network.ConnectAsync(address, cancellationToken).ConfigureAwait(false);
             connection = new KafkaConnection(
                 security.UsesTls ? await TlsSocket.OpenAsync(socket, address.Host, security, cancellationToken).ConfigureAwait(false) : socket, address, clientId);

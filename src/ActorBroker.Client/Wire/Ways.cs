@@ -17,6 +17,10 @@ public sealed class ClientSetup(IBrokerNetwork? network = null, TimeProvider? cl
 
     internal static ClientSetup Of(ActorSystem system) => system.Settings.Setup.Get<ClientSetup>().GetOrElse(new ClientSetup());
 
+    /// <summary>The same setup, on whose network contact points may be Akka addresses.</summary>
+    internal ClientSetup WithAkkaContactPoints(ActorSystem system) =>
+        new(new AkkaContactNetwork(system, Network), Clock) { Security = Security, WayTo = WayTo, NewId = NewId };
+
     /// <summary>Who answers the client's messages at an address, instead of a broker.</summary>
     internal Func<ActorSystem, string, ICanTell>? WayTo { get; init; }
 
