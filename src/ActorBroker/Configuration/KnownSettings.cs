@@ -52,9 +52,13 @@ internal sealed class KnownSettings(Config reference)
         foreach (var (name, value) in given.GetObject()?.Items ?? throw Wrong(document, path, "is a section: its settings go in braces"))
         {
             string[] inner = [.. path, name];
-            Check(document, inner, value, section.GetKey(name) ?? section.GetKey(SettingsReader.AnyName) ?? throw Wrong(document, inner, $"is unknown. Did you mean {Nearest(string.Join('.', inner), Paths("broker", reference.GetValue("broker")))}?"));
+            var shape = section.GetKey(name) ?? section.GetKey(SettingsReader.AnyName) ?? RemovedSettings.ShapeOf(inner);
+            Check(document, inner, value, shape ?? throw Unknown(document, inner));
         }
     }
+
+    private NodeStartException Unknown(HoconDocument document, string[] path) => Wrong(
+        document, path, $"is unknown. Did you mean {Nearest(string.Join('.', path), Paths("broker", reference.GetValue("broker")))}?");
 
     private static NodeStartException Wrong(HoconDocument document, string[] path, string what) => new($"{document.PlaceOf(path)}: {string.Join('.', path)} {what}");
 
