@@ -13,11 +13,13 @@ using ActorBroker.Messages.Door;
 using ActorBroker.Observability;
 using ActorBroker.Partitions;
 using ActorBroker.Replication;
+using ActorBroker.Sessions.Door;
 using ActorBroker.Sessions.Transport;
 using ActorBroker.Storage;
 using ActorBroker.Testing;
 using Akka.Actor;
 using Akka.Configuration;
+using Akka.Event;
 
 namespace ActorBroker;
 
@@ -129,11 +131,13 @@ public sealed class BrokerNode : IAsyncDisposable
 
         var isTemporary = options.IsEmbedded && settings.DataDir.Length == 0;
         options = options with { Files = options.Files ?? new DiskFiles(isDurable: !isTemporary, settings.OpenFilesMax) };
-        var folder = isTemporary ? Path.Combine(Path.GetTempPath(), $"actorbroker-{Guid.NewGuid():N}") : settings.DataDir;
+        var temporary = isTemporary ? Path.Combine(Path.GetTempPath(), $"actorbroker-{Guid.NewGuid():N}") : null;
+        var (folder, warnings) = await StartChecks.RunAsync(config, settings, temporary, options.Files, cancellationToken)
+            .ConfigureAwait(false);
         while (true)
         {
             var data = Storage.DataFolder.Claim(folder, settings.NodeId, isTemporary);
-            if (await TryStartAsync(options, config, settings, data, cancellationToken).ConfigureAwait(false) is { } node)
+            if (await TryStartAsync(options, config, settings, data, warnings, cancellationToken).ConfigureAwait(false) is { } node)
             {
                 return node;
             }
@@ -142,7 +146,8 @@ public sealed class BrokerNode : IAsyncDisposable
 
     /// <returns>Null: the others went on without this node before it was ready; it has to start again.</returns>
     private static async Task<BrokerNode?> TryStartAsync(
-        BrokerNodeOptions options, Config config, BrokerSettings settings, DataFolder data, CancellationToken cancellationToken)
+        BrokerNodeOptions options, Config config, BrokerSettings settings, DataFolder data, IReadOnlyList<string> warnings,
+        CancellationToken cancellationToken)
     {
         List<SocketListener> listeners = [];
         ActorSystem? system = null;
@@ -155,6 +160,11 @@ public sealed class BrokerNode : IAsyncDisposable
             }
 
             system = security.CreateSystem(NodeConfig.WithPeers(config, settings.NodeId, PeersFile.Read(options.Files!, data.Path)));
+            foreach (var warning in warnings)
+            {
+                system.Log.Warning("{0}", warning);
+            }
+
             var node = Start(system, settings, data, listeners, security, options);
             var starting = node._broker.Ask<BrokerReady>(new AwaitReady(), StartTimeout, cancellationToken);
             if (await Task.WhenAny(starting, node.Ended).ConfigureAwait(false) == node.Ended)
@@ -310,16 +320,19 @@ public sealed class BrokerNode : IAsyncDisposable
         var cluster = Akka.Cluster.Cluster.Get(system);
         var hadOthers = PeersFile.Read(options.Files!, data.Path).Any(peer => peer.Node != settings.NodeId);
         system.ActorOf(Props.Create<ClusterWatchActor>(hadOthers, (Action<MajorityReach>)(reach => broker.Tell(reach))), "cluster");
+        system.ActorOf(Props.Create<IncompatiblePeerActor>(clock), "peers");
         if (cluster.Settings.SeedNodes.IsEmpty)
         {
             cluster.Join(cluster.SelfAddress);
         }
 
         var identity = new PeerIdentity(
+#pragma warning disable RS0030 // the peer key must not be predictable, and this is the node's one seeded source
             settings.NodeId.Value, new PeerKey(RandomNumberGenerator.GetBytes(PeerKey.Bytes)), PlacesOf(listeners, cluster.SelfAddress.Host), new SocketPeerNetwork(security.Certificates));
         var (image, directory) = (new PublishedImage(), new PartitionDirectory());
         var surroundings = new NodeSurroundings(
             Props.Create(() => new ClusterMembersActor()).WithDispatcher("broker.control-dispatcher"), identity, new Random(options.Seed ?? data.Id.GetHashCode()), Guid.NewGuid)
+#pragma warning restore RS0030
         {
             Security = security.ForClients(image, clock),
         };
@@ -336,6 +349,7 @@ public sealed class BrokerNode : IAsyncDisposable
         listeners.ForEach(listener => listener.Listen());
         IReadOnlyList<IClientListener> served = listeners;
         broker = system.ActorOf(Props.Create(() => new BrokerActor(settings, storage, served, address, views, surroundings)), "broker");
+        system.ActorOf(Props.Create<KafkaAddressActor>(HostAddress.Text(address.Host, address.Port)), KafkaAddressLookup.Name);
         security.TellOfNames(listeners.Where(listener => listener.IsTls).Select(listener => listener.AdvertisedHost));
         security.TellIfOpen(settings);
         return new BrokerNode(system, settings, data, broker, views, listeners, security);

@@ -86,12 +86,13 @@ public sealed class ClusterRescue : IDisposable
         }
 
         var files = options.Files ?? new DiskFiles(isDurable: true);
-        if (settings.DataDir.Length == 0 || !files.FolderExists(settings.DataDir))
+        var folder = settings.DataDir.Length == 0 ? null : DataLocation.Find(settings.DataDir, settings.NodeId, isAlone: false).Folder;
+        if (folder is null || !files.FolderExists(folder))
         {
             throw new NodeStartException($"there is no data folder {settings.DataDir}: name the one of the node that is left (--data, broker.data-dir)");
         }
 
-        var data = Storage.DataFolder.Claim(settings.DataDir, settings.NodeId, deleteAtEnd: false);
+        var data = Storage.DataFolder.Claim(folder, settings.NodeId, deleteAtEnd: false);
         HardStates? states = null;
         MetadataStore? store = null;
         try

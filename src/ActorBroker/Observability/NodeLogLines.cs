@@ -7,8 +7,12 @@ namespace ActorBroker.Observability;
 /// <summary>The log of a node, for who runs it: without what Akka tells its own developers, and without its warnings of nodes that are
 /// away, which <c>ClusterWatchActor</c> tells of once, of connections that end while it stops itself, and of a port in use, which ends the start with a line of its own.
 /// Akka's other warnings and errors stay; with <c>akka.loglevel = DEBUG</c> all does.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class NodeLogLines : LogLines
 {
+    /// <summary>Akka's error for bytes that it cannot read, which <c>IncompatiblePeerActor</c> reports with their origin.</summary>
+    internal const string UndecodableMessage = "Error while decoding incoming Akka PDU";
+
     /// <summary>Whoever reaches the Akka port can have Akka tell of an error with all that was sent: a few are enough.</summary>
     private readonly LogGate _strangers = new(TimeProvider.System, TimeSpan.FromMinutes(1), linesMax: 5);
     private volatile bool _isDebugging;
@@ -28,7 +32,8 @@ public sealed partial class NodeLogLines : LogLines
 
     internal static bool IsForOperators(LogEvent said) =>
         said.LogClass.Namespace is not { } name || !name.StartsWith("Akka", StringComparison.Ordinal)
-        || (said.LogLevel() > LogLevel.InfoLevel && !NodeIsAway().IsMatch(Text(said.Message)));
+        || (said.LogLevel() > LogLevel.InfoLevel && Text(said.Message) is var text && !NodeIsAway().IsMatch(text)
+            && !text.Contains(UndecodableMessage, StringComparison.Ordinal));
 
     [GeneratedRegex(
         """

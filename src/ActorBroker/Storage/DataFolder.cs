@@ -1,17 +1,14 @@
-using System.Globalization;
-using System.Text;
 using ActorBroker.Messages;
 
 namespace ActorBroker.Storage;
+
+#pragma warning disable RS0030 // the claim is between processes, before there is a node that could own files
 
 /// <summary>A node's claim on its data folder: one process at a time, always the same node.</summary>
 /// <remarks>Uses the real disk, also where the node's data is on a simulated one: the claim is between processes.</remarks>
 internal sealed class DataFolder : IDisposable
 {
     private const string LockName = "node.lock";
-    private const string IdentityName = "node.properties";
-    private const string IdKey = "folder.id=";
-    private const string FormatKey = "format=";
 
     /// <summary>Rises with each version that stores what the ones before it cannot read. That one reads all lower formats; a folder of before there were versions has no number.</summary>
     /// <remarks>2: logs may hold records that wait.</remarks>
@@ -96,65 +93,28 @@ internal sealed class DataFolder : IDisposable
     /// <summary>Reads whose folder it is, or writes that it is this node's.</summary>
     private static Guid Identify(string path, NodeId node, bool isLasting)
     {
-        var file = System.IO.Path.Combine(path, IdentityName);
-        var expected = string.Create(CultureInfo.InvariantCulture, $"node.id={node}");
-        if (File.Exists(file))
+        var found = NodeProperties.Read(path);
+        if (found is not null && found.Node != node)
         {
-            var lines = File.ReadAllLines(file);
-            var found = Array.Find(lines, line => line.StartsWith("node.id=", StringComparison.Ordinal))?.Trim();
-            if (found is null || !int.TryParse(found["node.id=".Length..], NumberStyles.None, CultureInfo.InvariantCulture, out _))
-            {
-                throw Unreadable(file);
-            }
-
-            if (found != expected)
-            {
-                throw new NodeStartException(
-                    $"data folder {path} belongs to another node ({IdentityName} says {found}); this one has {expected}: choose its folder or its id");
-            }
-
-            var format = FormatOf(file, lines);
-            if (format > Format)
-            {
-                throw new NodeStartException(
-                    $"data folder {path} was written by a newer version of the broker (format {format}; this one reads up to {Format}): start that version, or a later one");
-            }
-
-            if (Array.Find(lines, line => line.StartsWith(IdKey, StringComparison.Ordinal)) is { } line)
-            {
-                var known = Guid.TryParse(line.AsSpan(IdKey.Length), out var read) && read != Guid.Empty ? read : throw Unreadable(file);
-                if (format < Format)
-                {
-                    Write(file, expected, known, isLasting);
-                }
-
-                return known;
-            }
+            throw new NodeStartException(
+                $"data folder {path} belongs to another node ({NodeProperties.FileName} says node.id={found.Node}); "
+                + $"this one has node.id={node}: choose its folder or its id");
         }
 
-        var id = Guid.NewGuid();
-        Write(file, expected, id, isLasting);
+        if (found?.Format > Format)
+        {
+            throw new NodeStartException(
+                $"data folder {path} was written by a newer version of the broker (format {found.Format}; this one reads up to {Format}): "
+                + "start that version, or a later one");
+        }
+
+        var id = found?.FolderId ?? Guid.NewGuid();
+        var current = new NodeProperties(node, id, Format);
+        if (current != found)
+        {
+            current.Write(path, isLasting);
+        }
+
         return id;
     }
-
-    private static int FormatOf(string file, string[] lines) =>
-        Array.Find(lines, line => line.StartsWith(FormatKey, StringComparison.Ordinal)) is not { } line ? 0
-        : int.TryParse(line.AsSpan(FormatKey.Length), NumberStyles.None, CultureInfo.InvariantCulture, out var format) ? format
-        : throw Unreadable(file);
-
-    private static void Write(string file, string node, Guid id, bool isLasting)
-    {
-        var temporary = file + ".new";
-        using (var stream = new FileStream(temporary, FileMode.Create, FileAccess.Write))
-        {
-            stream.Write(Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{node}\n{IdKey}{id}\n{FormatKey}{Format}\n")));
-            stream.Flush(flushToDisk: isLasting);    // the name must not survive a crash without the content
-        }
-
-        File.Move(temporary, file, overwrite: true);
-    }
-
-    /// <summary>Never a new identity for a folder that has one: to the cluster it would be an empty folder.</summary>
-    private static NodeStartException Unreadable(string file) =>
-        new($"{file} is damaged: restore its lines, node.id=<number>, folder.id=<uuid> and format=<number>, or start with an empty data folder");
 }

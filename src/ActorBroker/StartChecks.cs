@@ -1,0 +1,48 @@
+using ActorBroker.Configuration;
+using ActorBroker.Log.Files;
+using ActorBroker.Membership;
+using ActorBroker.Sessions.Transport;
+using ActorBroker.Storage;
+using Akka.Actor;
+using Akka.Configuration;
+
+namespace ActorBroker;
+
+/// <summary>What a node finds out about data and settings of earlier releases, before it changes anything on disk.</summary>
+/// <param name="Folder">The data folder to use.</param>
+/// <param name="Warnings">For the log, once the node has one.</param>
+internal sealed record StartChecks(string Folder, IReadOnlyList<string> Warnings)
+{
+    /// <param name="temporaryFolder">Null: the configured folder counts.</param>
+    /// <exception cref="NodeStartException">Other nodes of the cluster run a version that this one cannot join.</exception>
+    public static async Task<StartChecks> RunAsync(
+        Config config, BrokerSettings settings, string? temporaryFolder, ILogFiles files, CancellationToken cancellationToken)
+    {
+        List<string> warnings = [.. RemovedSettings.Warnings(config)];
+        if (temporaryFolder is not null)
+        {
+            return new StartChecks(temporaryFolder, warnings);
+        }
+
+        var seeds = config.GetStringList("akka.cluster.seed-nodes");
+        var (folder, warning) = DataLocation.Find(settings.DataDir, settings.NodeId, isAlone: seeds.Count == 0);
+        if (NodeProperties.TryRead(folder) is { Format: 0 })
+        {
+            await RefuseLegacyPeersAsync(seeds.Concat(PeersFile.Read(files, folder).Select(peer => peer.Address)), cancellationToken)
+                .ConfigureAwait(false);
+        }
+
+        return new StartChecks(folder, warning is null ? warnings : [.. warnings, warning]);
+    }
+
+    /// <summary>The first release cannot read a migrated folder. Refused here, the node can still be started with that release.</summary>
+    private static async Task RefuseLegacyPeersAsync(IEnumerable<string> peers, CancellationToken cancellationToken)
+    {
+        var addresses = peers.Select(peer => Address.TryParse(peer, out var address) && address.HasGlobalScope ? address : null);
+        if (await LegacyNodeProbe.FindAsync(addresses.OfType<Address>().Distinct(), cancellationToken).ConfigureAwait(false)
+            is { Length: > 0 } legacy)
+        {
+            throw new NodeStartException($"{IncompatiblePeerActor.UpgradeAdvice(legacy)}. This node's data is unchanged");
+        }
+    }
+}

@@ -1,0 +1,73 @@
+using System.Globalization;
+using System.Text;
+using ActorBroker.Messages;
+
+namespace ActorBroker.Storage;
+
+#pragma warning disable RS0030 // used before there is a node that could own files
+
+/// <summary>The file <c>node.properties</c>: which node a data folder belongs to, and in which format it is.</summary>
+/// <param name="FolderId">Null: the version that wrote the file gave folders no id.</param>
+/// <param name="Format">0: the file names none.</param>
+internal sealed record NodeProperties(NodeId Node, Guid? FolderId, int Format)
+{
+    public const string FileName = "node.properties";
+    private const string NodeKey = "node.id=", FolderKey = "folder.id=", FormatKey = "format=";
+
+    /// <returns>Null: the folder has no such file.</returns>
+    /// <exception cref="NodeStartException">The file is damaged.</exception>
+    /// <exception cref="IOException">It cannot be read.</exception>
+    public static NodeProperties? Read(string folder)
+    {
+        var file = Path.Combine(folder, FileName);
+        if (!File.Exists(file))
+        {
+            return null;
+        }
+
+        var lines = File.ReadAllLines(file);
+        Guid? folderId = ValueOf(FolderKey) is not { } text ? null
+            : Guid.TryParse(text, out var id) && id != Guid.Empty ? id
+            : throw Damaged();
+        return new NodeProperties(new NodeId(Number(ValueOf(NodeKey))), folderId, Number(ValueOf(FormatKey) ?? "0"));
+
+        string? ValueOf(string key) => Array.Find(lines, line => line.StartsWith(key, StringComparison.Ordinal))?[key.Length..].Trim();
+
+        int Number(string? digits) =>
+            int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : throw Damaged();
+
+        // Never a new identity for a folder that has one: to the cluster it would be an empty folder.
+        NodeStartException Damaged() => new(
+            $"{file} is damaged: restore its lines, node.id=<number>, folder.id=<uuid> and format=<number>, "
+            + "or start with an empty data folder");
+    }
+
+    /// <summary>As <see cref="Read"/>, for a folder that the node only looks at.</summary>
+    /// <returns>Null also where the file is damaged or cannot be read.</returns>
+    public static NodeProperties? TryRead(string folder)
+    {
+        try
+        {
+            return Read(folder);
+        }
+        catch (Exception cause) when (cause is NodeStartException or IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
+    /// <param name="isDurable">False: a temporary folder, of which nothing is flushed.</param>
+    public void Write(string folder, bool isDurable)
+    {
+        var file = Path.Combine(folder, FileName);
+        var temporary = file + ".new";
+        using (var stream = new FileStream(temporary, FileMode.Create, FileAccess.Write))
+        {
+            stream.Write(Encoding.UTF8.GetBytes(
+                string.Create(CultureInfo.InvariantCulture, $"{NodeKey}{Node}\n{FolderKey}{FolderId}\n{FormatKey}{Format}\n")));
+            stream.Flush(flushToDisk: isDurable);    // the name must not survive a crash without the content
+        }
+
+        File.Move(temporary, file, overwrite: true);
+    }
+}
