@@ -56,7 +56,7 @@ internal static class CommandLine
         }
     }
 
-    private static RootCommand Root(CliIo io)
+    internal static RootCommand Root(CliIo io)
     {
         var root = new RootCommand("Works with topics, records and groups of an ActorBroker, or of any broker that speaks Kafka's protocol.")
         {

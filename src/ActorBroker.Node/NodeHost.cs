@@ -97,7 +97,9 @@ internal static class NodeHost
 
         Task BeginListening(BrokerSettings settings)
         {
+#pragma warning disable RS0030 // opens the HTTP port while the actor system is created
             listening = Task.Run(() => ListenAsync(settings), CancellationToken.None);
+#pragma warning restore RS0030
             return Task.CompletedTask;
         }
 

@@ -67,7 +67,9 @@ internal sealed class NodeSecurity
     public ClientSecurity ForClients(PublishedImage image, TimeProvider clock)
     {
         _image = image;
+#pragma warning disable RS0030 // a secret must not be predictable
         _desk = new LoginDesk(_settings.Logins, user => image.Current.Users.GetValueOrDefault(user)?.Credentials ?? [], RandomNumberGenerator.GetBytes, ReadKeysAsync, clock);
+#pragma warning restore RS0030
         return new ClientSecurity(_settings.Access, _settings.CertificateUser, _desk) { CertificateRules = _settings.CertificateRules };
     }
 
@@ -145,7 +147,9 @@ internal sealed class NodeSecurity
     {
         if (address.IsFile)
         {
+#pragma warning disable RS0030 // reads a file that the operator names
             return await File.ReadAllTextAsync(address.LocalPath).ConfigureAwait(false);
+#pragma warning restore RS0030
         }
 
         using var http = new HttpClient { Timeout = KeysTimeout, MaxResponseContentBufferSize = KeysBytesMax };

@@ -16,7 +16,9 @@ internal static class Crew
         await using var closing = token.Register(connection.Dispose);
         try
         {
+#pragma warning disable RS0030 // a load generator blocks on its connections
             await Task.Factory.StartNew(() => work(token), token, TaskCreationOptions.LongRunning | TaskCreationOptions.DenyChildAttach, TaskScheduler.Default);
+#pragma warning restore RS0030
         }
         catch (ConnectionException) when (token.IsCancellationRequested)
         {

@@ -39,7 +39,9 @@ internal sealed class RawConnection : IDisposable
     /// <exception cref="ConnectionException">Nobody listens there.</exception>
     public static RawConnection Open(BrokerAddress broker, BrokerVersions versions, AdminOptions options, CancellationToken cancellationToken)
     {
+#pragma warning disable RS0030 // a load generator blocks on its connections
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp)
+#pragma warning restore RS0030
         {
             NoDelay = true,
             SendTimeout = (int)options.RequestTimeout.TotalMilliseconds,
@@ -144,7 +146,9 @@ internal sealed class RawConnection : IDisposable
 
     private void ShakeHands(ClientSecurity security)
     {
+#pragma warning disable RS0030 // a load generator blocks on its connections
         _tls = new SslStream(new NetworkStream(_socket));
+#pragma warning restore RS0030
         _tls.AuthenticateAsClient(TlsSocket.OptionsFor(Broker.Host, security));
     }
 

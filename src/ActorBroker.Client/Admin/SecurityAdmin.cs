@@ -114,7 +114,9 @@ public static class SecurityAdmin
 
     private static AlterUserScramCredentialsRequest.ScramCredentialUpsertion Upsertion(string user, string password, ScramMechanism mechanism)
     {
+#pragma warning disable RS0030 // a salt must not be predictable
         var salt = RandomNumberGenerator.GetBytes(Scram.SaltBytes);
+#pragma warning restore RS0030
         return new()
         {
             Name = user,

@@ -51,5 +51,7 @@ public sealed record RetrySettings
     /// <param name="longest">The topic's <c>delivery.delay.max.ms</c>.</param>
     internal TimeSpan DelayOf(int retry, TimeSpan longest) => retry <= Delays.Length ? Delays[retry - 1]
         : Delays[^1] == TimeSpan.Zero ? TimeSpan.Zero
+#pragma warning disable RS0030 // the user chooses the factor
         : TimeSpan.FromMilliseconds(Math.Min(Delays[^1].TotalMilliseconds * Math.Pow(Backoff, retry - Delays.Length), longest.TotalMilliseconds));
+#pragma warning restore RS0030
 }

@@ -35,7 +35,9 @@ internal static class ClientLogin
 
     private static async Task RunScramAsync(Func<IRequest, Task<IResponse>> ask, ClientSecurity security, ScramMechanism mechanism)
     {
+#pragma warning disable RS0030 // a nonce must not be predictable
         var nonce = Convert.ToBase64String(RandomNumberGenerator.GetBytes(NonceBytes));
+#pragma warning restore RS0030
         var name = security.User.Replace("=", "=3D", StringComparison.Ordinal).Replace(",", "=2C", StringComparison.Ordinal);
         var first = $"n={name},r={nonce}";
         var answer = await TellAsync(ask, $"n,,{first}").ConfigureAwait(false);

@@ -14,7 +14,9 @@ internal sealed class SocketNetwork : IBrokerNetwork
 
     public async Task<IBrokerSocket> ConnectAsync(BrokerAddress address, CancellationToken cancellationToken)
     {
+#pragma warning disable RS0030 // the real network behind the interface
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+#pragma warning restore RS0030
         try
         {
             await socket.ConnectAsync(address.Host, address.Port, cancellationToken).ConfigureAwait(false);

@@ -2,6 +2,8 @@ using Microsoft.Win32.SafeHandles;
 
 namespace ActorBroker.Log.Files;
 
+#pragma warning disable RS0030 // the implementation of ILogFiles for a real disk
+
 /// <summary>One file of <see cref="DiskFiles"/>: positioned reads and writes, no buffer of its own.</summary>
 /// <remarks>It rests, without a handle, when too many are open. Whoever uses the handle at that moment ends what it does, or tries again with the next one.</remarks>
 internal sealed class DiskFile : ILogFile

@@ -2,6 +2,8 @@ using System.Runtime.InteropServices;
 
 namespace ActorBroker.Log.Files;
 
+#pragma warning disable RS0030 // the implementation of ILogFiles for a real disk
+
 /// <summary>The real disk. The one place in the product that opens a file.</summary>
 /// <remarks>Safe from any thread: its state does not change. Messages name the file, what was tried and what the operating system said.</remarks>
 /// <param name="isDurable">False: nothing waits for the disk, since all files are deleted with this process. What is written can be read in any case.</param>

@@ -35,7 +35,9 @@ internal sealed class StoreEndpoint : IAsyncDisposable
         for (var tried = 1; ; tried++, port++)
         {
             var address = string.Create(CultureInfo.InvariantCulture, $"{host}:{port}");
+#pragma warning disable RS0030 // serves other programs; tests use TopologyDriver
             var listener = new HttpListener();
+#pragma warning restore RS0030
             try
             {
                 listener.Prefixes.Add($"http://{(host == "0.0.0.0" ? "*" : host)}:{port}/");

@@ -2,6 +2,8 @@ using RocksDbSharp;
 
 namespace ActorBroker.Streams.State;
 
+#pragma warning disable RS0030 // RocksDB has files of its own
+
 /// <summary>Stores on disk, in RocksDB: more than memory holds, and a process that starts again reads only what is missing.</summary>
 /// <remarks>Measured with a million keys that are read and written again: ZoneTree is a third faster and takes twice the memory; LightningDB's native library did not load on a plain Debian. What is here can be
 /// made anew from its topics: so nothing is forced to the disk, and a damaged folder is deleted.</remarks>

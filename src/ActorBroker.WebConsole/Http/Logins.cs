@@ -68,7 +68,9 @@ internal sealed class Logins(ConsoleHost host)
         var secret = SecretOf(user);    // before the check: a password that is changed meanwhile ends the session
         var caller = Check(user, password, host.VisitorOf(context).Address, "Console");
         MakeRoom(user);
+#pragma warning disable RS0030 // a session token must not be predictable
         var token = Base64Url.EncodeToString(RandomNumberGenerator.GetBytes(TokenBytes));
+#pragma warning restore RS0030
         _sessions[Hash(token)] = new Session(user, secret, host.Clock.GetTimestamp());
         context.Response.Cookies.Append(CookieName(context), token, CookieOptions(context));
         return caller;

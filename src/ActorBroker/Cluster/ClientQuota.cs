@@ -5,6 +5,7 @@ namespace ActorBroker.Cluster;
 /// <summary>Whom a quota is for, in the protocol's words (KIP-546).</summary>
 /// <param name="Type"><see cref="User"/>, <see cref="ClientId"/> or <see cref="Ip"/>.</param>
 /// <param name="Name">Who has logged in, what the client calls itself, or its address; null: each that has no quota of its own.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record QuotaEntity(string Type, string? Name)
 {
     public const string User = "user";
@@ -31,6 +32,7 @@ public sealed record QuotaEntity(string Type, string? Name)
 }
 
 /// <summary>What a quota limits. Each limit is above 0, and holds on each node by itself.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class QuotaKey
 {
     /// <summary>Bytes of requests a second.</summary>

@@ -6,6 +6,7 @@ namespace ActorBroker.Cluster;
 
 /// <summary>Immutable snapshot of the cluster's metadata. Everyone reads it; only the controller makes a new one.</summary>
 /// <param name="Version">Offset of the metadata log behind the last record that it holds; rises with each change.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClusterImage(
     long Version,
     Guid ClusterId,
@@ -110,6 +111,7 @@ public sealed record ClusterImage(
 }
 
 /// <summary>What is known of a node's state.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum NodeStatus
 {
     Online,
@@ -131,6 +133,7 @@ public enum NodeStatus
 /// <param name="Listeners">Where clients reach it that come through listeners with a name; null: as all others.</param>
 /// <param name="Throttle">Null as <see cref="NodeThrottle.None"/>.</param>
 /// <param name="IsGivenUp">It is offline, and a person says that it does not come back: it is forgotten as soon as it holds nothing any more.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NodeImage(
     NodeId Id,
     string Host,
@@ -155,6 +158,7 @@ public sealed record NodeImage(
 /// <summary>A topic.</summary>
 /// <param name="Configs">The settings that were given; the rest has the node's defaults.</param>
 /// <param name="FirstEpoch">The one that its partitions began in.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TopicImage(
     Guid Id, string Name, bool IsInternal, ImmutableArray<PartitionImage> Partitions, ImmutableDictionary<string, string> Configs, int FirstEpoch = 1)
 {

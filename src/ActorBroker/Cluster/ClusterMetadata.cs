@@ -6,6 +6,7 @@ namespace ActorBroker.Cluster;
 
 /// <summary>What the rest of the node sees of the cluster's metadata: the current image, and the actor that changes it.</summary>
 /// <remarks><see cref="Current"/> may be read from any thread; only the controller sets it, before it answers the command that made it.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IClusterMetadata
 {
     ClusterImage Current { get; }

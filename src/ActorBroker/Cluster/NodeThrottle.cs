@@ -1,6 +1,7 @@
 namespace ActorBroker.Cluster;
 
 /// <summary>What of a node people can slow down while it runs.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ThrottledRate
 {
     /// <summary>What it gives to nodes that take partitions over.</summary>
@@ -14,6 +15,7 @@ public enum ThrottledRate
 }
 
 /// <summary>How fast partitions may move, in bytes a second; null: as fast as the node's own settings allow.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NodeThrottle(long? Leader = null, long? Follower = null, long? Folders = null)
 {
     public static readonly NodeThrottle None = new();
@@ -38,4 +40,5 @@ public sealed record NodeThrottle(long? Leader = null, long? Follower = null, lo
 }
 
 /// <summary>One rate is this from now on; null: not limited any more.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RateChange(ThrottledRate Rate, long? BytesPerSecond);

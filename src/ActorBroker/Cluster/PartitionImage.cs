@@ -12,6 +12,7 @@ namespace ActorBroker.Cluster;
 /// <param name="Placed">Where people want it, the preferred leader first. All of them <see cref="NodeId.None"/>: they want that many replicas, wherever these are,
 /// and have not got them yet. Null: the balancer decides.</param>
 /// <param name="OutOfSync">Followers that lag, as their leader says; null: none (see <see cref="ClusterImage.IsInSync"/>). All, its leader included: see <see cref="IsLeaderless"/>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PartitionImage(
     int Number, ImmutableArray<NodeId> Replicas, NodeId Leader, LeaderEpoch Epoch, PartitionMove? Move = null, NodeId[]? Placed = null, NodeId[]? OutOfSync = null)
 {
@@ -122,6 +123,7 @@ public sealed record PartitionImage(
 /// <param name="Number">Unique in the cluster; rises.</param>
 /// <param name="From">The node that will not have it any more; <see cref="NodeId.None"/>: all keep it.</param>
 /// <param name="To">The node that will have it; <see cref="NodeId.None"/>: nobody more.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PartitionMove(long Number, NodeId From, NodeId To)
 {
     /// <summary>It is what is left to do of the move with the opposite number: a group goes on without the replica on the node <see cref="From"/>, which the partition's

@@ -6,6 +6,7 @@ namespace ActorBroker.Cluster;
 /// <param name="Adding">Nodes that will have it.</param>
 /// <param name="Removing">Nodes that will not have it any more.</param>
 /// <param name="Missing">Further replicas, on nodes that nobody has chosen yet.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Reassignment(IReadOnlyList<NodeId> Adding, IReadOnlyList<NodeId> Removing, int Missing)
 {
     /// <returns>Null: the partition stays, or waits for a node that is not there.</returns>

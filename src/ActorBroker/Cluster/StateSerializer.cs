@@ -8,6 +8,7 @@ namespace ActorBroker.Cluster;
 
 /// <summary>Events and snapshots of the broker's small state, as JSON under a manifest that names kind and version.</summary>
 /// <remarks>Only the manifests listed here are read: no type is ever loaded by a name found in a file.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StateSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
     /// <summary>Manifest of a <see cref="StoredCluster"/>.</summary>

@@ -5,6 +5,7 @@ namespace ActorBroker.Cluster;
 
 /// <summary>Somebody who can log in with a password, at each node of the cluster.</summary>
 /// <param name="Credentials">One for each mechanism; at least one.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record UserImage(string Name, ImmutableArray<ScramCredential> Credentials)
 {
     private const int LettersMax = 255;

@@ -12,14 +12,18 @@ internal sealed record HoconSource(string Name, string Text, string? File = null
     /// <exception cref="NodeStartException">The file cannot be read, or is no text.</exception>
     public static HoconSource Read(string name, string path)
     {
+#pragma warning disable RS0030 // reads a file that the operator names
         if (Directory.Exists(path))
+#pragma warning restore RS0030
         {
             throw new NodeStartException($"{name} cannot be read: it is a folder. Name the file of settings in it.");
         }
 
         try
         {
+#pragma warning disable RS0030 // reads a file that the operator names
             using var reader = new StreamReader(path);
+#pragma warning restore RS0030
             var text = new char[CharactersMax + 1];
             var length = reader.ReadBlock(text);
             if (length > CharactersMax || text.AsSpan(0, length).Contains('\0'))

@@ -4,6 +4,7 @@ namespace ActorBroker.Configuration;
 
 /// <summary>What fits into one message between two actor systems. Akka.Remote puts each into one frame. One that is larger than the sender's
 /// limit is dropped with an error in its log, and who waits for an answer is not told; one above the receiver's breaks the connection.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class RemoteFrame
 {
     public const string Key = "akka.remote.dot-netty.tcp.maximum-frame-size";

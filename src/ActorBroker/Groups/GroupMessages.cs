@@ -7,6 +7,7 @@ using ActorBroker.Partitions;
 namespace ActorBroker.Groups;
 
 /// <summary>Command about one consumer group, for the coordinator whose partition of <c>__consumer_offsets</c> holds the group.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IGroupCommand
 {
     RequestId Id { get; }
@@ -15,6 +16,7 @@ public interface IGroupCommand
 }
 
 /// <summary>Why a group command did nothing. Named as the protocol names them.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum GroupError
 {
     None,
@@ -66,12 +68,14 @@ internal sealed record CoordinateAll;
 
 /// <summary>A way to share out partitions that a member knows, with what it says about itself under it.</summary>
 /// <param name="Metadata">Opaque to the coordinator.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record GroupProtocol(string Name, byte[] Metadata);
 
 /// <summary>Command: become, or stay, a member. Answered by <see cref="JoinedGroup"/>, perhaps only when the others have rejoined.</summary>
 /// <param name="MemberId">Empty for a new member.</param>
 /// <param name="MustKnowMemberId">A new member first gets an id and joins again with it (KIP-394).</param>
 /// <param name="CanSkipAssignment">It understands <see cref="JoinedGroup.SkipAssignment"/>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record JoinGroup(
     RequestId Id,
     string GroupId,
@@ -91,11 +95,13 @@ public sealed record JoinGroup(
 }
 
 /// <summary>A member as the leader of its group sees it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record JoinedMember(string MemberId, string? InstanceId, byte[] Metadata);
 
 /// <summary>Reply to <see cref="JoinGroup"/>.</summary>
 /// <param name="Members">All members for the leader, nothing for the others.</param>
 /// <param name="SkipAssignment">The assignment stays: the leader has none to hand in (KIP-814).</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record JoinedGroup(
     RequestId Id,
     GroupError Error,
@@ -111,6 +117,7 @@ public sealed record JoinedGroup(
 }
 
 /// <summary>Command: hand in (leader) and get the assignment of this generation. Answered by <see cref="SyncedGroup"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SyncGroup(
     RequestId Id,
     string GroupId,
@@ -122,12 +129,14 @@ public sealed record SyncGroup(
     ImmutableDictionary<string, byte[]> Assignments) : IGroupCommand;
 
 /// <summary>Reply to <see cref="SyncGroup"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SyncedGroup(RequestId Id, GroupError Error, string? ProtocolType, string? ProtocolName, byte[] Assignment) : IReply
 {
     public static SyncedGroup Refused(RequestId id, GroupError error) => new(id, error, null, null, []);
 }
 
 /// <summary>Command: I am alive. Answered by <see cref="GroupAnswered"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record GroupHeartbeat(RequestId Id, string GroupId, int Generation, string MemberId, string? InstanceId) : IGroupCommand
 {
     /// <summary>Address and port that it comes from; null: not known.</summary>
@@ -135,16 +144,20 @@ public sealed record GroupHeartbeat(RequestId Id, string GroupId, int Generation
 }
 
 /// <summary>Reply where there is nothing to tell but success or not.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record GroupAnswered(RequestId Id, GroupError Error) : IReply;
 
 /// <summary>A member that leaves; a static one may be named by its instance id alone.</summary>
 /// <param name="Reason">Why, in the client's words (KIP-800); null: it does not say.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LeavingMember(string MemberId, string? InstanceId, string? Reason = null);
 
 /// <summary>Command: these members leave. Answered by <see cref="LeftGroup"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LeaveGroup(RequestId Id, string GroupId, ImmutableArray<LeavingMember> Members) : IGroupCommand;
 
 /// <summary>Reply to <see cref="LeaveGroup"/>: one outcome a member, in the order of the command.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LeftGroup(RequestId Id, GroupError Error, ImmutableArray<GroupError> Members) : IReply;
 
 /// <summary>A position that a consumer keeps.</summary>
@@ -153,6 +166,7 @@ public sealed record LeftGroup(RequestId Id, GroupError Error, ImmutableArray<Gr
 /// <param name="ExpiresAt">In the same, where the client has said how long to keep it; −1: the broker decides.</param>
 /// <param name="TopicId">Of the topic that it was committed for: one that is made anew under the same name is another. The coordinator sets
 /// it.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CommittedOffset(
     Offset Offset, LeaderEpoch Epoch, string Metadata, long CommittedAt, long ExpiresAt = -1, Guid TopicId = default)
 {
@@ -162,6 +176,7 @@ public sealed record CommittedOffset(
 
 /// <summary>Command: keep these positions. Answered by <see cref="OffsetsCommitted"/> once they are stored.</summary>
 /// <param name="Generation">−1: not a member (a consumer without a group protocol, or a tool).</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CommitOffsets(
     RequestId Id,
     string GroupId,
@@ -178,12 +193,14 @@ public sealed record CommitOffsets(
 }
 
 /// <summary>Reply to <see cref="CommitOffsets"/>: one outcome a partition, in the order of the command.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record OffsetsCommitted(RequestId Id, ImmutableArray<GroupError> Outcomes) : IReply;
 
 /// <summary>Command: tell the group's positions. Answered by <see cref="OffsetsFetched"/>.</summary>
 /// <param name="Partitions">Null: all there are.</param>
 /// <param name="MemberId">Empty: not a member, or one that does not say who it is.</param>
 /// <param name="MemberEpoch">Of a member of the new protocol; −1: it does not say.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FetchOffsets(
     RequestId Id, string GroupId, ImmutableArray<TopicPartition>? Partitions, string MemberId = "", int MemberEpoch = -1) : IGroupCommand
 {
@@ -192,6 +209,7 @@ public sealed record FetchOffsets(
 }
 
 /// <summary>Reply to <see cref="FetchOffsets"/>; a partition without a position has a null one.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record OffsetsFetched(RequestId Id, GroupError Error, ImmutableArray<(TopicPartition Partition, CommittedOffset? Offset)> Offsets) : IReply
 {
     /// <summary>A transaction is about to change them.</summary>
@@ -199,22 +217,28 @@ public sealed record OffsetsFetched(RequestId Id, GroupError Error, ImmutableArr
 }
 
 /// <summary>Command: forget positions of partitions that nobody is subscribed to. Answered by <see cref="OffsetsCommitted"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DeleteOffsets(RequestId Id, string GroupId, ImmutableArray<TopicPartition> Partitions) : IGroupCommand;
 
 /// <summary>Command: forget a group without members. Answered by <see cref="GroupAnswered"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DeleteGroup(RequestId Id, string GroupId) : IGroupCommand;
 
 /// <summary>Command: tell all about a group. Answered by <see cref="GroupDescribed"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DescribeGroup(RequestId Id, string GroupId) : IGroupCommand;
 
 /// <summary>A member as tools see it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DescribedMember(string MemberId, string? InstanceId, string ClientId, string ClientHost, byte[] Metadata, byte[] Assignment);
 
 /// <summary>Reply to <see cref="DescribeGroup"/>; an unknown group is described as dead.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record GroupDescribed(
     RequestId Id, GroupError Error, string State, string ProtocolType, string ProtocolName, ImmutableArray<DescribedMember> Members) : IReply;
 
 /// <summary>Command to <see cref="GroupsActor"/>: tell which groups there are. Answered by <see cref="GroupsListed"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ListGroups(RequestId Id);
 
 /// <summary>A group in a list.</summary>
@@ -222,4 +246,5 @@ public sealed record ListGroups(RequestId Id);
 public sealed record ListedGroup(string GroupId, string ProtocolType, string State, bool IsClassic = true);
 
 /// <summary>Reply to <see cref="ListGroups"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record GroupsListed(RequestId Id, GroupError Error, ImmutableArray<ListedGroup> Groups) : IReply;

@@ -6,13 +6,16 @@ namespace ActorBroker.Observability;
 /// <summary>Writes the log to standard output as a person reads it:
 /// <code>2026-01-31T12:00:00.123Z INFO  controller  Node 1 leads the metadata, epoch 1</code></summary>
 /// <remarks>Named by <c>akka.stdout-logger-class</c>. What follows a line's end within an event is indented, so that no client can make up a line.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public class LogLines : MinimalLogger
 {
     protected override void Log(object message)
     {
         if (message is LogEvent said && Filter.ShouldTryKeepMessage(said, out _))
         {
+#pragma warning disable RS0030 // the log goes to standard output
             Console.WriteLine(Format(said));
+#pragma warning restore RS0030
         }
     }
 

@@ -9,6 +9,7 @@ using Akka.Actor;
 namespace ActorBroker.Partitions;
 
 /// <summary>What a replica does for its partition.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum PartitionRole
 {
     /// <summary>Takes records and serves clients.</summary>
@@ -23,6 +24,7 @@ public enum PartitionRole
 /// <param name="Settings">The topic's settings in force, for checks before an append.</param>
 /// <param name="Fenced">Why the partition refuses everything, or everything but reading; null when it does not.</param>
 /// <param name="IsReadable">It can be read although it is fenced.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PartitionRoute(
     IActorRef Actor, PartitionRole Role, LeaderEpoch Epoch, Guid TopicId, TopicSettings Settings, string? Fenced, bool IsReadable = false)
 {

@@ -6,9 +6,11 @@ using ActorBroker.Topics;
 namespace ActorBroker.Partitions;
 
 /// <summary>Message to or from one <see cref="PartitionActor"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IPartitionMessage;
 
 /// <summary>How many replicas must have a batch before its producer is told.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum Acks : sbyte
 {
     All = -1,
@@ -17,6 +19,7 @@ public enum Acks : sbyte
 }
 
 /// <summary>Why an append wrote nothing. Bugs are exceptions; these are not bugs.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum AppendError
 {
     NotLeader,
@@ -39,6 +42,7 @@ public enum AppendError
 }
 
 /// <summary>Why a read returned nothing.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum FetchError
 {
     NotLeader,
@@ -55,6 +59,7 @@ public enum FetchError
 /// <summary>Command: put one checked batch at the end of the log.
 /// Answered by <see cref="Appended"/> or <see cref="AppendRefused"/>, also for <see cref="Acks.None"/>.</summary>
 /// <param name="Batch">Ownership passes to the receiver, which disposes it.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Append(RequestId Id, BatchLease Batch, Acks Acks) : IPartitionMessage
 {
     /// <summary>The only epoch in which it may be written; <see cref="LeaderEpoch.None"/>: in any.</summary>
@@ -75,9 +80,11 @@ public sealed record Append(RequestId Id, BatchLease Batch, Acks Acks) : IPartit
 
 /// <summary>Reply: the batch has the offsets from <paramref name="BaseOffset"/> on.</summary>
 /// <param name="LogAppendTime">Milliseconds since 1970 where the topic uses the broker's clock, otherwise −1.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Appended(RequestId Id, Offset BaseOffset, long LogAppendTime, Offset LogStart) : IPartitionMessage, IReply;
 
 /// <summary>Reply: nothing was written.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AppendRefused(RequestId Id, AppendError Error, Offset LogStart) : IPartitionMessage, IReply;
 
 /// <summary>Command: read whole batches from <paramref name="From"/> on.
@@ -87,6 +94,7 @@ public sealed record AppendRefused(RequestId Id, AppendError Error, Offset LogSt
 /// <param name="BytesMin">0: answer at once. Otherwise the fetch waits in the partition until so many bytes are there,
 /// or <see cref="CompleteFetch"/> comes.</param>
 /// <param name="CurrentEpoch">The epoch the client believes in; <see cref="LeaderEpoch.None"/>: not checked.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Fetch(RequestId Id, Offset From, int BytesMax, int BytesMin, LeaderEpoch CurrentEpoch) : IPartitionMessage
 {
     /// <summary>Only <see cref="FetchParked"/> tells that there is enough; it waits for <see cref="CompleteFetch"/> nevertheless. For a client
@@ -111,6 +119,7 @@ public sealed record Fetch(RequestId Id, Offset From, int BytesMax, int BytesMin
 /// <summary>Reply, not the last one: the fetch waits. <paramref name="Available"/> bytes are there already. Comes again when more is there, until it is
 /// enough, and when the positions change while there is nothing.</summary>
 /// <param name="IsShortOfMemory">There is enough for it, but no memory to read it (<see cref="Fetch.Memory"/>).</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FetchParked(RequestId Id, long Available, Offset HighWatermark, Offset LogStart, bool IsShortOfMemory = false) : IPartitionMessage, IReply
 {
     /// <summary>Nothing before it belongs to an open transaction.</summary>
@@ -119,14 +128,17 @@ public sealed record FetchParked(RequestId Id, long Available, Offset HighWaterm
 
 /// <summary>Command: answer the parked fetch with what is there. No effect when it was answered before.</summary>
 /// <param name="BytesMax">As in <see cref="Fetch"/>, if it is less.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CompleteFetch(RequestId Id, int BytesMax = int.MaxValue) : IPartitionMessage;
 
 /// <summary>Command: forget the parked fetch; nobody wants an answer any more. No effect when it was answered before.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AbandonFetch(RequestId Id) : IPartitionMessage;
 
 /// <summary>Reply: whole batches, or none.</summary>
 /// <param name="Batches">Ownership passes to the receiver, which disposes it; null when there is nothing.</param>
 /// <param name="Next">Where the next fetch goes on.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Fetched(RequestId Id, BatchLease? Batches, Offset Next, Offset HighWatermark, Offset LogStart) : IPartitionMessage, IReply
 {
     /// <summary>Where the consumer should ask from now on; <see cref="NodeId.None"/>: here.</summary>
@@ -143,9 +155,11 @@ public sealed record Fetched(RequestId Id, BatchLease? Batches, Offset Next, Off
 }
 
 /// <summary>Reply: nothing was read.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FetchRefused(RequestId Id, FetchError Error, Offset HighWatermark, Offset LogStart) : IPartitionMessage, IReply;
 
 /// <summary>What a <see cref="FindOffset"/> looks for.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum OffsetQuestion
 {
     /// <summary>The high watermark.</summary>
@@ -163,6 +177,7 @@ public enum OffsetQuestion
 
 /// <summary>Command: find an offset. Answered by <see cref="OffsetFound"/> or <see cref="FetchRefused"/>.</summary>
 /// <param name="Timestamp">Milliseconds since 1970, for <see cref="OffsetQuestion.AtTimestamp"/>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FindOffset(RequestId Id, OffsetQuestion Question, long Timestamp, LeaderEpoch CurrentEpoch) : IPartitionMessage
 {
     /// <summary>The log ends for it at the first open transaction.</summary>
@@ -174,37 +189,48 @@ public sealed record FindOffset(RequestId Id, OffsetQuestion Question, long Time
 
 /// <summary>Reply: the offset, or <see cref="Offset.None"/> when no record fits.</summary>
 /// <param name="Timestamp">Of the record that was found; −1 where none was looked for.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record OffsetFound(RequestId Id, Offset Offset, long Timestamp, LeaderEpoch Epoch) : IPartitionMessage, IReply;
 
 /// <summary>Command: how large is the log? Answered by <see cref="LogMeasured"/> or <see cref="FetchRefused"/>; a partition that sleeps goes on sleeping.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MeasureLog(RequestId Id) : IPartitionMessage;
 
 /// <summary>Reply: the log's segments have so many bytes together.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LogMeasured(RequestId Id, long Bytes) : IPartitionMessage, IReply;
 
 /// <summary>Command: where does an epoch end here (KIP-101, KIP-320)? Answered by <see cref="EpochEndFound"/> or <see cref="FetchRefused"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FindEpochEnd(RequestId Id, LeaderEpoch Epoch, LeaderEpoch CurrentEpoch) : IPartitionMessage;
 
 /// <summary>Reply: the largest epoch not above the one asked for, and the first offset after it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record EpochEndFound(RequestId Id, EpochEnd End) : IPartitionMessage, IReply;
 
 /// <summary>Command: forget the records before an offset. Answered by <see cref="RecordsDeleted"/> or <see cref="FetchRefused"/>.</summary>
 /// <param name="Before">The new log start; <see cref="Offset.None"/>: the high watermark.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DeleteRecords(RequestId Id, Offset Before) : IPartitionMessage;
 
 /// <summary>Reply: the log begins here now: before the offset that was asked for, where a record waits there.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RecordsDeleted(RequestId Id, Offset LogStart) : IPartitionMessage, IReply;
 
 /// <summary>Command: delete segments whose time is over. Not answered.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ApplyRetention : IPartitionMessage;
 
 /// <summary>Command: use these settings from now on. Not answered.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Reconfigure(TopicSettings Settings) : IPartitionMessage;
 
 /// <summary>Command: flush, mark the log as cleanly closed and stop. Answered by the actor's termination.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClosePartition : IPartitionMessage;
 
 /// <summary>Command: stop and delete all data. Answered by the actor's termination.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DeletePartition : IPartitionMessage;
 
 /// <summary>Tick: write what was collected.</summary>

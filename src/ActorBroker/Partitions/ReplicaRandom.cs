@@ -4,5 +4,7 @@ namespace ActorBroker.Partitions;
 internal static class ReplicaRandom
 {
     public static Random Of(PartitionIdentity identity) =>
+#pragma warning disable RS0030 // seeded by the replica's name
         new(BitConverter.ToInt32(identity.TopicId.ToByteArray()) ^ (identity.Name.Partition * 7919) ^ (identity.Node.Value * 104_729));
+#pragma warning restore RS0030
 }

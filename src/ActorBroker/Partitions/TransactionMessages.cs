@@ -6,6 +6,7 @@ namespace ActorBroker.Partitions;
 /// <summary>The transaction that a batch belongs to, as its producer says.</summary>
 /// <param name="TransactionalId">Who coordinates it follows from this.</param>
 /// <param name="MayJoin">The producer leaves it to the broker to add the partition to the transaction (version 2 of the protocol, KIP-890).</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BatchTransaction(string TransactionalId, long ProducerId, short ProducerEpoch, bool MayJoin);
 
 /// <summary>Command of a coordinator: the producer's transaction is over in this partition. Answered by <see cref="Appended"/>, also when it has been before, or by

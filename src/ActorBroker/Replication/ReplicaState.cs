@@ -8,6 +8,7 @@ namespace ActorBroker.Replication;
 /// <param name="Incarnation">Of this replica.</param>
 /// <param name="Boot">The machine's when this was written, see <see cref="Log.Files.ILogFiles.Boot"/>. Null: not known, or not asked for.</param>
 /// <param name="Power">Null: no power cut took anything.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReplicaState(
     [property: JsonPropertyName("ClusterId")] Guid GroupId, int Incarnation, int Epoch, StoredReplica? Vote, long CommitHint, StoredMembership[] Memberships,
     StoredStartOver? StartingOver, string? Boot = null, StoredPowerLoss? Power = null) : IWholeState
@@ -33,6 +34,7 @@ public sealed record ReplicaState(
 }
 
 /// <summary>A <see cref="ReplicaId"/> on disk.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StoredReplica(int Node, int Incarnation)
 {
     public static StoredReplica Of(ReplicaId replica) => new(replica.Node, replica.Incarnation);
@@ -41,6 +43,7 @@ public sealed record StoredReplica(int Node, int Incarnation)
 }
 
 /// <summary>A <see cref="MembershipAt"/> on disk.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StoredMembership(long Offset, int Epoch, StoredReplica[] Voters, StoredReplica[] Learners)
 {
     public static StoredMembership Of(MembershipAt at) => new(
@@ -51,9 +54,11 @@ public sealed record StoredMembership(long Offset, int Epoch, StoredReplica[] Vo
 }
 
 /// <summary>A <see cref="StartOverPoint"/> on disk.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StoredStartOver(long StartOffset, StoredMembership Membership);
 
 /// <summary>A <see cref="PowerLoss"/> on disk.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StoredPowerLoss(int Cuts, bool MayLackTail, int Epoch)
 {
     public static StoredPowerLoss Of(PowerLoss power) => new(power.Cuts, power.MayLackTail, power.Epoch);

@@ -14,6 +14,7 @@ namespace ActorBroker.Replication;
 /// acknowledged; all that wait when the disk is free are written and flushed together.</summary>
 /// <remarks>Does its I/O inline, on a dispatcher of its own. The base class calls from anywhere, so calls become messages to this actor.
 /// A failure is told to who waits for it, and to no others: the circuit breaker never opens, see reference.conf.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StateJournal : AsyncWriteJournal
 {
     private readonly NodeStorage _storage = NodeStorage.Of(Context.System);

@@ -7,6 +7,7 @@ namespace ActorBroker.Security;
 
 /// <summary>Akka.NET's serializer of its own small messages, reduced to those that nodes and clients need: who is there, and that it lives. The others make
 /// exceptions by name, or stop actors.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class GuardedMiscSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
     private const string Identify = "ID", ActorIdentity = "AID", ActorRef = "AR", Heartbeat = "RWHB", HeartbeatAnswer = "RWHR";

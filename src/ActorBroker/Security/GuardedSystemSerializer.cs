@@ -7,6 +7,7 @@ using Akka.Serialization;
 namespace ActorBroker.Security;
 
 /// <summary>Akka.NET's serializer of system messages, reduced to watching. The others create, restart and stop actors.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class GuardedSystemSerializer(ExtendedActorSystem system) : Serializer(system)
 {
     private readonly SystemMessageSerializer _akka = new(system);

@@ -8,6 +8,7 @@ namespace ActorBroker.Security;
 /// <summary>Stands where Akka.NET has a serializer that makes a type by the name that came from the network: whoever reaches the Akka port could have
 /// any type made. It reads and writes nothing.</summary>
 /// <param name="settings"><c>identifier</c>: the number of the serializer in whose place it stands.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RefusingSerializer(ExtendedActorSystem system, Config settings) : Serializer(system)
 {
     public override int Identifier { get; } = settings.GetInt("identifier");

@@ -51,7 +51,9 @@ internal sealed class AnswerSender(IClientConnection connection, ReplyQueue requ
     /// <returns>False: the connection is lost.</returns>
     public bool Finish()
     {
+#pragma warning disable RS0030 // the operation has completed: nothing blocks
         if (!_sends.GetResult())
+#pragma warning restore RS0030
         {
             return false;
         }

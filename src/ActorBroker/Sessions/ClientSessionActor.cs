@@ -251,7 +251,9 @@ internal sealed class ClientSessionActor : ReceiveActor, IWithTimers
         _isWaiting = false;
         if (!_mayHoldMore)
         {
+#pragma warning disable RS0030 // the operation has completed: nothing blocks
             _waits.GetResult();
+#pragma warning restore RS0030
         }
 
         _mayHoldMore = true;

@@ -2,6 +2,7 @@ namespace ActorBroker.Storage;
 
 /// <summary>Whether the disk with the data folder has room for what clients write.</summary>
 /// <remarks>Any thread reads it; <see cref="DiskWatchActor"/> alone writes.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DiskSpace
 {
     private string? _shortage;

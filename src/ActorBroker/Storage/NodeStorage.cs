@@ -6,6 +6,7 @@ namespace ActorBroker.Storage;
 
 /// <summary>The node's disk and clock, and where things lie in its data folder. One per actor system.</summary>
 /// <remarks>Any thread.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NodeStorage(ILogFiles files, string dataFolder, TimeProvider clock) : IExtension
 {
     public ILogFiles Files { get; } = files;

@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 namespace ActorBroker.Topics;
 
 /// <summary>What to do with one setting, as numbered by the protocol (KIP-339).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum SettingOperation : sbyte
 {
     Set = 0,
@@ -19,6 +20,7 @@ public enum SettingOperation : sbyte
 
 /// <summary>A change of one setting of a topic.</summary>
 /// <param name="Value">Of lists, with commas between; null for <see cref="SettingOperation.Delete"/> alone.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SettingChange(string Name, SettingOperation Operation, string? Value)
 {
     /// <summary>What was given, after changes in their order. It may hold names and values that cannot be used: see <see cref="TopicSettings.Validate"/>.</summary>

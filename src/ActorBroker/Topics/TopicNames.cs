@@ -1,6 +1,7 @@
 namespace ActorBroker.Topics;
 
 /// <summary>What a topic may be called. A name becomes part of a folder's name, so this is also what keeps files in their place.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class TopicNames
 {
     public const int LengthMax = TopicNameRule.LengthMax;

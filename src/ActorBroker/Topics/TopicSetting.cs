@@ -7,6 +7,7 @@ using ActorBroker.Messages.Delivery;
 namespace ActorBroker.Topics;
 
 /// <summary>Type numbers of the protocol's DescribeConfigs answer.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum TopicSettingType : sbyte
 {
     Boolean = 1,
@@ -21,6 +22,7 @@ public enum TopicSettingType : sbyte
 /// <param name="Rule">What a value must be, for people.</param>
 /// <param name="Apply">The settings with this value; null when it cannot be used.</param>
 /// <param name="Show">The value in force.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TopicSetting(
     string Name, TopicSettingType Type, string Rule, string Documentation, Func<TopicSettings, string, TopicSettings?> Apply, Func<TopicSettings, string> Show)
 {

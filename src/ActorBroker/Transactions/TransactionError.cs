@@ -1,6 +1,7 @@
 namespace ActorBroker.Transactions;
 
 /// <summary>Why a transaction's command did nothing. Named as the protocol names them.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum TransactionError
 {
     None,

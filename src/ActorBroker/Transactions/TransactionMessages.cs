@@ -4,6 +4,7 @@ using ActorBroker.Messages;
 namespace ActorBroker.Transactions;
 
 /// <summary>Command about one transactional id, for the coordinator whose partition of <c>__transaction_state</c> holds it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ITransactionCommand
 {
     RequestId Id { get; }
@@ -14,6 +15,7 @@ public interface ITransactionCommand
 /// <summary>Command: a producer begins, or begins anew. Answered by <see cref="ProducerBegun"/>.</summary>
 /// <param name="ProducerId">That it has; −1: none.</param>
 /// <param name="FreshProducerId">That nobody has; −1: none is at hand.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BeginProducer(RequestId Id, string TransactionalId, TimeSpan Timeout, long ProducerId, short ProducerEpoch, long FreshProducerId = -1) : ITransactionCommand
 {
     /// <summary>Who asks, for the history.</summary>
@@ -24,34 +26,43 @@ public sealed record BeginProducer(RequestId Id, string TransactionalId, TimeSpa
 }
 
 /// <summary>Reply to <see cref="BeginProducer"/> and <see cref="FinishTransaction"/>: what the producer writes with from now on.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ProducerBegun(RequestId Id, TransactionError Error, long ProducerId = -1, short ProducerEpoch = -1) : IReply;
 
 /// <summary>Command: the producer is about to write to these partitions. Answered by <see cref="TransactionAnswered"/> once that is stored.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AddToTransaction(RequestId Id, string TransactionalId, long ProducerId, short ProducerEpoch, ImmutableArray<TopicPartition> Partitions) : ITransactionCommand;
 
 /// <summary>Reply without anything else to say.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TransactionAnswered(RequestId Id, TransactionError Error) : IReply;
 
 /// <summary>Command: commit or abort. Answered by <see cref="ProducerBegun"/>: when all partitions know of it, if that does not take long.</summary>
 /// <param name="Rises">The producer's epoch rises with it (version 2 of the protocol).</param>
 /// <param name="FreshProducerId">As for <see cref="BeginProducer"/>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FinishTransaction(
     RequestId Id, string TransactionalId, long ProducerId, short ProducerEpoch, bool IsCommitted, bool Rises, long FreshProducerId = -1) : ITransactionCommand;
 
 /// <summary>Command: tell all about a transactional id. Answered by <see cref="TransactionDescribed"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DescribeTransaction(RequestId Id, string TransactionalId) : ITransactionCommand;
 
 /// <summary>Reply to <see cref="DescribeTransaction"/>.</summary>
 /// <param name="StartedAt">Milliseconds since 1970, UTC; −1: none is open.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TransactionDescribed(
     RequestId Id, TransactionError Error, TransactionStatus Status, TimeSpan Timeout, long StartedAt, long ProducerId, short ProducerEpoch, ImmutableArray<TopicPartition> Partitions) : IReply;
 
 /// <summary>Command to <see cref="TransactionsActor"/>: tell the transactional ids that this node coordinates. Answered by <see cref="TransactionsListed"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ListTransactions(RequestId Id);
 
 /// <summary>A transactional id in a list.</summary>
 /// <param name="StartedAt">Milliseconds since 1970, UTC; −1: none is open.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ListedTransaction(string TransactionalId, long ProducerId, TransactionStatus Status, long StartedAt);
 
 /// <summary>Reply to <see cref="ListTransactions"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TransactionsListed(RequestId Id, TransactionError Error, ImmutableArray<ListedTransaction> Transactions) : IReply;

@@ -1,6 +1,7 @@
 namespace ActorBroker.Transactions;
 
 /// <summary>How far a transactional id's transaction is. The numbers are stored, and are Kafka's.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum TransactionStatus : sbyte
 {
     /// <summary>There was none yet, or the producer has begun anew.</summary>

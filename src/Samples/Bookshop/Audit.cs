@@ -42,7 +42,7 @@ internal sealed class Audit(IReadOnlyList<Order> sold, BrokerClient client, Data
     /// <summary>Waits until exactly what is expected is found, in any order.</summary>
     private async Task SameAsync<T>(string what, IReadOnlyList<T> expected, Func<Task<IEnumerable<T>>> find, CancellationToken ct)
     {
-        for (var began = TimeProvider.System.GetTimestamp(); ; await Task.Delay(Pause, ct))
+        for (var began = TimeProvider.System.GetTimestamp(); ; await Task.Delay(Pause, TimeProvider.System, ct))
         {
             T[] found = [.. await find()], missing = [.. expected.Except(found)];
             if (missing.Length == 0 && found.Length == expected.Count)

@@ -18,7 +18,7 @@ try
     await shop.SellAsync(orders, pause: TimeSpan.FromMilliseconds(100), end.Token);
     await shop.AuditAsync(end.Token);
     Console.WriteLine($"Nothing is lost. Look around at {shop.ConsoleAddress}; Ctrl-C ends the shop and deletes its data.");
-    await Task.Delay(Timeout.Infinite, end.Token);
+    await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, end.Token);
 }
 catch (ShopException failure) when (!end.IsCancellationRequested)
 {

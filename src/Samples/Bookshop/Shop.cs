@@ -74,7 +74,7 @@ public sealed class Shop : IAsyncDisposable
 
             _sold.Add(Customers.OrderOf(_sold.Count + 1));
             await customers.BuyAsync(_sold[^1], ct);
-            await Task.Delay(pause, ct);
+            await Task.Delay(pause, TimeProvider.System, ct);
         }
 
         await victim.StartAsync(_nodes, ct);
@@ -111,7 +111,7 @@ public sealed class Shop : IAsyncDisposable
         // Whoever is killed, the other two must be able to go on.
         while ((await Client.Admin.DescribeQuorumAsync(ct: ct)).Members.Count(member => member.IsVoter) < _nodes.Length)
         {
-            await Task.Delay(TimeSpan.FromMilliseconds(100), ct);
+            await Task.Delay(TimeSpan.FromMilliseconds(100), TimeProvider.System, ct);
         }
 
         foreach (var topic in (string[])[Names.Orders, Names.Logins, Names.Metrics, Names.Sales, Names.Alarms, Names.Parcels])

@@ -37,7 +37,7 @@ internal static class StreamSample
     private static async Task FeedAsync(BrokerClient client, Func<Random, IEnumerable<(string Topic, string Key, object Value)>> events, CancellationToken end)
     {
         await using var producer = client.CreateProducer<string, string>();
-        for (var random = new Random(); ; await Task.Delay(Pause, end))
+        for (var random = new Random(); ; await Task.Delay(Pause, TimeProvider.System, end))
         {
             foreach (var (topic, key, value) in events(random))
             {

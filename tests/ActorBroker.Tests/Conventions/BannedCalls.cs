@@ -2,8 +2,8 @@ using System.Text.RegularExpressions;
 
 namespace ActorBroker.Tests.Conventions;
 
-/// <summary>Which calls the sources must not contain, because they go round the clock, the disk, the network, the chance or the
-/// ownership that a simulation replaces.</summary>
+/// <summary>The bans that BannedApiAnalyzers cannot express (the others are in src/Shared/BannedSymbols): statements, a call of a method that
+/// may still be passed as a delegate, and bans with exemptions for whole folders, where suppressing RS0030 would lift every ban.</summary>
 public static class BannedCalls
 {
     private const string Broker = "src/ActorBroker/";
@@ -24,7 +24,6 @@ public static class BannedCalls
 
     public static readonly IReadOnlyList<Ban> InSources =
     [
-        new("wall clock", @"\bDateTime(Offset)?\.(Now|UtcNow|Today)\b", "the TimeProvider handed in, or the actor system's scheduler"),
         new("time of day", @"\.GetUtcNow\(", "GetTimestamp and GetElapsedTime for a duration: somebody may set the wall clock, and it would end early or never",
             new Allowance("src/ActorBroker.Log/", "records and segments are dated, and outlive the node"),
             new Allowance("src/ActorBroker.Client/Producing/", "records are dated"),
@@ -51,45 +50,10 @@ public static class BannedCalls
             new Allowance(Streams + "Running/GlobalFeed.cs", "dead letters are dated"),
             new Allowance(Streams + "Running/TaskTable.cs", "compares with the dates of records"),
             new Allowance(Streams + "State/DiskTable.cs", "dates what is stored, and compares with such dates")),
-        new("tick count or stopwatch", @"\b(Environment\.TickCount|Stopwatch\b)", "TimeProvider.GetTimestamp and GetElapsedTime"),
-        new("sleep", @"\bThread\.(Sleep|SpinWait|Yield)\(", "a timer of the actor"),
-        new("delay", @"\bTask\.Delay\([^,()]*(\([^()]*\))?[^,()]*\)", "the actor system's scheduler; in a program, Task.Delay with the TimeProvider"),
-        new("task or thread of one's own", @"\b(Task\.Run\(|Task\.Factory\b|new Thread\(|ThreadPool\.|Parallel\.|new (System\.Threading\.)?Timer\()",
-            "an actor, or PipeTo on the task you have",
-            new Allowance(Node + "NodeHost.cs", "opens the HTTP port while the actor system is made"),
-            new Allowance(Cli + "Bench/Crew.cs", "a load generator blocks on its connections: cheaper than a wake-up of the pool for each answer")),
-        new("chance without a seed", @"\b(new Random\(|Random\.Shared|RandomNumberGenerator\b)", "the seeded source of the system",
-            new Allowance(Broker + "BrokerNode.cs", "makes the node's one source, from its seed"),
-            new Allowance(Broker + "NodeSecurity.cs", "secrets of a node must not be foreseen"),
-            new Allowance("src/ActorBroker.Client/Wire/ClientLogin.cs", "what proves that a login is new must not be foreseen"),
-            new Allowance("src/ActorBroker.Client/Admin/SecurityAdmin.cs", "makes what is kept of a password"),
-            new Allowance(WebConsole + "Http/Logins.cs", "the token of a session must not be foreseen"),
-            new Allowance(Cli, "makes passwords and keys"),
-            new Allowance(Broker + "Partitions/ReplicaRandom.cs", "makes the source of one replica, from its name"),
-            new Allowance("src/Samples/", "makes up events")),
         new("id that no seed gives", @"\bGuid\.NewGuid\(\)", "a Func<Guid> from outside, whose default is Guid.NewGuid",
             new Allowance(Broker + "BrokerNode.cs", "names a temporary folder"),
             new Allowance(Broker + "Storage/DataFolder.cs", "names a data folder before there is a node"),
             new Allowance(Cli, "names what a benchmark makes")),
-        new("file access", @"(?<![\w.])(System\.IO\.)?(File\.(Open|Create|ReadAll|ReadLines|WriteAll|Append|Exists|Delete|Move|Copy|Replace|GetLast|SetLast|GetAttr|SetAttr)\w*\("
-            + @"|Directory\.[A-Z]\w+\(|RandomAccess\.|new (FileStream|FileInfo|DirectoryInfo|StreamReader\([^()]*[Pp]ath|StreamWriter\([^()]*[Pp]ath))",
-            "ILogFiles",
-            new Allowance("src/ActorBroker.Log/Files/Disk", "the one implementation of ILogFiles that means a real disk"),
-            new Allowance(Streams + "State/StateFolder.cs", "RocksDB has files of its own"),
-            new Allowance(Broker + "Storage/OpenFileLimit.cs", "reads what the system allows the process"),
-            new Allowance(Broker + "Storage/DataFolder.cs", "claims the data folder before there is a node that could own files"),
-            new Allowance(Connect, "files of others are what it connects to"),
-            new Allowance("src/Samples/Bookshop/", "starts programs in folders of their own, and reads a lake"),
-            new Allowance(Node, "reads the configuration file that the operator names"),
-            new Allowance(Broker + "Security/Tls/", "reads the certificates that the operator names"),
-            new Allowance(Broker + "NodeSecurity.cs", "reads the keys that the operator names"),
-            new Allowance(Broker + "Configuration/HoconSource.cs", "reads the configuration file that the operator names"),
-            new Allowance(Cli, "reads the file that the user names")),
-        new("socket", @"\bnew (Socket|TcpClient|TcpListener|UdpClient|NetworkStream|HttpListener)\(", "the session's transport interface",
-            new Allowance(Broker + "Sessions/Transport/", "the one place where clients' connections are accepted"),
-            new Allowance("src/ActorBroker.Client/Wire/SocketNetwork.cs", "the one place where the client connects to brokers"),
-            new Allowance(Streams + "Queries/StoreEndpoint.cs", "answers people and other programs: tests have TopologyDriver"),
-            new Allowance(Cli + "Bench/RawConnection.cs", "a load generator blocks on its connections")),
         new("lock", @"(\block\s*\(|\bMonitor\.(Try)?Enter\b|\bnew (SemaphoreSlim|Mutex|ReaderWriterLockSlim|ManualResetEvent(Slim)?|AutoResetEvent|Lock)\()",
             "the actor that owns the state",
             new Allowance(Broker + "Limits/", "what all sessions count in; only who finds no room takes the lock"),
@@ -98,22 +62,7 @@ public static class BannedCalls
             new Allowance("src/ActorBroker.Client/Producing/", "records are accepted on their callers' threads; batches, not records, go to the actor"),
             new Allowance(Cli, "single questions and counts need no actor"),
             new Allowance(Node, "waits for the signal that ends the process; the web server's threads share its connections")),
-        new("back-off of one's own", @"\bMath\.Pow\(", "BackoffSettings.After",
-            new Allowance("src/ActorBroker.Client/Retrying/RetrySettings.cs", "people choose the factor")),
         new("async void", @"\basync\s+void\b", "async Task, awaited or piped to an actor"),
-        new("blocking on a task", @"\.GetAwaiter\(\)\s*\.GetResult\(\)|\.Wait\(\)|\bTask\.WaitA(ll|ny)\(", "await, or PipeTo"),
-        new("console", @"(?<![\w.])(System\.)?Console\.(?!Cancel)", "the actor's log, or the writer handed in",
-            new Allowance(Broker + "Observability/LogLines.cs", "writes the log to the standard output"),
-            new Allowance(Node, "a console program"),
-            new Allowance(Cli, "a console program"),
-            new Allowance("src/Samples/", "programs that show something to people")),
-        new("process exit", @"\bEnvironment\.(Exit|FailFast)\(", "a stopped actor system, and the program's own return code"),
-    ];
-
-    /// <summary>Sources and tests alike.</summary>
-    public static readonly IReadOnlyList<Ban> Everywhere =
-    [
-        new("unfinished code", @"\bNotImplementedException\b", "the code, or a refusal that names what is not supported"),
     ];
 
     private static readonly Allowance SlowNetwork = new("tests/ActorBroker.MultiNode/Links/", "stands for a network that is slow and loses bytes");
@@ -130,6 +79,8 @@ public static class BannedCalls
         new("sleep", @"\b(Thread\.Sleep|Task\.Delay)\(", "virtual time, a completion the subject signals, or Eventually",
             new Allowance("tests/ActorBroker.Tests/Support/Eventually.cs", "the one place where a test waits for time"), SlowNetwork),
         new("timer", @"\bnew PeriodicTimer\(", "Eventually",
+            new Allowance("tests/ActorBroker.Tests/Support/PacedTime.cs", "paces virtual time"),
+            new Allowance("tests/ActorBroker.Node.Tests/Compatibility/FirstRelease/", "samples, unchanged"),
             new Allowance("tests/ActorBroker.Benchmarks/", "load has a pace, and time is what is measured"),
             new Allowance("tests/ActorBroker.MultiNode/", "load has a pace"),
             new Allowance("tests/clients/Drivers/", "load has a pace")),
@@ -137,6 +88,7 @@ public static class BannedCalls
         new("loop that only asks", $@"\bwhile\s*\({Asking}\)\s*(\{{\s*({OnlyWaiting})*\}}|{OnlyWaiting})", "Eventually: it takes the time from what it waits for"),
         new("time limit", @"\bAssert\.(InRange|True)\([^;]*\b(Elapsed|GetElapsedTime)\b(?![^;]*>)", "the test's output: a busy machine is no defect",
             new Allowance("tests/ActorBroker.MultiNode/Kit/LinkProxyTests.cs", "how slow a link is, is what it tests")),
+        new("unfinished code", @"\bNotImplementedException\b", "the code, or a refusal that names what is not supported"),
         new("skipped test", @"\[(Fact|Theory)\([^\]]*\bSkip\s*=", "a test that runs, or none"),
         new("chance without a seed", @"(\bnew Random\(\)|Random\.Shared)", "new Random(seed), with the seed in the failure message", SlowNetwork),
     ];

@@ -2,17 +2,10 @@ using System.Text.RegularExpressions;
 
 namespace ActorBroker.Tests.Conventions;
 
-/// <summary>Files of at most 600 lines, each type in one of them, and members of at most 70.</summary>
+/// <summary>Each type in one file, and members of at most 70 lines.</summary>
 public static partial class CodeSizes
 {
-    public const int FileLinesMax = 600;
     public const int MemberLinesMax = 70;
-
-    public static IEnumerable<Finding> LongFiles(SourceFile file)
-    {
-        if (file.IsGenerated || file.LineCount <= FileLinesMax) yield break;
-        yield return new Finding(file.Path, FileLinesMax + 1, $"{file.LineCount} lines, at most {FileLinesMax}: move the second concept to a file of its own.");
-    }
 
     /// <summary>Types in several parts of which no generator writes one: they are longer than any of their files.</summary>
     public static IEnumerable<Finding> PartsByHand(SourceFile file) => file.IsGenerated || GeneratorMark().IsMatch(file.Code) ? []

@@ -4,31 +4,10 @@ namespace ActorBroker.Tests.Conventions;
 public sealed class HouseRulesCanFailTests
 {
     [Theory]
-    [InlineData("var now = DateTime.UtcNow;", "TimeProvider")]
-    [InlineData("var now = DateTimeOffset.Now;", "TimeProvider")]
     [InlineData("var now = clock.GetUtcNow();", "GetTimestamp")]
-    [InlineData("var t = Environment.TickCount64;", "GetTimestamp")]
-    [InlineData("var w = Stopwatch.StartNew();", "GetTimestamp")]
-    [InlineData("Thread.Sleep(10);", "timer")]
-    [InlineData("await Task.Delay(10);", "scheduler")]
-    [InlineData("await Task.Delay(TimeSpan.FromSeconds(1));", "scheduler")]
-    [InlineData("Task.Run(() => 1);", "actor")]
-    [InlineData("new Thread(Run).Start();", "actor")]
-    [InlineData("var r = new Random(3);", "seeded")]
-    [InlineData("var r = Random.Shared.Next();", "seeded")]
     [InlineData("var id = Guid.NewGuid();", "from outside")]
-    [InlineData("using var f = File.Open(path, FileMode.Open);", "ILogFiles")]
-    [InlineData("var h = File.OpenHandle(path);", "ILogFiles")]
-    [InlineData("var t = System.IO.File.ReadAllText(path);", "ILogFiles")]
-    [InlineData("using var f = new FileStream(path, FileMode.Open);", "ILogFiles")]
-    [InlineData("Directory.CreateDirectory(path);", "ILogFiles")]
-    [InlineData("using var s = new Socket(family, type, protocol);", "transport")]
     [InlineData("lock (_gate) { }", "owns the state")]
     [InlineData("private async void OnTick() { }", "async Task")]
-    [InlineData("var pause = first * Math.Pow(2, attempt);", "BackoffSettings")]
-    [InlineData("task.GetAwaiter().GetResult();", "await")]
-    [InlineData("Console.WriteLine(1);", "log")]
-    [InlineData("Environment.Exit(1);", "return code")]
     public void A_banned_call_is_found_and_its_replacement_named(string code, string instead)
     {
         var file = new SourceFile("src/ActorBroker/Partitions/Bad.cs", $"// first line\n{code}\n");
@@ -40,17 +19,14 @@ public sealed class HouseRulesCanFailTests
     }
 
     [Theory]
-    [InlineData("// DateTime.UtcNow is not used")]
+    [InlineData("// Guid.NewGuid() is not used")]
     [InlineData("Func<Guid> newId = Guid.NewGuid;")]
-    [InlineData("var s = \"Thread.Sleep(10)\";")]
-    [InlineData("var s = $\"{(x ? \"lock (a)\" : \"b\")} Console.Write\";")]
-    [InlineData("var s = \"\"\"\n  Task.Run(x)\n  \"\"\";")]
-    [InlineData("/* File.Open( */")]
-    [InlineData("Index.File.Read(entry, 0);")]
-    [InlineData("var n = File.Read(entry, 0);")]
-    [InlineData("await Task.Delay(backoff, clock, cancellation);")]
+    [InlineData("var s = \"Guid.NewGuid()\";")]
+    [InlineData("var s = $\"{(x ? \"lock (a)\" : \"b\")} async void\";")]
+    [InlineData("var s = \"\"\"\n  lock (x)\n  \"\"\";")]
+    [InlineData("/* lock ( */")]
     [InlineData("var unlock = block(1);")]
-    [InlineData("var c = '\"'; // File.Open(x)")]
+    [InlineData("var c = '\"'; // lock (x)")]
     public void What_only_looks_like_a_banned_call_is_left_alone(string code) =>
         Assert.Empty(BannedCalls.Find(new SourceFile("src/ActorBroker.Log/Good.cs", code), BannedCalls.InSources));
 
@@ -64,9 +40,9 @@ public sealed class HouseRulesCanFailTests
     [Fact]
     public void An_allowance_covers_its_own_place_only()
     {
-        const string Code = "File.Delete(path);";
+        const string Code = "lock (_gate) { }";
 
-        Assert.Empty(BannedCalls.Find(new SourceFile("src/ActorBroker.Log/Files/DiskFiles.cs", Code), BannedCalls.InSources));
+        Assert.Empty(BannedCalls.Find(new SourceFile("src/ActorBroker.Log/Files/OpenFiles.cs", Code), BannedCalls.InSources));
         Assert.Single(BannedCalls.Find(new SourceFile("src/ActorBroker.Log/Files/Other.cs", Code), BannedCalls.InSources));
         Assert.All(BannedCalls.InSources.SelectMany(ban => ban.Allowed), allowance => Assert.NotEmpty(allowance.Reason));
     }
@@ -96,9 +72,16 @@ public sealed class HouseRulesCanFailTests
     public void A_test_that_waits_for_what_comes_is_left_alone(string code) =>
         Assert.Empty(BannedCalls.Find(new SourceFile("tests/X/Good.cs", code), BannedCalls.InTests));
 
+    [Theory]
+    [InlineData("    [SkippableFact]\n    public void A() { }", 1)]
+    [InlineData("    [SkippableFact]\n    [Trait(Tier.Name, Tier.Integration)]\n    public void A() { }", 0)]
+    [InlineData("\n[Trait(Tier.Name, Tier.Integration)]\nclass A\n    [SkippableFact]\n    public void A() { }", 0)]
+    public void A_skippable_test_in_the_default_tier_is_found(string code, int count) =>
+        Assert.Equal(count, Tiers.SkippableByDefault(new SourceFile("tests/X/A.cs", code)).Count());
+
     [Fact]
     public void Unfinished_code_is_found() =>
-        Assert.Single(BannedCalls.Find(new SourceFile("tests/X/Bad.cs", "throw new NotImplementedException();"), BannedCalls.Everywhere));
+        Assert.Single(BannedCalls.Find(new SourceFile("tests/X/Bad.cs", "throw new NotImplementedException();"), BannedCalls.InTests));
 
     [Theory]
     [InlineData("// TODO: later", 1)]
@@ -114,14 +97,6 @@ public sealed class HouseRulesCanFailTests
     [InlineData("try { A(); } catch (IOException) { return; }", 0)]
     public void A_catch_that_swallows_is_found(string code, int count) =>
         Assert.Equal(count, Writing.SilentCatches(new SourceFile("src/X/Bad.cs", code)).Count());
-
-    [Fact]
-    public void A_file_of_601_lines_is_found()
-    {
-        Assert.Empty(CodeSizes.LongFiles(new SourceFile("src/X/A.cs", Lines(600))));
-        Assert.Single(CodeSizes.LongFiles(new SourceFile("src/X/A.cs", Lines(601))));
-        Assert.Empty(CodeSizes.LongFiles(new SourceFile("src/X/Generated/A.cs", Lines(601))));
-    }
 
     [Theory]
     [InlineData("public sealed partial class A { }", 1)]

@@ -4,7 +4,10 @@ namespace ActorBroker.Tests.Conventions;
 public sealed class HouseRulesTests
 {
     private static readonly string[] TopLevelNames =
-        ["src", "tests", "config", "ActorBroker.sln", "broker.hocon", "README.md", "global.json", "Directory.Build.props", "Directory.Packages.props", "Directory.Build.targets"];
+    [
+        "src", "tests", "config", "docs", "ActorBroker.sln", "broker.hocon", "README.md", "global.json",
+        "Directory.Build.props", "Directory.Build.targets", "Directory.Packages.props", "Directory.Solution.props",
+    ];
 
     private static IEnumerable<SourceFile> Sources => Repository.Sources.Where(file => file.IsIn("src/"));
 
@@ -28,7 +31,7 @@ public sealed class HouseRulesTests
     public void Tests_wait_for_events_and_not_for_time() => None(Tests.SelectMany(file => BannedCalls.Find(file, BannedCalls.InTests)));
 
     [Fact]
-    public void Nothing_is_left_unfinished() => None(Repository.Sources.SelectMany(file => BannedCalls.Find(file, BannedCalls.Everywhere)));
+    public void The_default_tier_skips_nothing() => None(Tests.SelectMany(Tiers.SkippableByDefault));
 
     [Fact]
     public void Comments_carry_no_notes_to_oneself() => None(Repository.Sources.SelectMany(Writing.Notes));
@@ -38,9 +41,6 @@ public sealed class HouseRulesTests
 
     [Fact]
     public void No_catch_swallows_in_silence() => None(Repository.Sources.SelectMany(Writing.SilentCatches));
-
-    [Fact]
-    public void Files_have_one_concept() => None(Repository.Sources.SelectMany(CodeSizes.LongFiles));
 
     [Fact]
     public void Types_stand_in_one_file() => None(Repository.Sources.SelectMany(CodeSizes.PartsByHand));

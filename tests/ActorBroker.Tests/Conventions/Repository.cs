@@ -40,9 +40,9 @@ public static class Repository
         }
     }
 
-    /// <summary>Every file that is meant to be read by people, at the top and below src, tests and config.</summary>
+    /// <summary>Every file that is meant to be read by people, at the top and below src, tests, config and docs.</summary>
     public static IEnumerable<SourceFile> Texts => TopLevel.Where(name => File.Exists(Path.Combine(Root, name)))
-        .Concat(Files("src")).Concat(Files("tests")).Concat(Files("config"))
+        .Concat(Files("src")).Concat(Files("tests")).Concat(Files("config")).Concat(Files("docs"))
         .Where(path => TextEndings.Contains(Path.GetExtension(path)) || Path.GetFileName(path) is ".editorconfig" or ".gitignore")
         .Select(Read);
 

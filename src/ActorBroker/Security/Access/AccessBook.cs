@@ -5,6 +5,7 @@ namespace ActorBroker.Security.Access;
 
 /// <summary>The rules of a cluster, and what follows from them: who is not allowed something must not do it.</summary>
 /// <remarks>Immutable; any thread.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class AccessBook
 {
     public static readonly AccessBook Empty = new([]);

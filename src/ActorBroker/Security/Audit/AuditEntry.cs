@@ -8,6 +8,7 @@ namespace ActorBroker.Security.Audit;
 /// <param name="What">What it was about.</param>
 /// <param name="Refusal">Why it was not allowed; null: it was.</param>
 /// <param name="Missing">Entries before this one that there was no time to write, or that were refusals above their limit.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AuditEntry(DateTimeOffset Time, int Node, string User, string Address, string? ClientId, string Action, string What, string? Refusal, int Missing = 0)
 {
     /// <summary>One line of JSON.</summary>

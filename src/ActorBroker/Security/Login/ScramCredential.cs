@@ -5,6 +5,7 @@ using ActorBroker.Kafka.Sasl;
 namespace ActorBroker.Security.Login;
 
 /// <summary>What is kept of a password: enough to recognize it, and not enough to log in with it (RFC 5802, RFC 7677).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ScramCredential(ScramMechanism Mechanism, int Iterations, byte[] Salt, byte[] StoredKey, byte[] ServerKey)
 {
     /// <summary>Above it one login would take a core for a tenth of a second.</summary>

@@ -75,4 +75,5 @@ internal sealed record CertificateFiles(X509Certificate2 Certificate, SslStreamC
 }
 
 /// <summary>A certificate, its key or an authority cannot be used; the message names the file.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CertificateException(string message, Exception? cause = null) : Exception(message, cause);

@@ -124,7 +124,9 @@ internal sealed class NodeCertificates
     {
         try
         {
+#pragma warning disable RS0030 // reads a file that the operator names
             return string.Join(' ', new[] { _settings.Certificate, _settings.Key, _settings.Authorities }.OfType<string>().Select(file => Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(file)))));
+#pragma warning restore RS0030
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
         {

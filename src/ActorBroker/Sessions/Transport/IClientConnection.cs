@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace ActorBroker.Sessions.Transport;
 
 /// <summary>What <see cref="IClientConnection.Receive"/> found beside bytes.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ReceiveOutcome
 {
     /// <summary>There is nothing now.</summary>
@@ -15,6 +16,7 @@ public static class ReceiveOutcome
 /// <summary>The bytes to and from one client. One wait and one send may be under way at a time. A connection that is lost is an outcome, not an
 /// exception: clients that come and go must cost little.</summary>
 /// <remarks>Owned by one session. The seam behind which a simulation puts its own network.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IClientConnection : IDisposable
 {
     /// <summary>The client's address, for logs.</summary>
@@ -49,6 +51,7 @@ public interface IClientConnection : IDisposable
 }
 
 /// <summary>A bound address that clients connect to.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IClientListener : IDisposable
 {
     /// <summary>Of the <see cref="ListenerSettings"/>.</summary>

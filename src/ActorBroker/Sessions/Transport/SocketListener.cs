@@ -94,7 +94,9 @@ internal sealed class SocketListener : IClientListener
 
     private static SocketListener Bind(ListenerSettings settings, NodeCertificates? certificates, IPAddress address, int port)
     {
+#pragma warning disable RS0030 // the real network behind the interface
         var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+#pragma warning restore RS0030
         try
         {
             if (address.AddressFamily == AddressFamily.InterNetworkV6)

@@ -11,7 +11,9 @@ internal sealed class SocketPeerNetwork(NodeCertificates? certificates = null) :
 {
     public async Task<IPeerConnection> ConnectAsync(PeerPlace place, CancellationToken end)
     {
+#pragma warning disable RS0030 // the real network behind the interface
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+#pragma warning restore RS0030
         try
         {
             await socket.ConnectAsync(place.Host, place.Port, end).ConfigureAwait(false);

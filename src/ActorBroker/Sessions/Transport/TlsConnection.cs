@@ -155,7 +155,9 @@ internal sealed class TlsConnection(Socket socket, Func<SslStream, CancellationT
     private static NetworkStream Under(Socket socket)
     {
         socket.NoDelay = true;
+#pragma warning disable RS0030 // the real network behind the interface
         return new NetworkStream(socket, ownsSocket: true);
+#pragma warning restore RS0030
     }
 
     private static bool IsLoss(Exception cause) => cause is IOException or AuthenticationException or ObjectDisposedException or SocketException or OperationCanceledException or InvalidOperationException;
