@@ -12,22 +12,32 @@ internal static class Program
     private const int ProblemsShown = 10;
     private const string Usage = """
         usage: ActorBroker.Simulation [--seed N] [--nodes C] [--minutes M] [--lives K] [--seconds S] [--trace FILE] [--lie WHAT]
+                                      [--scenario NAME] [--then OPTIONS]
           --seed      of the first life (1); each further one has the next
           --nodes     of the cluster, 1 to 7 (3)
           --minutes   of virtual time that each life lasts (1)
           --lives     how many there are (1)
           --seconds   of real time, after which no further life begins
+          --scenario  faults, or time-limits: how long start-up and failover take, on 3 nodes or more (faults)
+          --then      begins another set of options, which runs in the same process
           --trace     writes all that happens to this file; of several lives, the last
           --lie       a promise that is broken on purpose, and the run ends when it has found that: UnflushedRecords, UnflushedVotes, ForgottenEpochs, CutLogs,
                       EarlyAcknowledgements, StaleLeaders, EarlyTombstones, ForgottenCommits, DirtyReads, UnstableEnds, EarlyRevocations or ForgottenPositions
         """;
 
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
+    private static readonly string[] Options = ["--seed", "--nodes", "--minutes", "--lives", "--seconds", "--trace", "--lie", "--scenario"];
 
     public static int Main(string[] args)
     {
-        var words = args.Chunk(2).Where(pair => pair.Length == 2).ToDictionary(pair => pair[0], pair => pair[1]);
-        if (args.Length % 2 != 0 || words.Keys.Any(word => word is not ("--seed" or "--nodes" or "--minutes" or "--lives" or "--seconds" or "--trace" or "--lie")))
+        List<List<string>> parts = [[]];
+        foreach (var argument in args)
+        {
+            if (argument == "--then") parts.Add([]);
+            else parts[^1].Add(argument);
+        }
+
+        if (parts.Exists(part => part.Count % 2 != 0 || part.Chunk(2).Any(pair => !Options.Contains(pair[0]) || IsUnknownScenario(pair))))
         {
             Console.Error.WriteLine(Usage);
             return ExitUsage;
@@ -40,7 +50,15 @@ internal static class Program
         }
 
         RuntimeState.FixHashes();
-        var first = Number(words, "--seed", 1);
+        return parts.Sum(part => Run(part.Chunk(2).ToDictionary(pair => pair[0], pair => pair[1]))) == 0 ? 0 : ExitFound;
+    }
+
+    private static bool IsUnknownScenario(string[] option) => option is ["--scenario", not ("faults" or "time-limits")];
+
+    /// <returns>The number of problems found.</returns>
+    private static int Run(Dictionary<string, string> words)
+    {
+        var (first, nodes) = (Number(words, "--seed", 1), Number(words, "--nodes", 3));
         var length = TimeSpan.FromMinutes(double.Parse(words.GetValueOrDefault("--minutes", "1"), CultureInfo.InvariantCulture));
         var lie = Enum.Parse<Lie>(words.GetValueOrDefault("--lie", nameof(Lie.None)), ignoreCase: true);
         var found = 0;
@@ -48,18 +66,20 @@ internal static class Program
         for (var seed = first; seed < first + Number(words, "--lives", 1) && (lie == Lie.None || found == 0) && TimeProvider.System.GetElapsedTime(began).TotalSeconds < seconds; seed++)
         {
             using var trace = new Trace(words.GetValueOrDefault("--trace"));
-            var life = new Life(seed, Number(words, "--nodes", 3), length, lie, trace);
-            life.Run(Patience + (length * 5));
-            Console.WriteLine(life);
-            foreach (var problem in life.Problems.Take(ProblemsShown))
+            IScenario run = words.GetValueOrDefault("--scenario") == "time-limits"
+                ? new TimeLimits(seed, nodes, trace)
+                : new Life(seed, nodes, length, lie, trace);
+            run.Run(Patience + (length * 5));
+            Console.WriteLine(lie == Lie.None ? $"{run}" : $"{lie} on {nodes}, {run}");
+            foreach (var problem in run.Problems.Take(ProblemsShown))
             {
                 Console.WriteLine($"  {problem}");
             }
 
-            found += life.Problems.Count;
+            found += run.Problems.Count;
         }
 
-        return found == 0 ? 0 : ExitFound;
+        return found;
     }
 
     private static int Number(Dictionary<string, string> words, string name, int otherwise) =>

@@ -1,51 +1,75 @@
 using System.Diagnostics;
 using ActorBroker.Simulation.Workload;
+using Xunit.Abstractions;
 
 namespace ActorBroker.Simulation;
 
-/// <summary>A few lives, in processes of their own: the thread pool of a test has more than one thread.</summary>
-public sealed class SimulationTests
+/// <summary>Fixed seeds, in processes of their own: the thread pool of a test has more than one thread.</summary>
+public sealed class SimulationTests(ITestOutputHelper output)
 {
+    /// <summary>Every seed that has ever found a fault, with the options of that run. Add to it, and never remove.</summary>
+    private static readonly string[] FailedBefore = ["--seed 142", "--seed 1063"];
+
+    /// <summary>Each injected fault, with the first seed that shows it: a change of the code can make that a later one.</summary>
+    private static readonly (Lie Lie, int Nodes, int FirstSeed)[] Lies =
+    [
+        (Lie.UnflushedRecords, 1, 1), (Lie.UnflushedRecords, 3, 1), (Lie.UnflushedVotes, 3, 1), (Lie.ForgottenEpochs, 3, 1),
+        (Lie.CutLogs, 3, 1), (Lie.EarlyAcknowledgements, 3, 1), (Lie.StaleLeaders, 3, 10), (Lie.EarlyTombstones, 3, 1),
+        (Lie.ForgottenCommits, 3, 1), (Lie.DirtyReads, 3, 1), (Lie.UnstableEnds, 3, 1), (Lie.EarlyRevocations, 3, 1),
+        (Lie.ForgottenPositions, 3, 1), (Lie.ForgottenDelays, 1, 1),
+    ];
+
     [Fact]
-    public async Task A_seed_gives_the_same_life_in_every_process_and_clients_are_told_the_truth()
+    public async Task Fixed_seeds_find_no_fault_and_keep_the_start_up_and_failover_limits()
     {
-        string[] arguments = ["--seed", "1", "--lives", "3", "--minutes", "0.3"];
-        var lives = await Task.WhenAll(RunAsync(arguments), RunAsync(arguments));
+        string[] runs =
+        [
+            "--seed 4 --lives 2 --minutes 0.3", "--seed 1 --nodes 1 --minutes 0.3",
+            "--scenario time-limits --lives 3", "--scenario time-limits --nodes 5",
+        ];
 
-        Assert.Equal(lives[0].Output, lives[1].Output);
-        Assert.True(lives[0].ExitCode == 0, lives[0].Output);
-        Assert.Equal(3, lives[0].Output.Split("hash ").Select(life => life.Split(':')[0]).Skip(1).Distinct().Count());
+        var (exitCode, lines) = await RunAsync(runs);
+
+        Assert.Equal(0, exitCode);
+        Assert.Equal(7, lines.Count(IsWithoutProblems));
     }
 
-    /// <param name="firstSeed">Where to look first: some lies are seldom told.</param>
-    [Theory]
-    [InlineData(nameof(Lie.UnflushedRecords), 1, 1)]
-    [InlineData(nameof(Lie.UnflushedRecords), 3, 1)]
-    [InlineData(nameof(Lie.UnflushedVotes), 3, 1)]
-    [InlineData(nameof(Lie.ForgottenEpochs), 3, 1)]
-    [InlineData(nameof(Lie.CutLogs), 3, 1)]
-    [InlineData(nameof(Lie.EarlyAcknowledgements), 3, 1)]
-    [InlineData(nameof(Lie.StaleLeaders), 3, 10)]
-    [InlineData(nameof(Lie.EarlyTombstones), 3, 1)]
-    [InlineData(nameof(Lie.ForgottenCommits), 3, 1)]
-    [InlineData(nameof(Lie.DirtyReads), 3, 1)]
-    [InlineData(nameof(Lie.UnstableEnds), 3, 1)]
-    [InlineData(nameof(Lie.EarlyRevocations), 3, 1)]
-    [InlineData(nameof(Lie.ForgottenPositions), 3, 1)]
-    [InlineData(nameof(Lie.ForgottenDelays), 1, 1)]
-    public async Task A_broken_promise_is_found(string lie, int nodes, int firstSeed)
+    [Fact]
+    [Trait(Tier.Name, Tier.Integration)]
+    public async Task A_seed_gives_the_same_run_in_every_process_and_seeds_that_failed_before_pass()
     {
-        var (exitCode, output) = await RunAsync("--lie", lie, "--nodes", $"{nodes}", "--seed", $"{firstSeed}", "--minutes", "0.5", "--lives", "100");
+        const string Three = "--seed 1 --lives 3 --minutes 0.3";
+        var (one, other) = (await RunAsync(Three), await RunAsync([Three, .. FailedBefore]));
 
-        Assert.True(exitCode == 1, output);
+        Assert.Equal((0, 0), (one.ExitCode, other.ExitCode));
+        Assert.Equal(one.Lines, other.Lines.Take(3));
+        Assert.Equal(3, one.Lines.Select(line => line.Split("hash ")[1].Split(':')[0]).Distinct().Count());
+        Assert.Equal(3 + FailedBefore.Length, other.Lines.Count(IsWithoutProblems));
     }
 
-    private static async Task<(int ExitCode, string Output)> RunAsync(params string[] arguments)
+    [Fact]
+    [Trait(Tier.Name, Tier.Integration)]
+    public async Task Each_injected_fault_is_found()
     {
-        var start = new ProcessStartInfo("dotnet", ["exec", typeof(Program).Assembly.Location, .. arguments]) { RedirectStandardOutput = true };
-        using var process = Process.Start(start)!;
-        var output = await process.StandardOutput.ReadToEndAsync();
+        var (exitCode, lines) = await RunAsync(
+            [.. Lies.Select(each => $"--lie {each.Lie} --nodes {each.Nodes} --seed {each.FirstSeed} --minutes 0.5 --lives 100")]);
+
+        Assert.Equal(1, exitCode);
+        Assert.Equal(Enum.GetValues<Lie>().Except([Lie.None]), Lies.Select(each => each.Lie).Distinct());
+        Assert.All(Lies, each => Assert.Contains(
+            lines, line => line.StartsWith($"{each.Lie} on {each.Nodes},", StringComparison.Ordinal) && !IsWithoutProblems(line)));
+    }
+
+    private static bool IsWithoutProblems(string line) => line.EndsWith(", 0 problems", StringComparison.Ordinal);
+
+    /// <summary>One process for all runs: it spends its first seconds compiling.</summary>
+    private async Task<(int ExitCode, string[] Lines)> RunAsync(params string[] runs)
+    {
+        string[] arguments = ["exec", typeof(Program).Assembly.Location, .. string.Join(" --then ", runs).Split(' ')];
+        using var process = Process.Start(new ProcessStartInfo("dotnet", arguments) { RedirectStandardOutput = true })!;
+        var text = await process.StandardOutput.ReadToEndAsync();
         await process.WaitForExitAsync();
-        return (process.ExitCode, output);
+        output.WriteLine(text);
+        return (process.ExitCode, text.ReplaceLineEndings("\n").Split('\n', StringSplitOptions.RemoveEmptyEntries));
     }
 }

@@ -1,18 +1,16 @@
 using ActorBroker.Client;
-using ActorBroker.Client.Wire;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Simulation.Network;
 using ActorBroker.Simulation.World;
 using ActorBroker.Storage;
 using ActorBroker.Topics;
-using Akka.Configuration;
 
 namespace ActorBroker.Simulation.Workload;
 
 /// <summary>Some nodes and their clients, from empty disks to the last question whether everything is as clients were told.</summary>
 /// <param name="length">Of virtual time, until the last fault.</param>
-internal sealed class Life(int seed, int nodeCount, TimeSpan length, Lie lie, Trace trace)
+internal sealed class Life(int seed, int nodeCount, TimeSpan length, Lie lie, Trace trace) : IScenario
 {
     private const string Topic = "events";
     private const int Partitions = 3;
@@ -40,41 +38,18 @@ internal sealed class Life(int seed, int nodeCount, TimeSpan length, Lie lie, Tr
     private Reminders? _reminders;
     private Workers _workers = null!;
     private BrokerClient _client = null!;
-    private int _ids;
     private bool _isEnding;
     private TimeSpan _wasMended;
     private TimeSpan? _wasWritten;
 
     public IReadOnlyList<string> Problems => _problems;
 
-    /// <param name="patience">Of the real clock.</param>
-    public void Run(TimeSpan patience) => _world.Run(
-        () =>
-        {
-            RuntimeState.Reset(seed);
-            _ = LiveAsync();
-        },
-        patience);
+    public void Run(TimeSpan patience) => _world.Run(ServeAsync, _problems, patience);
 
     public override string ToString() =>
         $"seed {seed} hash {trace.Hash()}: {_faults?.Count ?? 0} faults, {_history.Acknowledged} records acknowledged, {_history.Failed} not, {_history.Read} read, {_near?.ReadFromFollowers ?? 0} of them from followers, {_accounts?.Committed ?? 0} transfers, {_tally?.Counted ?? 0} counted, "
         + $"{_reminders?.Seen ?? 0} reminders, {_world.Steps} steps, {_world.Now.TotalSeconds:0} s, "
         + $"all written again {(_wasWritten is { } written ? $"after {(written - _wasMended).TotalSeconds:0.0} s" : "never")}, {_problems.Count} problems";
-
-    private async Task LiveAsync()
-    {
-        try
-        {
-            await ServeAsync();
-        }
-        catch (Exception failure)
-        {
-            // Whatever a client is told that it should not be told.
-            _problems.Add(failure.ToString());
-        }
-
-        _world.IsOver = true;
-    }
 
     /// <summary>No lie is about the history.</summary>
     private string Events => $"broker.events.enabled = {(lie == Lie.None ? "on" : "off")}";
@@ -102,7 +77,7 @@ internal sealed class Life(int seed, int nodeCount, TimeSpan length, Lie lie, Tr
 
         // Impatient producers give records up while nodes are away, and go on with the next ones.
         var patience = TimeSpan.FromSeconds(_world.Random.Next(2) == 0 ? 2 : 120);
-        var clients = StartClients(network, nodes);
+        (var clients, _client) = ClientHost.Start(_world, network, nodes);
         var replicas = nodeCount > ReplicasUsual && _world.Random.Next(2) == 0 ? nodeCount : Math.Min(nodeCount, ReplicasUsual);
         await _client.Admin.CreateTopicAsync(new NewTopic(Topic, Partitions, replicas));
         _state = new KeyedState(_world, _client);
@@ -149,21 +124,6 @@ internal sealed class Life(int seed, int nodeCount, TimeSpan length, Lie lie, Tr
 
         _problems.AddRange(nodes.Where(node => node.Refusal is not null).Select(node => $"node {node.Id} was refused: {node.Refusal}"));
     }
-
-    /// <returns>Where they all run.</returns>
-    private Host StartClients(VirtualNetwork network, Node[] nodes)
-    {
-        var contacts = string.Join(", ", nodes.Select(node => $"\"{node.Host}:{Node.Port}\""));
-        var config = ConfigurationFactory.ParseString($"actorbroker.client {{ contact-points = [{contacts}] }}")
-            .WithFallback(BrokerClient.DefaultConfig());
-        var clients = network.Add("clients");
-        clients.Machine = Machine.Start(
-            _world, clients.Name, clients.Name, config, "local", machine => [new ClientSetup(new HostNetwork(network, clients), machine.Clock) { NewId = NewId }]);
-        _client = BrokerClient.Get(clients.Machine!.System);
-        return clients;
-    }
-
-    private Guid NewId() => new(++_ids, 0, 0, new byte[8]);
 
     private async Task<int> CountVotesAsync()
     {

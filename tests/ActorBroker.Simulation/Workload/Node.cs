@@ -84,7 +84,7 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
     }
 
     /// <summary>Serves clients, for the first time in this life.</summary>
-    public Task ReadyAsync() => _broker.Ask<BrokerReady>(new AwaitReady(), Timeout.InfiniteTimeSpan);
+    public Task<BrokerReady> ReadyAsync() => _broker.Ask<BrokerReady>(new AwaitReady(), Timeout.InfiniteTimeSpan);
 
     /// <summary>One for each partition that it has.</summary>
     public IReadOnlyList<string> Folders => Disk.ListFolders(PartitionsFolder);

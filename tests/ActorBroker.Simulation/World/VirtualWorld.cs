@@ -16,6 +16,7 @@ internal sealed class VirtualWorld(int seed, Trace trace) : IThreadPoolWorkItem
 
     private readonly PriorityQueue<(Machine? Machine, Action Act), (TimeSpan At, long Number)> _later = new();
     private readonly List<(IRunnable Mailbox, Machine Machine, string Name)> _ready = [];
+    private readonly int _seed = seed;
     private long _scheduled;
     private string _last = "";
     private Action? _start;
@@ -65,12 +66,13 @@ internal sealed class VirtualWorld(int seed, Trace trace) : IThreadPoolWorkItem
         _ready.Add((mailbox, machine, name));
     }
 
-    /// <summary>Lives until <see cref="IsOver"/>.</summary>
+    /// <summary>Runs until the scenario has ended.</summary>
+    /// <param name="problems">Gets what the scenario throws.</param>
     /// <param name="patience">Of the real clock: whoever blocks the only thread is named then.</param>
-    public void Run(Action start, TimeSpan patience)
+    public void Run(Func<Task> scenario, ICollection<string> problems, TimeSpan patience)
     {
         using var ended = new ManualResetEventSlim();
-        (_start, _end) = (start, ended.Set);
+        (_start, _end) = (() => _ = PlayAsync(scenario, problems), ended.Set);
         ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
         if (!ended.Wait(patience))
         {
@@ -113,6 +115,22 @@ internal sealed class VirtualWorld(int seed, Trace trace) : IThreadPoolWorkItem
         }
 
         _end!();
+    }
+
+    private async Task PlayAsync(Func<Task> scenario, ICollection<string> problems)
+    {
+        RuntimeState.Reset(_seed);
+        try
+        {
+            await scenario();
+        }
+        catch (Exception failure)
+        {
+            // Whatever a client is told that it should not be told.
+            problems.Add(failure.ToString());
+        }
+
+        IsOver = true;
     }
 
     private void Step()

@@ -1,0 +1,10 @@
+namespace ActorBroker.Simulation.Workload;
+
+/// <summary>One simulation run, with its checker. Its text is the run's result in one line.</summary>
+internal interface IScenario
+{
+    IReadOnlyList<string> Problems { get; }
+
+    /// <param name="patience">Of the real clock.</param>
+    void Run(TimeSpan patience);
+}

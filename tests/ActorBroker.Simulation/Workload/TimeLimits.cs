@@ -1,0 +1,112 @@
+using ActorBroker.Client;
+using ActorBroker.Cluster;
+using ActorBroker.Messages;
+using ActorBroker.Simulation.Network;
+using ActorBroker.Simulation.World;
+
+namespace ActorBroker.Simulation.Workload;
+
+/// <summary>How long start-up and failover take with the default settings. On virtual time the limits measure the protocols' timeouts
+/// and round trips, and not the machine that runs the test.</summary>
+internal sealed class TimeLimits(int seed, int nodeCount, Trace trace) : IScenario
+{
+    private const string Topic = "orders";
+    private static readonly TimeSpan StartUpMax = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan FailoverMax = TimeSpan.FromSeconds(3);
+
+    /// <summary>A power cut closes no connection: the other nodes wait 2 s for heartbeats before they elect.</summary>
+    private static readonly TimeSpan SilentFailoverMax = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan GiveUpAfter = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(10);
+
+    private readonly VirtualWorld _world = new(seed, trace);
+    private readonly Dictionary<Node, IClusterMetadata> _running = [];
+    private readonly List<string> _problems = [];
+    private readonly List<string> _times = [];
+
+    public IReadOnlyList<string> Problems => _problems;
+
+    public void Run(TimeSpan patience) => _world.Run(MeasureAsync, _problems, patience);
+
+    public override string ToString() => $"seed {seed}: {string.Join(", ", _times)}, {_problems.Count} problems";
+
+    private async Task MeasureAsync()
+    {
+        var network = new VirtualNetwork(_world);
+        var gossip = new Gossip(_world, network);
+        Node[] nodes = [.. Enumerable.Range(1, nodeCount).Select(id => new Node(_world, network, gossip, new NodeId(id), "", Lie.None))];
+        var (_, client) = ClientHost.Start(_world, network, nodes);
+        await WithinAsync(StartUpMax, "start-up to the first topic", async () =>
+        {
+            var starting = nodes.Select(StartAsync).ToArray();
+            gossip.Begin(nodes);
+            await Task.WhenAll(starting);
+            await UntilAsync(metadata => nodes.All(node => metadata.Current.IsOnline(node.Id)));
+            await client.Admin.CreateTopicAsync(new NewTopic(Topic, 2 * nodeCount, 3));
+        });
+
+        await using var producer = client.CreateProducer<string, string>();
+        await FailOverAsync("kill -9", node => node.Kill(), FailoverMax);
+        await FailOverAsync("a power cut", node => node.CutPower(Testing.CrashKind.LoseUnflushed), SilentFailoverMax);
+
+        async Task FailOverAsync(string fault, Action<Node> end, TimeSpan limit)
+        {
+            await WriteToAllAsync(producer);
+
+            // Until all nodes vote and lead their share, and the partitions have quiesced.
+            await _world.Pause(TimeSpan.FromSeconds(45));
+            var leader = nodes[_running[nodes[0]].Leader.Value - 1];
+            if (!_running[leader].Current.Topic(Topic)!.Partitions.Any(partition => partition.Leader == leader.Id))
+            {
+                _problems.Add($"node {leader.Id} leads no partition, so there is no failover to measure");
+            }
+
+            end(leader);
+            _running.Remove(leader);
+            await Task.WhenAll(
+                WithinAsync(limit, $"metadata failover after {fault}", () => UntilAsync(metadata => IsRunning(metadata.Leader))),
+                WithinAsync(limit, $"partition failover after {fault}", () => UntilAsync(metadata =>
+                    metadata.Current.Topic(Topic)!.Partitions.All(partition => IsRunning(metadata.Current.LeaderOf(partition))))));
+            await WriteToAllAsync(producer);
+            await WithinAsync(StartUpMax, $"restart after {fault}", () => StartAsync(leader));
+        }
+    }
+
+    private bool IsRunning(NodeId id) => _running.Keys.Any(node => node.Id == id);
+
+    private async Task StartAsync(Node node)
+    {
+        node.Start();
+        _running[node] = (await node.ReadyAsync()).Metadata;
+    }
+
+    private async Task WriteToAllAsync(Producer<string, string> producer) => await Task.WhenAll(Enumerable.Range(0, 2 * nodeCount).Select(
+        async partition => await producer.SendAsync(new ProducerRecord<string, string>(Topic, null, "order") { Partition = partition })));
+
+    /// <summary>Until it holds on every running node.</summary>
+    private async Task UntilAsync(Func<IClusterMetadata, bool> condition)
+    {
+        while (!_running.Values.All(condition))
+        {
+            await _world.Pause(Poll);
+        }
+    }
+
+    private async Task WithinAsync(TimeSpan limit, string what, Func<Task> work)
+    {
+        var began = _world.Now;
+        var working = work();
+        if (await Task.WhenAny(working, _world.Pause(GiveUpAfter)) != working)
+        {
+            throw new TimeoutException($"{what} has not ended after {GiveUpAfter}");
+        }
+
+        await working;
+        var took = _world.Now - began;
+        _times.Add($"{what} {took.TotalSeconds:0.0} s");
+        if (took > limit)
+        {
+            _problems.Add($"{what} took {took.TotalSeconds:0.00} s; the limit is {limit.TotalSeconds} s");
+        }
+    }
+}
