@@ -8,10 +8,15 @@ using Confluent.Kafka;
 namespace ActorBroker.Clients.Acceptance;
 
 /// <summary>What is written in a transaction is seen when it is committed, all of it or nothing.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class TransactionTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
     private const int Partitions = 3;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+
+    /// <summary>After a broker restart, librdkafka may send no TxnOffsetCommit although AddOffsetsToTxn has succeeded, and wait without any
+    /// request under way (confluentinc/librdkafka#5511). The pipeline then replaces that instance, as it does after an error.</summary>
+    private static readonly TimeSpan HungAfter = TimeSpan.FromSeconds(15);
 
     [SkippableTheory]
     [InlineData("confluent-kafka")]
@@ -80,7 +85,8 @@ public sealed class TransactionTests(NodeFixture fixture) : IClassFixture<NodeFi
             SessionTimeoutMs = 6000,
             ReconnectBackoffMaxMs = 500,
         }).Build();
-        using var producer = new ProducerBuilder<Null, string>(new ProducerConfig { BootstrapServers = broker, TransactionalId = "pipeline", ReconnectBackoffMaxMs = 500 }).Build();
+        var sending = Task.CompletedTask;
+        var producer = new ProducerBuilder<Null, string>(new ProducerConfig { BootstrapServers = broker, TransactionalId = "pipeline", ReconnectBackoffMaxMs = 500 }).Build();
         try
         {
             producer.InitTransactions(Patience);
@@ -94,7 +100,10 @@ public sealed class TransactionTests(NodeFixture fixture) : IClassFixture<NodeFi
                 producer.Flush(Patience);
                 if (committed + read.Count > giveUpAfter) break;
                 var positions = read.GroupBy(record => record.TopicPartition).Select(partition => new TopicPartitionOffset(partition.Key, partition.Max(record => record.Offset.Value) + 1));
-                producer.SendOffsetsToTransaction(positions, consumer.ConsumerGroupMetadata, Patience);
+                var group = consumer.ConsumerGroupMetadata;
+                sending = Task.Factory.StartNew(() => producer.SendOffsetsToTransaction(positions, group, Patience), TaskCreationOptions.LongRunning);
+                if (Task.WaitAny([sending], HungAfter) < 0) break;
+                sending.GetAwaiter().GetResult();
                 producer.CommitTransaction(Patience);
                 committed += read.Count;
             }
@@ -104,6 +113,7 @@ public sealed class TransactionTests(NodeFixture fixture) : IClassFixture<NodeFi
             // The node was killed, or the group has changed: the next instance goes on from what is committed.
         }
 
+        if (sending.IsCompleted) producer.Dispose();    // the next instance fences one that hangs
         consumer.Close();
         return committed;
     }

@@ -8,6 +8,7 @@ using Xunit.Abstractions;
 namespace ActorBroker.MultiNode.Specs;
 
 /// <summary>Nodes that do not come back, and somebody who says so.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class LostNodesSpec(ITestOutputHelper output)
 {
     private const int Partitions = 3;
@@ -39,8 +40,8 @@ public sealed class LostNodesSpec(ITestOutputHelper output)
 
         cluster[1].Launch();
         await Assert.ThrowsAsync<MultiNodeException>(() => cluster[1].ReadyAsync(Cluster.Patience));
+        Assert.Equal(1, await cluster[1].Process.EndAsync(Cluster.Patience));
         Assert.Contains("start it with an empty data folder", cluster[1].Process.Tail(), StringComparison.Ordinal);
-        await cluster.Kill9Async(1);
 
         cluster[1].DataFolder += "-new";
         cluster[2].DataFolder += "-new";

@@ -50,11 +50,11 @@ public sealed class MoveTests
         }
 
         trio.ThrottleOf = _ => setting.StartsWith("leader", StringComparison.Ordinal) ? new NodeThrottle(Leader: 50_000) : new NodeThrottle(Follower: 50_000);
-        var began = TimeProvider.System.GetTimestamp();
+        var began = trio.Clock.GetTimestamp();
 
         await trio.MoveAsync(1, from: 1, to: 2);
 
-        Assert.True(!isSlow || TimeProvider.System.GetElapsedTime(began) > TimeSpan.FromSeconds(3.5));
+        Assert.True(!isSlow || trio.Clock.GetElapsedTime(began) > TimeSpan.FromSeconds(3.5));
         Assert.Equal(100, (await trio.ReadAsync(await trio.LeaderAsync(above: 1, 2))).Count);
     }
 

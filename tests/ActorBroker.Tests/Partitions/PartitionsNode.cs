@@ -36,17 +36,19 @@ internal sealed class PartitionsNode : IAsyncDisposable
 
     /// <param name="peers">The ways to replicas on other nodes.</param>
     /// <param name="boot">The machine's, see <see cref="Log.Files.ILogFiles.Boot"/>.</param>
+    /// <param name="time">Null: the real clock.</param>
     public static async Task<PartitionsNode> StartAsync(
-        int id, string folder, Func<NodeId, NodeThrottle?> throttles, IReplicaPeers peers, int boot = 0, params string[] settings)
+        int id, string folder, Func<NodeId, NodeThrottle?> throttles, IReplicaPeers peers, int boot = 0, PacedTime? time = null,
+        params string[] settings)
     {
         var config = NodeConfig.Build(new BrokerNodeOptions
         {
             Set = ["akka.actor.provider=local", "akka.loglevel=OFF", "akka.stdout-loglevel=OFF", .. settings],
         });
         var read = BrokerSettings.Read(config);
-        var system = ActorSystem.Create($"node{id}", config);
+        var system = time?.CreateSystem($"node{id}", config) ?? ActorSystem.Create($"node{id}", config);
         var files = new FailingFiles { Boot = $"boot {boot}" };
-        var storage = new NodeStorage(files, folder, TimeProvider.System);
+        var storage = new NodeStorage(files, folder, time?.Clock ?? TimeProvider.System);
         NodeStorage.Register(system, storage);
         var directory = new PartitionDirectory();
         var events = Channel.CreateUnbounded<object>();

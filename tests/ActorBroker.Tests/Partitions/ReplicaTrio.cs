@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
-using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Text;
 using ActorBroker.Cluster;
@@ -20,6 +19,7 @@ internal sealed class ReplicaTrio : IAsyncDisposable
     public static readonly TopicPartition Name = new("t", 0);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
     private readonly TemporaryFolder _folder = new();
+    private readonly PacedTime _time = new();
     private readonly ConcurrentDictionary<int, PartitionsNode> _nodes = [];
     private readonly ConcurrentDictionary<(int From, int To), bool> _cut = [];
     private readonly ConcurrentDictionary<long, (GroupChanged Change, int Leader)> _done = [];
@@ -32,6 +32,9 @@ internal sealed class ReplicaTrio : IAsyncDisposable
         ImmutableDictionary<string, string>.Empty);
 
     public PartitionsNode this[int node] => _nodes[node];
+
+    /// <summary>Of all three nodes.</summary>
+    public TimeProvider Clock => _time.Clock;
 
     public PartitionImage Partition => Topic.Partitions[0];
 
@@ -61,7 +64,7 @@ internal sealed class ReplicaTrio : IAsyncDisposable
 
     public async Task StartNodeAsync(int id)
     {
-        var node = await PartitionsNode.StartAsync(id, Path.Combine(_folder.Path, $"node{id}"), throttled => ThrottleOf(throttled), new Peers(this, id), _boots.GetValueOrDefault(id));
+        var node = await PartitionsNode.StartAsync(id, Path.Combine(_folder.Path, $"node{id}"), throttled => ThrottleOf(throttled), new Peers(this, id), _boots.GetValueOrDefault(id), _time);
         _nodes[id] = node;
         node.Seen = seen =>
         {
@@ -126,10 +129,10 @@ internal sealed class ReplicaTrio : IAsyncDisposable
         {
             if (mails != Volatile.Read(ref _mails))
             {
-                (mails, since) = (Volatile.Read(ref _mails), Stopwatch.GetTimestamp());
+                (mails, since) = (Volatile.Read(ref _mails), Clock.GetTimestamp());
             }
 
-            return Stopwatch.GetElapsedTime(since) > TimeSpan.FromSeconds(1);
+            return Clock.GetElapsedTime(since) > TimeSpan.FromSeconds(1);
         });
     }
 
@@ -250,6 +253,7 @@ internal sealed class ReplicaTrio : IAsyncDisposable
             await node.DisposeAsync();
         }
 
+        _time.Dispose();
         _folder.Dispose();
     }
 
