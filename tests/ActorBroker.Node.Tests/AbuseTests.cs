@@ -9,6 +9,7 @@ namespace ActorBroker.Node.Tests;
 
 /// <summary>Clients that take all that they can, against a node in a process of its own: its memory stays bounded, others are answered.
 /// The full size is in tests/ActorBroker.Benchmarks, abuse.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class AbuseTests
 {
     private const long MoreBytesMax = 150L << 20;

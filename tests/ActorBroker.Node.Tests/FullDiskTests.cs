@@ -8,6 +8,7 @@ using ActorBroker.MultiNode.Support;
 namespace ActorBroker.Node.Tests;
 
 /// <summary>The node program on a disk that is really full, or that nobody may write to.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class FullDiskTests : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);

@@ -5,6 +5,7 @@ using ActorBroker.Messages;
 namespace ActorBroker.Node.Tests;
 
 /// <summary>The short form of the soak, and whether it would notice.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class KillSoakTests
 {
     [Fact]

@@ -7,6 +7,7 @@ using ActorBroker.MultiNode.Support;
 namespace ActorBroker.Node.Tests;
 
 /// <summary>The node as a person starts it.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class NodeProgramTests
 {
     [Theory]

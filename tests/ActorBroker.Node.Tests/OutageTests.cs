@@ -5,6 +5,7 @@ using ActorBroker.MultiNode.Support;
 namespace ActorBroker.Node.Tests;
 
 /// <summary>What the node that is left says while most others are dead, and afterwards.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class OutageTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);

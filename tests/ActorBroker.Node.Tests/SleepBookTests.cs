@@ -1,6 +1,7 @@
 namespace ActorBroker.Node.Tests;
 
 /// <summary>What a node leaves for its next start.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class SleepBookTests
 {
     [Fact]

@@ -6,6 +6,7 @@ using Akka.Configuration;
 
 namespace ActorBroker.Node.Tests;
 
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class TraceExportTests
 {
     private const string Producer = "b7ad6b7169203331";
