@@ -7,6 +7,7 @@ using Npgsql;
 namespace ActorBroker.Connect.Tests;
 
 /// <summary>A shop's database goes to a search table and a lake while worker, node and database are killed in turn: ACTORBROKER_CONNECT_KILLS times, or once each.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class ShopTests(PostgresServer server) : IClassFixture<PostgresServer>
 {
     /// <summary>Triggers take down every row that either table ever has.</summary>

@@ -5,6 +5,7 @@ using System.Text;
 namespace ActorBroker.Hosting.Tests;
 
 /// <summary>The sample application, as a person starts it.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class ShopSampleTests
 {
     private const string Listening = "Now listening on: ";

@@ -5,6 +5,7 @@ using Xunit.Abstractions;
 namespace ActorBroker.MultiNode;
 
 /// <summary>What holds for one node alone, through the kit.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class SingleNodeSpec(ITestOutputHelper output)
 {
     /// <summary>Long enough for an answer to come, were there one.</summary>

@@ -6,6 +6,7 @@ using ActorBroker.Clients.Acceptance.Records;
 namespace ActorBroker.Clients.Acceptance;
 
 /// <summary>acks 0, 1 and all, and the idempotent producers.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class AcknowledgementTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
     private const int Partitions = 3;

@@ -7,6 +7,7 @@ using ActorBroker.Clients.Acceptance.Records;
 namespace ActorBroker.Clients.Acceptance;
 
 /// <summary>Clients dial what the node tells them.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class AddressTests
 {
     /// <summary>As in a container: the node listens on all addresses, clients outside come through a mapped port, those inside directly.</summary>

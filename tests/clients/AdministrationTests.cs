@@ -7,6 +7,7 @@ using ActorBroker.Clients.Acceptance.Records;
 namespace ActorBroker.Clients.Acceptance;
 
 /// <summary>Topics through the clients' own administration, metadata and offset queries.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class AdministrationTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
     [SkippableTheory]

@@ -4,6 +4,7 @@ using ActorBroker.Clients.Acceptance.Programs;
 namespace ActorBroker.Clients.Acceptance;
 
 /// <summary>Our benchmark measures any broker that speaks the protocol: here one that we did not write.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class BenchSuiteTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);

@@ -6,6 +6,7 @@ using ActorBroker.Clients.Acceptance.Records;
 namespace ActorBroker.Clients.Acceptance;
 
 /// <summary>Clients of three nodes, of which one after the other goes and comes back.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class ClusterTests
 {
     private const int Partitions = 6;

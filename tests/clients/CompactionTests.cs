@@ -6,6 +6,7 @@ using ActorBroker.Clients.Acceptance.Records;
 namespace ActorBroker.Clients.Acceptance;
 
 /// <summary>A topic with cleanup.policy=compact keeps the last record of each key, whoever wrote it.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class CompactionTests(CompactionTests.CompactedTopic compacted) : IClassFixture<CompactionTests.CompactedTopic>
 {
     private const string Compacted = "cleanup.policy=compact";

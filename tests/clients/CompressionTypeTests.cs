@@ -6,6 +6,7 @@ using ActorBroker.Clients.Acceptance.Records;
 namespace ActorBroker.Clients.Acceptance;
 
 /// <summary>Topics with a compression.type: batches are not what any client has made.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class CompressionTypeTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
     [SkippableTheory]

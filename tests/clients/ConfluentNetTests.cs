@@ -7,6 +7,7 @@ using Confluent.Kafka.Admin;
 namespace ActorBroker.Clients.Acceptance;
 
 /// <summary>What Confluent.Kafka offers beyond producing and consuming: administration, and what this broker does not have.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class ConfluentNetTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
     private const string Throttled = "follower.replication.throttled.replicas";

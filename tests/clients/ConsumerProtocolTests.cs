@@ -7,6 +7,7 @@ using Confluent.Kafka;
 namespace ActorBroker.Clients.Acceptance;
 
 /// <summary>Groups of the new consumer protocol (group.protocol=consumer, KIP-848), with librdkafka's newest client.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class ConsumerProtocolTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
     private const int Partitions = 6;

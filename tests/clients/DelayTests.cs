@@ -6,6 +6,7 @@ using ActorBroker.Clients.Acceptance.Records;
 namespace ActorBroker.Clients.Acceptance;
 
 /// <summary>Records that wait: what each client tells its application of offset −1, and that it reads on over what holds them.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class DelayTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
     private const int Count = 12;

@@ -11,6 +11,7 @@ namespace ActorBroker.Clients.Acceptance;
 
 /// <summary>Replicas write records for themselves, which consumers get as batches without a record. kafka-python 2.0 ends with an exception at an answer that
 /// has nothing else, librdkafka asks for twice as much each time, and ends with an error, unless the batch says that it was never for users.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class EmptyBatchTests
 {
     [SkippableFact]

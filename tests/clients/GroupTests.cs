@@ -6,6 +6,7 @@ using ActorBroker.Clients.Acceptance.Records;
 namespace ActorBroker.Clients.Acceptance;
 
 /// <summary>Consumer groups with committed offsets.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class GroupTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
     private const int Partitions = 3;

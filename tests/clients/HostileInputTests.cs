@@ -8,6 +8,7 @@ using ActorBroker.Clients.Acceptance.Records;
 namespace ActorBroker.Clients.Acceptance;
 
 /// <summary>Bytes that no client sends; afterwards a real client still works.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class HostileInputTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);

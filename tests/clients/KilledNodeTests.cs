@@ -5,6 +5,7 @@ using ActorBroker.Clients.Acceptance.Records;
 namespace ActorBroker.Clients.Acceptance;
 
 /// <summary>kill -9 of the node in the middle of producing.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class KilledNodeTests
 {
     private const int Partitions = 4;

@@ -6,6 +6,7 @@ using ActorBroker.Clients.Acceptance.Records;
 namespace ActorBroker.Clients.Acceptance;
 
 /// <summary>The retry of a request that was written but not acknowledged.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class LostAnswerTests
 {
     private const int Partitions = 4;

@@ -5,6 +5,7 @@ using ActorBroker.Clients.Acceptance.Records;
 namespace ActorBroker.Clients.Acceptance;
 
 /// <summary>The whole data set through every producer, with every codec, and back through every consumer.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class PackageIndexTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
     private const int Partitions = 4;

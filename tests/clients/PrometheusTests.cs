@@ -10,6 +10,7 @@ using Confluent.Kafka;
 namespace ActorBroker.Clients.Acceptance;
 
 /// <summary>Prometheus looks at a node, and knows the alerts and the dashboard that come with the repository.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class PrometheusTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);

@@ -7,6 +7,8 @@ using ActorBroker.Clients.Acceptance.Records;
 namespace ActorBroker.Clients.Acceptance;
 
 /// <summary>Clients that want more than they may have.</summary>
+[Collection(nameof(RunsAlone))]
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class QuotaTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
     private const int BytesPerSecond = 100_000;

@@ -9,6 +9,7 @@ using Confluent.Kafka;
 namespace ActorBroker.Clients.Acceptance;
 
 /// <summary>A consumer that says where it stands reads the replica there (KIP-392).</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class RackTests
 {
     private const int Count = 15_000;

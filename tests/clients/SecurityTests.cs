@@ -11,6 +11,7 @@ using Confluent.Kafka;
 namespace ActorBroker.Clients.Acceptance;
 
 /// <summary>Clients as they are at a node that is closed: with TLS, each by a mechanism of its own, with the right and a wrong password.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class SecurityTests(ClosedNode closed) : IClassFixture<ClosedNode>
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);

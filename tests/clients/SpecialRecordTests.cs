@@ -6,6 +6,7 @@ using ActorBroker.Clients.Acceptance.Records;
 namespace ActorBroker.Clients.Acceptance;
 
 /// <summary>The records at the edges: null and empty, one byte and a megabyte, headers of every kind.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class SpecialRecordTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
     private const int Megabyte = 1 << 20;

@@ -9,6 +9,7 @@ namespace ActorBroker.Clients.Acceptance;
 
 /// <summary>A batch as librdkafka sent it, with the mistakes that other clients make: what cannot be read is refused, what is left out is
 /// filled in, and who asks afterwards is answered.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class WrongBatchTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
     private const short InvalidTimestamp = 32, InvalidRecord = 87;

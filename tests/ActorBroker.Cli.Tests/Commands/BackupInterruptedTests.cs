@@ -7,6 +7,7 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Cli.Tests.Commands;
 
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class BackupInterruptedTests : IAsyncLifetime
 {
     /// <summary>Each has almost 1 MB: together more than is read or written at a time.</summary>

@@ -3,6 +3,7 @@ using ActorBroker.Cli.Tests.Support;
 
 namespace ActorBroker.Cli.Tests.Commands;
 
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class BenchSuiteTests(BrokerFixture broker) : IClassFixture<BrokerFixture>
 {
     private const string Small = "--scale 0.001 --duration 60";   // what ends a run is its size, also on a slow machine

@@ -8,6 +8,7 @@ using Akka.Actor;
 namespace ActorBroker.Cli.Tests.Commands;
 
 /// <summary>Nodes that speak TLS among each other, and believe one authority.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class ClosedClusterTests : IAsyncLifetime, IDisposable
 {
     private readonly TemporaryFolder _folder = new();

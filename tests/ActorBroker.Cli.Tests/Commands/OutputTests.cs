@@ -3,6 +3,7 @@ using ActorBroker.Cli.Tests.Support;
 
 namespace ActorBroker.Cli.Tests.Commands;
 
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class OutputTests(BrokerFixture broker) : IClassFixture<BrokerFixture>
 {
     /// <summary>With the program itself, since it is the console's stream that hides that nobody reads (on Windows still).</summary>

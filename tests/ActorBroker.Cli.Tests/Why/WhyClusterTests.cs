@@ -5,6 +5,7 @@ using ActorBroker.Tests.Support;
 namespace ActorBroker.Cli.Tests.Why;
 
 /// <summary>Partitions move, nodes are drained, stopped and lost, and <c>why</c> tells of it.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class WhyClusterTests : IAsyncLifetime, IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);

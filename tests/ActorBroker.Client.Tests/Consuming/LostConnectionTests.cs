@@ -126,6 +126,7 @@ public sealed class LostConnectionTests
 
     /// <summary>Nobody else in the client asks who leads now.</summary>
     [Fact]
+    [Trait(Tier.Name, Tier.Integration)]
     public async Task Partitions_of_a_node_that_died_are_read_on_where_they_are_led_then()
     {
         await using var node = await BrokerNode.StartAsync();

@@ -6,6 +6,7 @@ using ActorBroker.Tests.Support;
 namespace ActorBroker.Client.Tests.Retrying;
 
 [Collection(nameof(RetryNode))]
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class SampleTests(RetryNode node)
 {
     static SampleTests() => OwnRdKafka.Choose();

@@ -6,6 +6,7 @@ using static ActorBroker.Client.Tests.Transactions.TransactionNode;
 namespace ActorBroker.Client.Tests.Transactions;
 
 /// <summary>Transactions whose producer does not come back.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class RestartedNodeTests
 {
     [Fact]

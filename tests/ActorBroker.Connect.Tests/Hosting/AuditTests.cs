@@ -5,6 +5,7 @@ namespace ActorBroker.Connect.Tests.Hosting;
 
 /// <summary>What the audit log of a closed node has, whatever somebody does to keep it out.</summary>
 [Collection(nameof(ClosedNode))]
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class AuditTests(ClosedNode node)
 {
     private BrokerAdmin Admin => node.Administrator.Admin;

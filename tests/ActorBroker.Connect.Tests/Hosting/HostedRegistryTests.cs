@@ -7,6 +7,7 @@ namespace ActorBroker.Connect.Tests.Hosting;
 
 /// <summary>Confluent's client and serializers as they come from NuGet. Writers and readers share no cache.</summary>
 [Collection(nameof(ClosedNode))]
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class HostedRegistryTests(ClosedNode node)
 {
     private const string OrderSchema = """

@@ -5,6 +5,7 @@ using ActorBroker.Node.Tests;
 namespace ActorBroker.Connect.Tests.Hosting;
 
 [Collection(nameof(ClosedNode))]
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class HostedWorkerTests(ClosedNode node)
 {
     [Fact]

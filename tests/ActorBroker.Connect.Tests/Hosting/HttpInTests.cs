@@ -7,6 +7,7 @@ using ActorBroker.Messages;
 namespace ActorBroker.Connect.Tests.Hosting;
 
 [Collection(nameof(ClosedNode))]
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class HttpInTests(ClosedNode node)
 {
     [Fact]

@@ -28,6 +28,7 @@ public sealed class LakeSinkTests : IDisposable
     }
 
     [SkippableFact]
+    [Trait(Tier.Name, Tier.Integration)]
     public async Task Files_go_to_a_bucket_by_hour_and_partition()
     {
         await ClientPrograms.S3rver.RequireAsync();

@@ -6,6 +6,7 @@ using Xunit.Abstractions;
 namespace ActorBroker.Connect.Tests.Postgres;
 
 /// <summary>Large amounts through a node as a process. With ACTORBROKER_CONNECT_SCALE=100 its output has the figures that the connector's page names.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class PostgresLoadTests(PostgresServer server, ITestOutputHelper output) : IClassFixture<PostgresServer>
 {
     private static readonly int Scale = int.Parse(Environment.GetEnvironmentVariable("ACTORBROKER_CONNECT_SCALE") ?? "1", CultureInfo.InvariantCulture);

@@ -5,6 +5,7 @@ using ActorBroker.Connect.Postgres;
 
 namespace ActorBroker.Connect.Tests.Postgres;
 
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<PostgresServer>
 {
     private const string Items = "CREATE TABLE items (id int PRIMARY KEY, n int, body text); ALTER TABLE items ALTER body SET STORAGE EXTERNAL;";

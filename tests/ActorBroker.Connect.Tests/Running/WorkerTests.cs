@@ -10,6 +10,7 @@ using ActorBroker.Samples.Connectors;
 
 namespace ActorBroker.Connect.Tests.Running;
 
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class WorkerTests
 {
     [Fact]

@@ -3,6 +3,7 @@ using ActorBroker.Connect.Testing;
 
 namespace ActorBroker.Connect.Tests.Sql;
 
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class SqlSinkTests(PostgresServer server) : IClassFixture<PostgresServer>, IDisposable
 {
     private const string One = """{"id":1}""", Two = """{"id":2}""", Three = """{"id":3}""";

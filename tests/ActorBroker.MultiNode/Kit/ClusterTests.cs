@@ -5,6 +5,7 @@ using Xunit.Abstractions;
 namespace ActorBroker.MultiNode.Kit;
 
 /// <summary>What specs use of <see cref="Cluster"/>, with two nodes.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class ClusterTests(ITestOutputHelper output)
 {
     [Fact]

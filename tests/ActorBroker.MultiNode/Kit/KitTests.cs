@@ -5,6 +5,7 @@ using ActorBroker.MultiNode.Roles;
 namespace ActorBroker.MultiNode.Kit;
 
 /// <summary>The kit itself, between bare actor systems.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class KitTests
 {
     /// <summary>Long enough for an answer to come, were there one.</summary>

@@ -7,6 +7,9 @@ using Xunit.Abstractions;
 namespace ActorBroker.MultiNode.Kit;
 
 /// <summary>Faults between a node a, which connects, and a node b, which listens. The first byte of a connection names who has opened it.</summary>
+[Collection(nameof(LinkProxyTests))]
+[CollectionDefinition(nameof(LinkProxyTests), DisableParallelization = true)]    // it measures delays and rates
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class LinkProxyTests(ITestOutputHelper output) : IDisposable
 {
     /// <summary>Long enough for bytes to come, were they let through.</summary>

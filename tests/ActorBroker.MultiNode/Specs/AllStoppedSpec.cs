@@ -3,6 +3,7 @@ using Xunit.Abstractions;
 namespace ActorBroker.MultiNode.Specs;
 
 /// <summary>A whole cluster is shut down: soon nobody is left who could take anything.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class AllStoppedSpec(ITestOutputHelper output)
 {
     [Fact]

@@ -8,6 +8,7 @@ using Xunit.Abstractions;
 namespace ActorBroker.MultiNode.Specs;
 
 /// <summary>A node is killed, or stands still; its partitions have no other replica.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class DeadNodeSpec(ITestOutputHelper output)
 {
     private const int Partitions = 6;

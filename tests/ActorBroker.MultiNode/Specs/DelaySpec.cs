@@ -8,6 +8,7 @@ using Xunit.Abstractions;
 namespace ActorBroker.MultiNode.Specs;
 
 /// <summary>Records wait while their nodes are killed and their clocks are set.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class DelaySpec(ITestOutputHelper output)
 {
     private const string Retry = "billing.retry";

@@ -6,6 +6,7 @@ using Xunit.Abstractions;
 namespace ActorBroker.MultiNode.Specs;
 
 /// <summary>An actor system that is no node talks to one of them, and reaches what the others lead.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class DoorSpec(ITestOutputHelper output)
 {
     private const int Partitions = 4;

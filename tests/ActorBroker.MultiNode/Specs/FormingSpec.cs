@@ -5,6 +5,7 @@ using Xunit.Abstractions;
 namespace ActorBroker.MultiNode.Specs;
 
 /// <summary>Nodes become a cluster.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class FormingSpec(ITestOutputHelper output)
 {
     [Fact]

@@ -6,6 +6,7 @@ using Xunit.Abstractions;
 namespace ActorBroker.MultiNode.Specs;
 
 /// <summary>A node whose disk is full, while clients write and read all the time.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class FullDiskSpec(ITestOutputHelper output)
 {
     [SkippableFact]

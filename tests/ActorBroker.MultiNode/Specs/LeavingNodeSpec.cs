@@ -4,6 +4,7 @@ using Xunit.Abstractions;
 namespace ActorBroker.MultiNode.Specs;
 
 /// <summary>A node ends in good order while clients produce.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class LeavingNodeSpec(ITestOutputHelper output)
 {
     private const int Partitions = 6;

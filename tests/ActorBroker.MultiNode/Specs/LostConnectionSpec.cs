@@ -4,6 +4,7 @@ using Xunit.Abstractions;
 namespace ActorBroker.MultiNode.Specs;
 
 /// <summary>Connections between nodes end, and nothing else is wrong.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class LostConnectionSpec(ITestOutputHelper output)
 {
     [Fact]

@@ -6,6 +6,7 @@ using Xunit.Abstractions;
 namespace ActorBroker.MultiNode.Specs;
 
 /// <summary>Partitions that lose the majority of their replicas while the cluster goes on.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class LostReplicasSpec(ITestOutputHelper output)
 {
     private const int Partitions = 6;

@@ -7,6 +7,7 @@ using Xunit.Abstractions;
 namespace ActorBroker.MultiNode.Specs;
 
 /// <summary>One node of three is cut off from the other two, but not from its clients.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class MinoritySpec(ITestOutputHelper output)
 {
     private const int Partitions = 6;

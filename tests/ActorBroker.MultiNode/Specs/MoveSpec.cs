@@ -9,6 +9,7 @@ using Xunit.Abstractions;
 namespace ActorBroker.MultiNode.Specs;
 
 /// <summary>Partitions move while other things go on between the same nodes.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class MoveSpec(ITestOutputHelper output)
 {
     private const int Partitions = 32;

@@ -5,7 +5,7 @@ using ActorBroker.Client;
 using ActorBroker.Client.Connectors;
 using ActorBroker.Log;
 using ActorBroker.Messages;
-using ActorBroker.MultiNode.Conducting;
+using ActorBroker.Tests.Support;
 using Akka.Actor;
 
 namespace ActorBroker.MultiNode.Specs;
@@ -33,7 +33,7 @@ public sealed class ReleasedDataSpec
         var name = $"{Prefix}{Version}.zip";
         if (Environment.GetEnvironmentVariable("ACTORBROKER_REGENERATE") == "1")
         {
-            using var folder = new GuardedFolder();
+            using var folder = new TemporaryFolder();
             var data = Path.Combine(folder.Path, "data");
             await WithNodeAsync(data, WriteAsync);
             await WithNodeAsync(data, WriteNewerAsync);
@@ -50,7 +50,7 @@ public sealed class ReleasedDataSpec
     [MemberData(nameof(Releases))]
     public async Task What_a_release_has_stored_is_there_and_goes_on(string release)
     {
-        using var folder = new GuardedFolder();
+        using var folder = new TemporaryFolder();
         var data = Path.Combine(folder.Path, "data");
         await ZipFile.ExtractToDirectoryAsync(typeof(ReleasedDataSpec).Assembly.GetManifestResourceStream(release)!, data);
         string[] topics = release == Candidate ? ["orders", "payments", "state"] : ["__connect.main.descriptions", "orders", "payments", Reminders, "state"];

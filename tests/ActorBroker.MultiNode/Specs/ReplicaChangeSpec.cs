@@ -7,6 +7,7 @@ using Xunit.Abstractions;
 namespace ActorBroker.MultiNode.Specs;
 
 /// <summary>Partitions get replicas, lose sight of them and get others, while clients write and read all the time.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class ReplicaChangeSpec(ITestOutputHelper output)
 {
     /// <summary>Records in each partition for which a fault of the network lasts: longer than an election takes.</summary>

@@ -9,6 +9,7 @@ using Xunit.Abstractions;
 namespace ActorBroker.MultiNode.Specs;
 
 /// <summary>Partitions with three replicas lose nodes, while clients write and read all the time.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class ReplicatedTopicSpec(ITestOutputHelper output)
 {
     [Fact]

@@ -7,7 +7,8 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.MultiNode.Specs;
 
-/// <summary>A cluster of an earlier version becomes one of this version, while clients write and read all the time.</summary>
+/// <summary>A cluster of release 1.0.0 becomes one of this version, while clients write and read all the time.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class RollingUpgradeSpec(ITestOutputHelper output)
 {
     /// <summary>Path of the earlier version's <c>actorbroker-node.dll</c>.</summary>
@@ -15,11 +16,11 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output)
 
     private static readonly TopicPartition Read = new("orders", 1);
 
-    [SkippableFact]
+    [Fact]
     public async Task Nodes_are_replaced_one_by_one_and_clients_notice_nothing()
     {
         var earlier = Environment.GetEnvironmentVariable(EarlierNode);
-        Skip.If(earlier is null, $"there is no node of an earlier version: run .ci/upgrade, which builds one and names it in {EarlierNode}");
+        Assert.True(earlier is not null, $"there is no released node: run .ci/upgrade, which builds one and names it in {EarlierNode}");
         await Cluster.RunAsync(3, output, async cluster =>
         {
             cluster.KeepsEvents = true;

@@ -6,6 +6,7 @@ using Xunit.Abstractions;
 namespace ActorBroker.MultiNode.Specs;
 
 /// <summary>A cluster grows and shrinks.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class ScaleSpec(ITestOutputHelper output)
 {
     private const int Partitions = 12;

@@ -4,6 +4,7 @@ using Xunit.Abstractions;
 namespace ActorBroker.MultiNode.Specs;
 
 /// <summary>A process wants to be a node of a cluster where it has no place.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class StrangerSpec(ITestOutputHelper output)
 {
     [Fact]

@@ -5,40 +5,80 @@ namespace ActorBroker.MultiNode.Support;
 
 /// <summary>Ports for nodes that must know each other's before they start.</summary>
 /// <remarks>Below the range from which the operating system takes ports for outgoing connections, so that none is lost between two starts
-/// of a node; another start for each process of tests, and no port twice in one.</remarks>
+/// of a node. Test processes run side by side: each claims a block of ports by listening on the first one until it ends.</remarks>
 internal static class FreePorts
 {
     private const int First = 15_000;
-    private const int Count = 15_000;
-    private const int Stride = 15;
+    private const int BlockSize = 50;
+    private const int Blocks = 300;
 
-    private static int _taken = Environment.ProcessId % (Count / Stride) * Stride;
+    private static readonly Lock Gate = new();
+    private static readonly List<TcpListener> Claims = [];
+    private static readonly Queue<int> Ports = [];
 
     public static int Take()
     {
-        for (var attempt = 0; attempt < Count; attempt++)
+        lock (Gate)
         {
-            var port = First + (Interlocked.Increment(ref _taken) % Count);
-            if (IsFree(port))
+            while (true)
             {
-                return port;
+                if (Ports.Count == 0)
+                {
+                    ClaimBlock();
+                }
+
+                var port = Ports.Dequeue();
+                if (IsFree(port))
+                {
+                    return port;
+                }
+            }
+        }
+    }
+
+    private static void ClaimBlock()
+    {
+        for (var attempt = 0; attempt < Blocks; attempt++)
+        {
+            var first = First + ((Environment.ProcessId + attempt) % Blocks * BlockSize);
+            if (TryListen(first) is { } claim)
+            {
+                Claims.Add(claim);
+                Enumerable.Range(first + 1, BlockSize - 1).ToList().ForEach(Ports.Enqueue);
+                return;
             }
         }
 
-        throw new InvalidOperationException($"no port from {First} to {First + Count} is free");
+        throw new InvalidOperationException($"no port from {First} to {First + (Blocks * BlockSize)} is free");
     }
 
+    /// <summary>Does not listen: a child process that is being started shares the socket for a moment, and would keep the port.</summary>
     private static bool IsFree(int port)
     {
-        using var listener = new TcpListener(IPAddress.Loopback, port);
+        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         try
         {
-            listener.Start();
+            socket.Bind(new IPEndPoint(IPAddress.Loopback, port));
             return true;
         }
         catch (SocketException)
         {
             return false;
+        }
+    }
+
+    private static TcpListener? TryListen(int port)
+    {
+        var listener = new TcpListener(IPAddress.Loopback, port);
+        try
+        {
+            listener.Start();
+            return listener;
+        }
+        catch (SocketException)
+        {
+            listener.Dispose();
+            return null;
         }
     }
 }

@@ -58,6 +58,7 @@ public sealed class SimulationTests(ITestOutputHelper output)
     [InlineData(nameof(RaftFault.VotesAfterPowerCut), 1)]
     [InlineData(nameof(RaftFault.ForgetsPowerCuts), 1)]
     [InlineData(nameof(RaftFault.IgnoresLostNodes), 1)]
+    [Trait(Tier.Name, Tier.Integration)]
     public void A_core_without_one_of_its_rules_is_caught(string fault, int firstSeed) =>
         AssertCaught(Enum.Parse<RaftFault>(fault), HarnessFault.None, firstSeed);
 

@@ -9,6 +9,7 @@ using static ActorBroker.Streams.Tests.Support.StreamNode;
 namespace ActorBroker.Streams.Tests.Peers;
 
 /// <summary>The port of Kafka Streams for .NET, which stands on Confluent.Kafka: its word count, with exactly-once.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class StreamizTests(StreamNode node) : IClassFixture<StreamNode>
 {
     [Fact]

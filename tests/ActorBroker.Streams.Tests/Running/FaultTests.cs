@@ -9,6 +9,7 @@ using static ActorBroker.Streams.Tests.Support.StreamNode;
 namespace ActorBroker.Streams.Tests.Running;
 
 /// <summary>What goes wrong at each step of a commit: results, state and positions agree all the same.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class FaultTests(StreamNode node, ITestOutputHelper output) : IClassFixture<StreamNode>
 {
     [Theory]

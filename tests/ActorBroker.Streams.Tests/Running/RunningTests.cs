@@ -78,6 +78,7 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
 
     /// <summary>The first partition ends an hour before the others, and tells its last result when they are long through.</summary>
     [Fact]
+    [Trait(Tier.Name, Tier.Integration)]
     public async Task No_result_of_a_backlog_is_late_for_the_next_window()
     {
         int[] seconds = [1, 3600, 3000];
@@ -145,6 +146,7 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
 
     /// <summary>Each count once and in order: nothing was lost, doubled, or remembered that was not committed.</summary>
     [Fact]
+    [Trait(Tier.Name, Tier.Integration)]
     public async Task Counts_are_right_whoever_comes_and_goes()
     {
         const int Keys = 20;
@@ -370,6 +372,7 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
 
     /// <summary>Somebody else's transaction is open in one of them, and hides what comes behind it.</summary>
     [Fact]
+    [Trait(Tier.Name, Tier.Integration)]
     public async Task A_join_does_not_wait_for_ever_for_what_may_come()
     {
         var (orders, payments, to) = (await node.NewTopicAsync(), await node.NewTopicAsync(), await node.NewTopicAsync());

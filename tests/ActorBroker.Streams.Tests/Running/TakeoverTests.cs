@@ -12,6 +12,7 @@ using static ActorBroker.Streams.Tests.Support.StreamNode;
 namespace ActorBroker.Streams.Tests.Running;
 
 /// <summary>A process dies, and another one goes on.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class TakeoverTests(StreamNode node) : IClassFixture<StreamNode>
 {
     /// <summary>What the dead one has not committed would hold up its partitions, and all who read its results, for five minutes.</summary>

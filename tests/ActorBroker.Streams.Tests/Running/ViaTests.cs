@@ -12,6 +12,7 @@ namespace ActorBroker.Streams.Tests.Running;
 public sealed class ViaTests(StreamNode node) : IClassFixture<StreamNode>
 {
     [Fact]
+    [Trait(Tier.Name, Tier.Integration)]
     public async Task A_slow_flow_gets_no_more_of_a_backlog_than_fits_in_a_transaction()
     {
         var (from, to) = (await node.NewTopicAsync(), await node.NewTopicAsync());

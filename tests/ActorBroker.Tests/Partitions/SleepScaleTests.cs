@@ -12,6 +12,7 @@ namespace ActorBroker.Tests.Partitions;
 /// <remarks>Alone in the process: what the heap holds for others would count, too.</remarks>
 [Collection(nameof(SleepScaleTests))]
 [CollectionDefinition(nameof(SleepScaleTests), DisableParallelization = true)]
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class SleepScaleTests(ITestOutputHelper output)
 {
     private const int Partitions = 2000;

@@ -9,6 +9,7 @@ namespace ActorBroker.Tests.Sessions;
 public sealed class ListenerTests
 {
     [SkippableTheory]
+    [Trait(Tier.Name, Tier.Integration)]
     [InlineData("127.0.0.1", true, false)]
     [InlineData("::ffff:127.0.0.1", true, false)]
     [InlineData("0.0.0.0", true, false)]

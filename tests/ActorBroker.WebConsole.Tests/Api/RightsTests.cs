@@ -11,6 +11,7 @@ using static ActorBroker.WebConsole.Tests.Support.TestCluster;
 namespace ActorBroker.WebConsole.Tests.Api;
 
 [Collection(Stage.Name)]
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class RightsTests(Stage stage)
 {
     private const string Letters = "w-dead-letters";

@@ -15,6 +15,7 @@ namespace ActorBroker.WebConsole.Tests.Api;
 public sealed class SiteTests(Stage stage)
 {
     [SkippableFact]
+    [Trait(Tier.Name, Tier.Integration)]
     public async Task The_start_line_names_the_console_and_nothing_of_it_is_loaded_before_its_first_page()
     {
         const string Assembly = "ActorBroker.WebConsole.dll";
@@ -33,6 +34,7 @@ public sealed class SiteTests(Stage stage)
     }
 
     [SkippableTheory]
+    [Trait(Tier.Name, Tier.Integration)]
     [InlineData("/api/v1/topics/orders")]
     [InlineData("/topics/orders")]
     public async Task Who_hangs_up_in_the_middle_of_a_body_writes_nothing_into_the_log(string path)

@@ -7,6 +7,7 @@ namespace ActorBroker.WebConsole.Tests.Browser;
 
 /// <summary>The product from end to end, as its sample runs it: a database, three node processes, connectors, streams, retries, and a browser.</summary>
 [Collection(Stage.Name)]
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class BookshopTests(Stage stage)
 {
     private static readonly ClientProgram Postgres = new("PostgreSQL", "apt-get install -y postgresql", () => Task.FromResult(Bookshop.HasDatabaseServer));

@@ -7,6 +7,7 @@ using static Microsoft.Playwright.Assertions;
 namespace ActorBroker.WebConsole.Tests.Browser;
 
 [Collection(Stage.Name)]
+[Trait(Tier.Name, Tier.Integration)]
 public sealed partial class ClusterPagesTests(Stage stage)
 {
     /// <summary>One story, as its cluster takes most of the time, and is not whole at its end.</summary>

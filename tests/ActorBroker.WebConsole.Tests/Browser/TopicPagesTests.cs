@@ -8,6 +8,7 @@ using static Microsoft.Playwright.Assertions;
 namespace ActorBroker.WebConsole.Tests.Browser;
 
 [Collection(Stage.Name)]
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class TopicPagesTests(Stage stage)
 {
     [SkippableFact]

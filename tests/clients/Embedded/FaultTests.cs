@@ -8,6 +8,7 @@ using ErrorCode = ActorBroker.Kafka.ErrorCode;
 namespace ActorBroker.Clients.Acceptance.Embedded;
 
 /// <summary>What a test orders from a broker in its own process is felt by clients as from a real cluster, and nothing is lost by it.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class FaultTests
 {
     private const string Confluent = "confluent-net";

@@ -6,6 +6,8 @@ using Xunit.Abstractions;
 namespace ActorBroker.Clients.Acceptance.Embedded;
 
 /// <summary>A test run that has a broker for every test.</summary>
+[Collection(nameof(RunsAlone))]
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class ManyBrokersTests(ITestOutputHelper output)
 {
     private const int Brokers = 30;

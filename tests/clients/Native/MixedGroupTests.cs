@@ -7,6 +7,7 @@ using ActorBroker.Tests.Support;
 namespace ActorBroker.Clients.Acceptance.Native;
 
 /// <summary>Native consumers and Kafka clients are members of one group, whichever protocol they speak.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class MixedGroupTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
     private const int Partitions = 4;

@@ -6,6 +6,7 @@ using ActorBroker.Tests.Support;
 namespace ActorBroker.Clients.Acceptance.Native;
 
 /// <summary>kill -9 of the node under the load of native producers and consumers, which go on by themselves.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class NativeKilledNodeTests
 {
     private const int Producers = 4;

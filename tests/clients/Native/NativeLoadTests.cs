@@ -6,6 +6,8 @@ using ActorBroker.Messages;
 namespace ActorBroker.Clients.Acceptance.Native;
 
 /// <summary>Many native clients in one process, and one that does not read.</summary>
+[Collection(nameof(RunsAlone))]
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class NativeLoadTests
 {
     private const int Clients = 500;

@@ -3,6 +3,7 @@ using ActorBroker.Clients.Acceptance.Programs;
 namespace ActorBroker.Clients.Acceptance.Native;
 
 /// <summary>The client for Akka applications against brokers that we did not write.</summary>
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class OtherBrokerTests
 {
     private const int Count = 5_000;

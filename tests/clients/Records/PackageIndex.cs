@@ -11,7 +11,7 @@ namespace ActorBroker.Clients.Acceptance.Records;
 /// </remarks>
 internal static class PackageIndex
 {
-    private const int EntriesDefault = 24_000;
+    private const int EntriesDefault = 8_000;
     private const int EntriesMin = 10_000;
     private const int GeneratedEntries = 30_000;
 

@@ -3,6 +3,7 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.Tests.Controller.Replication;
 
+[Trait(Tier.Name, Tier.Integration)]
 public sealed class MetadataSimulationTests(ITestOutputHelper output)
 {
     /// <summary>More seeds, or one: set these in the environment.</summary>
