@@ -6,7 +6,7 @@ public sealed class HouseRulesTests
     private static readonly string[] TopLevelNames =
     [
         "src", "tests", "config", "docs", "ActorBroker.sln", "broker.hocon", "README.md", "global.json",
-        "Directory.Build.props", "Directory.Build.targets", "Directory.Packages.props", "Directory.Solution.props",
+        "Directory.Build.props", "Directory.Build.targets", "Directory.Packages.props", "Directory.Solution.props", "Directory.Solution.targets",
     ];
 
     private static IEnumerable<SourceFile> Sources => Repository.Sources.Where(file => file.IsIn("src/"));
