@@ -56,7 +56,7 @@ internal sealed class CuttingProxy : IAsyncDisposable
                 pumps.Add(PumpAnswersAsync(broker, client));
             }
         }
-        catch (Exception end) when (end is SocketException or ObjectDisposedException)
+        catch (Exception end) when (end is SocketException or InvalidOperationException)    // also stopped between two accepts
         {
             CloseAll();
         }

@@ -91,8 +91,8 @@ internal sealed class FakeCluster : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _end.CancelAsync();
+        await _accepting;    // before the listener stops: the loop may be between two accepts
         _listener.Dispose();
-        await _accepting;
         await Task.WhenAll(_clients);
         _end.Dispose();
     }

@@ -74,7 +74,7 @@ internal sealed class LinkProxy : IDisposable
             {
                 _ = ServeAsync(await listener.AcceptSocketAsync(_end.Token), node, port, originOf);
             }
-            catch (Exception ended) when (ended is OperationCanceledException or ObjectDisposedException or SocketException)
+            catch (Exception ended) when (ended is OperationCanceledException or InvalidOperationException or SocketException)
             {
                 return;
             }

@@ -43,8 +43,9 @@ internal sealed class AnswerLosingProxy : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _end.CancelAsync();
+        await _accepting;    // before the listener stops: the loop may be between two accepts
         _listener.Dispose();
-        await Task.WhenAll([_accepting, .. _connections]);
+        await Task.WhenAll(_connections);
         _end.Dispose();
     }
 
