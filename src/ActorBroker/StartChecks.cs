@@ -26,7 +26,9 @@ internal sealed record StartChecks(string Folder, IReadOnlyList<string> Warnings
 
         var seeds = config.GetStringList("akka.cluster.seed-nodes");
         var (folder, warning) = DataLocation.Find(settings.DataDir, settings.NodeId, isAlone: seeds.Count == 0);
-        if (NodeProperties.TryRead(folder) is { Format: 0 })
+
+        // A node on newer data has joined its peers before. A plain-text probe would be a failed handshake at a TLS port.
+        if (NodeProperties.TryRead(folder) is null or { Format: 0 } && !config.GetBoolean("akka.remote.dot-netty.tcp.enable-ssl"))
         {
             await RefuseLegacyPeersAsync(seeds.Concat(PeersFile.Read(files, folder).Select(peer => peer.Address)), cancellationToken)
                 .ConfigureAwait(false);
@@ -35,7 +37,8 @@ internal sealed record StartChecks(string Folder, IReadOnlyList<string> Warnings
         return new StartChecks(folder, warning is null ? warnings : [.. warnings, warning]);
     }
 
-    /// <summary>The first release cannot read a migrated folder. Refused here, the node can still be started with that release.</summary>
+    /// <summary>The first release cannot read a migrated folder: refused here, the node can still be started with that release.
+    /// A new node would wait for such peers for ever, or found a second cluster beside them.</summary>
     private static async Task RefuseLegacyPeersAsync(IEnumerable<string> peers, CancellationToken cancellationToken)
     {
         var addresses = peers.Select(peer => Address.TryParse(peer, out var address) && address.HasGlobalScope ? address : null);

@@ -53,7 +53,8 @@ internal sealed class AkkaContactNetwork(ActorSystem system, IBrokerNetwork netw
         catch (OperationCanceledException cause)
         {
             throw new ConnectionLostException(
-                "no node answers at this Akka address: check host and port, or use the node's Kafka address (\"host:9092\")", cause: cause);
+                "no node answers at this Akka address: check system name (ActorBroker), host and port, or use the node's Kafka address",
+                cause: cause);
         }
     }
 }

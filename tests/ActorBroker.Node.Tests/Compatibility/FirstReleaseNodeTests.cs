@@ -94,13 +94,19 @@ public sealed class FirstReleaseNodeTests : IDisposable
         static Config Build(string settings) => NodeConfig.Build(new BrokerNodeOptions { Config = settings });
     }
 
-    [Fact]
-    public async Task A_node_that_meets_one_of_its_nodes_refuses_to_start_and_leaves_its_data_unchanged()
+    [Theory]
+    [InlineData("data")]
+    [InlineData("new")]
+    public async Task A_node_that_meets_one_of_its_nodes_refuses_to_start_and_leaves_its_data_unchanged(string folder)
     {
         using var peer = new TcpListener(IPAddress.Loopback, 0);
         peer.Start();
         var before = Files();
-        var starting = BrokerNode.StartAsync(new BrokerNodeOptions { DataFolder = Data, Seeds = [$"akka.tcp://ActorBroker@{peer.LocalEndpoint}"] });
+        var starting = BrokerNode.StartAsync(new BrokerNodeOptions
+        {
+            DataFolder = Path.Combine(_folder.Path, folder),
+            Seeds = [$"akka.tcp://ActorBroker@{peer.LocalEndpoint}"],
+        });
         using var connection = await peer.AcceptTcpClientAsync();
         await connection.GetStream().WriteAsync(Convert.FromHexString(RecordedFrames.HandshakeResponse));
 
@@ -110,7 +116,8 @@ public sealed class FirstReleaseNodeTests : IDisposable
         Assert.Contains("stop all nodes once", refusal.Message, StringComparison.Ordinal);
         Assert.Equal(before, Files());
 
-        string[] Files() => [.. Directory.GetFiles(Data, "*", SearchOption.AllDirectories).Order().Select(file => $"{file} {new FileInfo(file).Length}")];
+        string[] Files() =>
+            [.. Directory.GetFiles(_folder.Path, "*", SearchOption.AllDirectories).Order().Select(file => $"{file} {new FileInfo(file).Length}")];
     }
 
     [Fact]
