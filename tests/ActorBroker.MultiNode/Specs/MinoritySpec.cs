@@ -41,9 +41,14 @@ public sealed class MinoritySpec(ITestOutputHelper output)
             await client.ProduceAsync("orders", mine, "alone");
         }
 
+        Assert.All(await Task.WhenAll(cluster.Nodes.Select(node => node.ImageAsync())), image => Assert.Null(image.Topic("nowhere")));
+
         cluster.Rejoin(lonely);
         await AwaitWholeAsync(cluster);
-        Assert.Null((await cluster[lonely].ImageAsync()).Topic("nowhere"));
+
+        // A command that a follower has forwarded may arrive when the link is back. Its client was told that the outcome is unknown.
+        var mayArriveLate = !isMetadataLeader && refusal.Contains("look whether the change was made", StringComparison.Ordinal);
+        Assert.True(mayArriveLate || (await cluster[lonely].ImageAsync()).Topic("nowhere") is null, refusal);
         Assert.NotNull((await cluster[lonely].ImageAsync()).Topic("elsewhere"));
         Assert.Equal(1, await cluster[lonely].LivesAsync());
         await using var again = await cluster[lonely].ConnectAsync();
