@@ -111,8 +111,8 @@ public sealed class ClientSessionTests : SessionKit
 
         var next = _connection.BringAsync(Bytes(new ApiVersionsRequest(), 0));
         Clock.Advance(TimeSpan.FromSeconds(3.9));
+        await Eventually.TrueAsync(() => node.Limits.Requests.Used == 0);    // the session frees the request after it has sent the answer
         Assert.False(next.IsCompleted);
-        Assert.Equal(0, node.Limits.Requests.Used);
 
         Clock.Advance(TimeSpan.FromSeconds(0.2));
         await next;
