@@ -88,7 +88,8 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
                 break;
             case AppendVerdict.Duplicate:
                 command.Batch.Dispose();
-                AcksOf(command).Add(producer, command.Id, result.BaseOffset, result.LastOffset + 1, _topic.LogAppendTime ? result.Timestamp : -1);
+                logAppendTime = _topic.LogAppendTime ? result.Timestamp : -1;
+                AcksOf(command).Add(producer, command.Id, result.BaseOffset, result.LastOffset + 1, logAppendTime, isDuplicate: true);
                 AnswerIfNothingCollected();
                 break;
             default:

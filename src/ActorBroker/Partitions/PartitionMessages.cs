@@ -81,7 +81,11 @@ public sealed record Append(RequestId Id, BatchLease Batch, Acks Acks) : IPartit
 /// <summary>Reply: the batch has the offsets from <paramref name="BaseOffset"/> on.</summary>
 /// <param name="LogAppendTime">Milliseconds since 1970 where the topic uses the broker's clock, otherwise −1.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Appended(RequestId Id, Offset BaseOffset, long LogAppendTime, Offset LogStart) : IPartitionMessage, IReply;
+public sealed record Appended(RequestId Id, Offset BaseOffset, long LogAppendTime, Offset LogStart) : IPartitionMessage, IReply
+{
+    /// <summary>Nothing was written: the log already has this batch or marker, or a later marker of the same producer.</summary>
+    internal bool IsDuplicate { get; init; }
+}
 
 /// <summary>Reply: nothing was written.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]

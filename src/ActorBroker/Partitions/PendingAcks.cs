@@ -16,14 +16,14 @@ internal sealed class PendingAcks
 
     /// <summary>Remembers a producer whose batch ends before <paramref name="end"/>.</summary>
     /// <remarks>The end of a batch that was sent twice lies behind that of others; it is answered after them, in order.</remarks>
-    public void Add(IActorRef producer, RequestId id, Offset baseOffset, Offset end, long logAppendTime)
+    public void Add(IActorRef producer, RequestId id, Offset baseOffset, Offset end, long logAppendTime, bool isDuplicate = false)
     {
         if (_waiting.Count == 0 || end > _newestEnd)
         {
             _newestEnd = end;
         }
 
-        _waiting.Enqueue(new Waiting(producer, id, baseOffset, _newestEnd, logAppendTime));
+        _waiting.Enqueue(new Waiting(producer, id, baseOffset, _newestEnd, logAppendTime, isDuplicate));
     }
 
     /// <summary>Answers all whose batch lies wholly before <paramref name="upTo"/>.</summary>
@@ -32,7 +32,8 @@ internal sealed class PendingAcks
         while (_waiting.TryPeek(out var first) && first.End <= upTo)
         {
             _waiting.Dequeue();
-            first.Producer.Tell(new Appended(first.Id, first.BaseOffset, first.LogAppendTime, logStart), self);
+            var reply = new Appended(first.Id, first.BaseOffset, first.LogAppendTime, logStart) { IsDuplicate = first.IsDuplicate };
+            first.Producer.Tell(reply, self);
         }
     }
 
@@ -45,5 +46,5 @@ internal sealed class PendingAcks
         }
     }
 
-    private readonly record struct Waiting(IActorRef Producer, RequestId Id, Offset BaseOffset, Offset End, long LogAppendTime);
+    private readonly record struct Waiting(IActorRef Producer, RequestId Id, Offset BaseOffset, Offset End, long LogAppendTime, bool IsDuplicate);
 }
