@@ -22,7 +22,7 @@ internal static class LeaderBalancer
             leads[partition.Replicas[0]] = leads.GetValueOrDefault(partition.Replicas[0]) + 1;
         }
 
-        var tolerable = Math.Max(Tolerable, leads.Values.Average() / 10);
+        var tolerable = Math.Max(Tolerable, leads.Values.DefaultIfEmpty().Average() / 10);    // a new cluster has no node yet
         foreach (var topic in image.Topics.Values.Where(topic => topic.Partitions.Any(IsFree)).OrderBy(topic => topic.Name, StringComparer.Ordinal))
         {
             var inTopic = topic.Partitions.CountBy(partition => partition.Replicas[0]).ToDictionary();

@@ -8,6 +8,9 @@ namespace ActorBroker.Tests.Controller;
 public sealed class LeaderBalancerTests
 {
     [Fact]
+    public void Cluster_without_registered_nodes_needs_no_change() => Assert.Empty(LeaderBalancer.Plan(ClusterImage.Empty, 10));
+
+    [Fact]
     public void What_was_created_on_one_node_is_led_by_all_that_have_it()
     {
         var image = Images.OfNodes(3).WithTopic("orders", [.. Enumerable.Range(0, 6).Select(number => Images.Partition(number, 1, 2, 3))]);
