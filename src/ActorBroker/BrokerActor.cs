@@ -73,6 +73,8 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
     private readonly Dictionary<TopicPartition, LeaderEpoch?> _missingLeaders = [];
     private readonly IActorRef _kafka;
     private readonly LostLeaderships _leaderships;
+    private readonly LeadershipReconciler _reconciler;
+    private readonly LeaderlessPartitions _leaderless;
     private readonly IActorRef? _audit;
     private readonly EventTrail? _events;
     private IActorRef? _ownDoor;
@@ -130,6 +132,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         };
         var (doors, table) = (listeners, faults?.Table ?? RequestTable.Default());
         _leaderships = new LostLeaderships(settings.NodeId, directory);
+        (_reconciler, _leaderless) = (new LeadershipReconciler(self, directory), new LeaderlessPartitions(self, _log));
         _kafka = Context.ActorOf(Props.Create(() => new KafkaListenerActor(doors, services, table)), "kafka");
         _services = services;
         Context.Watch(_controller);
@@ -143,7 +146,11 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         Receive<NodeRejected>(OnRejected);
         Receive<ControllerFailed>(failed => _failure = failed.Reason);
         Receive<LeaderElected>(OnLeaderElected);
-        Receive<FollowersLag>(lag => _controller.Forward(lag));
+        Receive<FollowersLag>(lag =>
+        {
+            _reconciler.OnLag(lag);
+            _controller.Forward(lag);
+        });
         Receive<ReplicaLost>(lost => _controller.Forward(lost));
         Receive<PartitionFenced>(OnFenced);
         Receive<LeadersLate>(_ => OnLeadersLate());
@@ -307,10 +314,13 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
 
     private void OnLookForLeaderships()
     {
-        foreach (var lost in _leaderships.Look(_image.Current))
+        var image = _image.Current;
+        foreach (var report in _reconciler.Corrections(image).Concat(_leaderships.Look(image)))
         {
-            _controller.Tell(lost);
+            _controller.Tell(report);
         }
+
+        _leaderless.Check(image);
     }
 
     /// <summary>Whether everybody knows that this node leads a partition, or that it does not: others lead it, or too few of them are there to elect anybody.</summary>

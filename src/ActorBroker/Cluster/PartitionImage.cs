@@ -31,6 +31,20 @@ public sealed record PartitionImage(
     /// <summary>Whether the node has it, or is getting it, or is still a member of the group that its replicas form.</summary>
     public bool IsWith(NodeId node) => Replicas.Contains(node) || Move?.To == node || Move?.From == node;
 
+    /// <summary>Whether exactly these replicas are out of sync. Offline nodes are ignored: their status says so already.</summary>
+    internal bool HasOutOfSync(ImmutableArray<NodeId> lagging, ClusterImage image)
+    {
+        foreach (var replica in Replicas)
+        {
+            if (lagging.Contains(replica) != (OutOfSync?.Contains(replica) == true) && image.IsOnline(replica))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
     /// <summary>See <see cref="ClusterImage.PreferredLeaderOf"/>.</summary>
     internal NodeId PreferredLeader(Predicate<NodeId> isDrained)
     {

@@ -1,5 +1,6 @@
 using ActorBroker.Cluster;
 using ActorBroker.Messages;
+using ActorBroker.Partitions;
 
 namespace ActorBroker.Controller;
 
@@ -16,6 +17,15 @@ internal sealed class InSyncReports(NodeId node)
 
     public void Add(FollowersLag lag) => _told[(lag.TopicId, lag.Partition.Partition)] = lag;
 
+    /// <summary>Retracts the report that a partition has no leader: a replica that opens late leads in the epoch that was reported.</summary>
+    public void OnElected(LeaderElected elected)
+    {
+        if (_told.TryGetValue((elected.TopicId, elected.Partition.Partition), out var lag) && lag.OutOfSync.Contains(node))
+        {
+            Add(lag with { Epoch = elected.Epoch, OutOfSync = [] });
+        }
+    }
+
     /// <summary>What the image does not know; null when there is nothing.</summary>
     public InSyncChanged? Take(ClusterImage image)
     {
@@ -31,7 +41,7 @@ internal sealed class InSyncReports(NodeId node)
             {
                 continue;    // its leader is not known yet
             }
-            else if (!IsKnown(image, partition, lag))
+            else if (!partition.HasOutOfSync(lag.OutOfSync, image))
             {
                 news.Add(new LaggingReplicas(key.Topic, key.Partition, lag.Epoch.Value, [.. lag.OutOfSync.Select(follower => follower.Value)]));
                 if (news.Count == PartitionsMax)
@@ -42,18 +52,5 @@ internal sealed class InSyncReports(NodeId node)
         }
 
         return news.Count == 0 ? null : new InSyncChanged([.. news]);
-    }
-
-    private static bool IsKnown(ClusterImage image, PartitionImage partition, FollowersLag lag)
-    {
-        foreach (var replica in partition.Replicas)
-        {
-            if (image.IsOnline(replica) && lag.OutOfSync.Contains(replica) == image.IsInSync(partition, replica))
-            {
-                return false;
-            }
-        }
-
-        return true;
     }
 }

@@ -31,7 +31,7 @@ internal static partial class NodeLogs
     [GeneratedRegex(
         """
         (cannot\ be\ reached|was\ away\ for\ too\ long|has\ not\ been\ heard|has\ not\ reached\ others|went\ on\ without\ this\ one|has\ answered\ yet|has\ been\ alone|node\ [0-9]+\ is\ offline)
-        | No\ leader\ yet\ for\ .*\ need\ a\ replica\ on\ a\ node\ that\ is\ not\ there
+        | No\ leader\ yet\ for\ .*\ (need\ a\ replica\ on\ a\ node\ that\ is\ not\ there|start\ the\ missing\ nodes)
         | No\ space\ left\ on\ device | disk-watch | the\ disk\ is\ full\ or\ has\ failed
         | refused:\ .*tall(y|ies)-.*\ (InvalidProducerEpoch|ProducerFenced)(\ \(and\ .*)?$    # the topology, whose transactions have 10 s, after a longer outage
         | refused:\ (lines|(transactional\ id\ )?__connect)[^\ ]*\ (InvalidProducerEpoch|ProducerFenced) | This\ producer\ can\ write\ no\ more    # a connector's, also when its coordinator had a wrong time of day

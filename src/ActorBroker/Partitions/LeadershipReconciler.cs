@@ -1,0 +1,49 @@
+using ActorBroker.Cluster;
+using ActorBroker.Log;
+using ActorBroker.Messages;
+
+namespace ActorBroker.Partitions;
+
+/// <summary>Compares the metadata with the Raft groups that this node leads, and reports every difference again. Replicas report a
+/// change only once, and that report can be lost in a controller restart or overtaken by a stale one.</summary>
+/// <remarks>Owner: <see cref="BrokerActor"/>. <see cref="LostLeaderships"/> covers the groups that this node no longer leads.</remarks>
+internal sealed class LeadershipReconciler(NodeId node, PartitionDirectory directory)
+{
+    private readonly Dictionary<TopicPartition, FollowersLag> _lags = [];
+
+    public void OnLag(FollowersLag lag) => _lags[lag.Partition] = lag;
+
+    /// <returns>A <see cref="LeaderElected"/> or <see cref="FollowersLag"/> for each difference.</returns>
+    public List<object> Corrections(ClusterImage image)
+    {
+        var routes = directory.Routes;
+        foreach (var (name, lag) in _lags)
+        {
+            if (!routes.TryGetValue(name, out var route) || (route.TopicId, route.Epoch) != (lag.TopicId, lag.Epoch))
+            {
+                _lags.Remove(name);
+            }
+        }
+
+        List<object> corrections = [];
+        foreach (var (name, route) in routes)
+        {
+            if (route is { Role: PartitionRole.Leader, Fenced: null }
+                && image.Topic(route.TopicId)?.Partition(name.Partition) is { } partition && partition.Epoch <= route.Epoch
+                && Correction(name, route.TopicId, route.Epoch, partition) is { } correction)
+            {
+                corrections.Add(correction);
+            }
+        }
+
+        return corrections;
+
+        object? Correction(TopicPartition name, Guid topicId, LeaderEpoch epoch, PartitionImage partition)
+        {
+            var lagging = _lags.TryGetValue(name, out var lag) ? lag.OutOfSync : [];
+            return (partition.Leader, partition.Epoch) != (node, epoch) ? new LeaderElected(name, topicId, node, epoch)
+                : partition.HasOutOfSync(lagging, image) ? null
+                : new FollowersLag(name, topicId, epoch, lagging);
+        }
+    }
+}
