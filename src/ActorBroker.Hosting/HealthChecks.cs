@@ -25,7 +25,9 @@ internal sealed class NodeHealthCheck(HostedNode node) : IAkkaHealthCheck
         var health = serving.Result.Health();
         return Task.FromResult(health.Status == "ok"
             ? HealthCheckResult.Healthy($"Broker node {health.NodeId} serves {health.Partitions} partitions at {health.Kafka}.")
-            : HealthCheckResult.Degraded($"Broker node {health.NodeId} is degraded. {string.Join(" ", health.Fenced.Select(fenced => $"{fenced.Partition}: {fenced.Reason}").Append(health.Disk))}"));
+            : HealthCheckResult.Degraded($"Broker node {health.NodeId} is degraded. "
+                + (health.LeaderlessPartitions > 0 ? $"Partitions without a leader: {health.LeaderlessPartitions}. " : "")
+                + string.Join(" ", health.Fenced.Select(fenced => $"{fenced.Partition}: {fenced.Reason}").Append(health.Disk))));
     }
 }
 

@@ -245,15 +245,19 @@ public sealed class BrokerNode : IAsyncDisposable
         var fenced = routes.Where(route => route.Value.Fenced is not null)
             .Select(route => new FencedPartition(route.Key.ToString(), route.Value.Fenced!)).ToArray();
         var shortage = NodeStorage.Of(System).Space.Shortage;
+        var leaderless = LeaderlessPartitions.In(image, new Messages.NodeId(NodeId)).Count();
         return new NodeHealth(
-            fenced.Length == 0 && _views.Image.Substitute is null && shortage is null ? "ok" : "degraded",
+            fenced.Length == 0 && leaderless == 0 && _views.Image.Substitute is null && shortage is null ? "ok" : "degraded",
             NodeId,
             image.ClusterIdText,
             Bootstrap,
             image.Topics.Count,
             image.PartitionCount,
             fenced,
-            shortage);
+            shortage)
+        {
+            LeaderlessPartitions = leaderless,
+        };
     }
 
     /// <inheritdoc cref="NodeSecurity.LogIn"/>
@@ -385,10 +389,14 @@ public sealed class BrokerNode : IAsyncDisposable
 }
 
 /// <summary>A node's state.</summary>
-/// <param name="Status"><c>ok</c>, or <c>degraded</c> when a partition is fenced, or the node's metadata cannot be written, or producers are refused.</param>
+/// <param name="Status"><c>ok</c>, or <c>degraded</c> when a partition has failed or has no leader, or the node's metadata cannot be written, or producers are refused.</param>
 /// <param name="Disk">Why producers are refused for want of room; null: they are not.</param>
 public sealed record NodeHealth(
-    string Status, int NodeId, string ClusterId, string Kafka, int Topics, int Partitions, IReadOnlyList<FencedPartition> Fenced, string? Disk = null);
+    string Status, int NodeId, string ClusterId, string Kafka, int Topics, int Partitions, IReadOnlyList<FencedPartition> Fenced, string? Disk = null)
+{
+    /// <summary>The number of partitions that have a replica on this node and no leader.</summary>
+    public int LeaderlessPartitions { get; init; }
+}
 
 /// <summary>A partition that refuses producers, or everybody, after a storage error.</summary>
 public sealed record FencedPartition(string Partition, string Reason);

@@ -19,6 +19,9 @@ public interface IClusterMetadata
 
     /// <summary>What another node has told of its version, see <see cref="MetadataState.EventsVersion"/>; null: it has not been met.</summary>
     int? VersionOf(NodeId node) => null;
+
+    /// <summary>Whether <see cref="Controller"/> takes commands with a timeout, and retries them until then.</summary>
+    internal bool RetriesCommands => false;
 }
 
 /// <summary>Where the controller puts its newest image.</summary>
@@ -71,6 +74,8 @@ internal sealed class ClusterMetadata(PublishedImage image, IActorRef controller
     public NodeId Leader => image.Leader;
 
     public IActorRef Controller => image.Substitute ?? controller;
+
+    public bool RetriesCommands => true;
 
     public int? VersionOf(NodeId node) => image.Versions.TryGetValue(node, out var version) ? version : null;
 }

@@ -29,6 +29,8 @@ internal sealed class ListenerMetadata(IClusterMetadata metadata, string listene
 
     public IActorRef Controller => metadata.Controller;
 
+    public bool RetriesCommands => metadata.RetriesCommands;
+
     public int? VersionOf(NodeId node) => metadata.VersionOf(node);
 
     private ClusterImage Seen(ClusterImage image) => image with

@@ -2,142 +2,180 @@ using Akka.Actor;
 
 namespace ActorBroker.Controller;
 
-/// <summary>Takes commands of this node to the metadata leader, wherever it is, and gives the replies when this node's image shows what the
-/// command did: whoever created a topic through a node finds it on that node.</summary>
-/// <remarks>Owner: the controller of a node. A command that is not answered soon is sent again: it, or the answer, may be lost with a connection, and the leader
-/// does it once (<see cref="ForwardedCommands"/>). One whose leader is lost is not sent again, since it may have been done: its client is told, and looks.</remarks>
-/// <param name="life">Another one for each process of a node.</param>
-internal sealed class CommandRouter(Guid life, Action<IActorRef, IReply> deliver)
+/// <summary>The way to the controller that leads the metadata.</summary>
+/// <param name="KeepsReceipts">It recognises commands that other leaders have executed. False up to release 1.0.0.</param>
+internal readonly record struct LeaderLink(IActorRef Controller, bool KeepsReceipts);
+
+/// <summary>Sends this node's commands to the metadata leader, and delivers each reply once this node's image shows its effect.</summary>
+/// <remarks>Owner: the controller. A command with a timeout is retried across leader changes; <see cref="CommandExecutor"/> executes it
+/// once. A command without one is refused when its leader is lost, because its sender has retries of its own.</remarks>
+/// <param name="origin">Unique to this controller instance.</param>
+/// <param name="findLeader">Returns null while no leader is known.</param>
+internal sealed class CommandRouter(Guid origin, IActorRef self, Func<LeaderLink?> findLeader, Action<IActorRef, IReply> deliver)
 {
-    /// <summary>Commands that wait for a leader, and for a reply; one more is refused.</summary>
+    /// <summary>Limit of the commands that wait for another node.</summary>
     private const int CommandsMax = 10_000;
+    private const string NoLeader = "There is no metadata leader now: a majority of the nodes that keep the metadata must be up.";
 
-    /// <summary>A command without a reply is forgotten; its client has given up before.</summary>
-    private static readonly TimeSpan GivenUpAfter = TimeSpan.FromMinutes(10);
+    public static readonly TimeSpan TimeoutMax = TimeSpan.FromMinutes(10);
 
-    /// <summary>How long a command waits for a leader to be known.</summary>
+    /// <summary>How long a command without a timeout waits for a leader.</summary>
     private static readonly TimeSpan LeaderWait = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ResendAfter = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long a command waits for its answer until it is sent again, and how long that goes on. What is lost later its client asks again.</summary>
-    private static readonly TimeSpan SentAgainAfter = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan SentAgainFor = TimeSpan.FromSeconds(20);
+    /// <summary>How long a command is resent if only <see cref="ForwardedCommands"/> deduplicates it.</summary>
+    private static readonly TimeSpan ResendFor = TimeSpan.FromSeconds(20);
 
-    private readonly Dictionary<long, Call> _sent = [];
-    private readonly Queue<Call> _waiting = [];
+    private readonly SortedDictionary<long, Call> _open = [];
     private readonly List<(long Version, Call Call, IReply Reply)> _answered = [];
-    private long _calls = BitConverter.ToInt64(life.ToByteArray()) & (long.MaxValue >> 1);    // nobody has used these before
+    private long _calls = BitConverter.ToInt64(origin.ToByteArray()) & (long.MaxValue >> 1);    // answers carry only the number
+    private long _version;
 
-    public void Send(IControllerCommand command, IActorRef client, ICanTell? leader, IActorRef self, TimeSpan now)
+    public void Send(IControllerCommand command, IActorRef client, TimeSpan now, TimeSpan? timeout = null)
     {
-        var call = new Call(_calls++, command, client, now, now);
-        if (_sent.Count + _waiting.Count >= CommandsMax)
+        var (call, leader) = (new Call(_calls++, command, client, now, timeout), findLeader());
+        _open.Add(call.Number, call);
+        if (_open.Count > CommandsMax && !self.Equals(leader?.Controller))
         {
             Refuse(call, $"{CommandsMax} commands wait for the metadata leader already.");
         }
-        else if (leader is null)
+        else if (leader is { } link)
         {
-            _waiting.Enqueue(call);
-        }
-        else
-        {
-            Send(call, leader, self);
+            Send(call, link, now);
         }
     }
 
-    /// <summary>Another node leads; what was sent to the one before is not answered any more.</summary>
-    /// <param name="handleHere">This node leads: takes the commands that waited.</param>
-    public void LeaderChanged(ICanTell? leader, IActorRef self, Action<IControllerCommand, IActorRef>? handleHere)
+    public void LeaderChanged(TimeSpan now)
     {
-        foreach (var call in _sent.Values)
+        var leader = findLeader();
+        foreach (var call in _open.Values.ToArray())
         {
-            Refuse(call, "The metadata leader has changed; look whether the change was made.");
-        }
-
-        _sent.Clear();
-        while ((leader is not null || handleHere is not null) && _waiting.TryDequeue(out var call))
-        {
-            if (handleHere is not null)
+            if (call.SentAt is not null && !call.IsRetriable)
             {
-                handleHere(call.Command, call.Client);
+                Complete(call, CommandOutcomes.Unknown(call.Command));
             }
-            else
+            else if (leader is { } link)
             {
-                Send(call, leader!, self);
+                Send(call, link, now);
             }
         }
     }
 
-    /// <summary>Nobody takes commands here any more. What was done is answered so, though this node's image will not show it.</summary>
+    /// <summary>The controller stops. Successful commands are answered as such, although this node's image will not show them.</summary>
     public void Abandon()
     {
         ImageMoved(long.MaxValue);
-        foreach (var call in _sent.Values.Concat(_waiting))
+        foreach (var call in _open.Values.ToArray())
         {
             Refuse(call, "This node's controller has stopped; look whether the change was made.");
         }
-
-        _sent.Clear();
-        _waiting.Clear();
     }
 
-    public void Answered(CommandAnswered answer, long version)
+    public void Answered(CommandAnswered answer)
     {
-        if (_sent.Remove(answer.Call, out var call))
+        if (!_open.TryGetValue(answer.Call, out var call))
         {
-            if (answer.Version <= version)
-            {
-                deliver(call.Client, answer.Reply);
-            }
-            else
-            {
-                _answered.Add((answer.Version, call, answer.Reply));
-            }
+            return;
+        }
+
+        if (call.IsRetriable && answer.Reply is ControllerRefused { Error: ControllerError.NotAvailable } refused)
+        {
+            call.LastRefusal = refused.Message;
+        }
+        else if (answer.Version <= _version)
+        {
+            Complete(call, answer.Reply);
+        }
+        else
+        {
+            _open.Remove(call.Number);
+            _answered.Add((answer.Version, call, answer.Reply));
         }
     }
 
-    /// <summary>This node's image shows everything up to here.</summary>
+    /// <summary>This node's image has reached <paramref name="version"/>.</summary>
     public void ImageMoved(long version)
     {
-        for (var i = 0; i < _answered.Count; i++)
+        _version = version;
+        foreach (var (_, call, reply) in _answered.Where(each => each.Version <= version))
         {
-            var (wanted, call, reply) = _answered[i];
-            if (wanted <= version)
+            deliver(call.Client, reply);
+        }
+
+        _answered.RemoveAll(each => each.Version <= version);
+    }
+
+    public void OnTick(TimeSpan now)
+    {
+        if (_open.Count == 0)
+        {
+            return;
+        }
+
+        var leader = findLeader();
+        foreach (var call in _open.Values.ToArray())
+        {
+            var age = now - call.Since;
+            if (age > (call.Timeout ?? (call.SentAt is null ? LeaderWait : TimeoutMax)))
             {
-                _answered.RemoveAt(i--);
-                deliver(call.Client, reply);
+                var reason = leader is null ? NoLeader : call.LastRefusal ?? "The metadata leader did not answer in time.";
+                var error = call.Timeout is null ? ControllerError.NotAvailable : ControllerError.TimedOut;
+                Refuse(call, call.SentAt is null ? reason : $"{reason} An earlier attempt may still take effect.", error);
+            }
+            else if (leader is { } link
+                && (call.SentAt is null || (now - call.SentAt > ResendAfter && (call.IsRetriable || age < ResendFor))))
+            {
+                Send(call, link, now);
             }
         }
     }
 
-    public void OnTick(ICanTell? leader, IActorRef self, TimeSpan now)
+    private void Send(Call call, LeaderLink leader, TimeSpan now)
     {
-        while (_waiting.TryPeek(out var call) && now - call.Since > LeaderWait)
+        if (call.IsRetriable && !leader.KeepsReceipts)
         {
-            _waiting.Dequeue();
-            Refuse(call, "There is no metadata leader now: a majority of the nodes that keep the metadata must be up.");
+            Complete(call, CommandOutcomes.Unknown(call.Command));    // this leader could execute it a second time
+            return;
         }
 
-        foreach (var call in _sent.Values.Where(call => now - call.Since > GivenUpAfter).ToArray())
+        leader.Controller.Tell(new ForwardedCommand(call.Number, call.Command, origin, call.RetrySince), self);
+        if (call is { SentAt: null, Timeout: not null } && leader.KeepsReceipts)
         {
-            _sent.Remove(call.Number);
+            call.RetrySince = _version;
         }
 
-        if (leader is not null)
-        {
-            foreach (var call in _sent.Values.Where(call => now - call.SentAt > SentAgainAfter && now - call.Since < SentAgainFor).ToArray())
-            {
-                Send(call with { SentAt = now }, leader, self);
-            }
-        }
+        call.SentAt = now;
     }
 
-    private void Send(Call call, ICanTell leader, IActorRef self)
+    private void Refuse(Call call, string message, ControllerError error = ControllerError.NotAvailable) =>
+        Complete(call, new ControllerRefused(call.Command.Id, error, message));
+
+    private void Complete(Call call, IReply reply)
     {
-        _sent[call.Number] = call;
-        leader.Tell(new ForwardedCommand(call.Number, call.Command), self);
+        _open.Remove(call.Number);
+        deliver(call.Client, reply);
     }
 
-    private void Refuse(Call call, string message) => deliver(call.Client, new ControllerRefused(call.Command.Id, ControllerError.NotAvailable, message));
+    private sealed class Call(long number, IControllerCommand command, IActorRef client, TimeSpan since, TimeSpan? timeout)
+    {
+        public long Number => number;
 
-    private sealed record Call(long Number, IControllerCommand Command, IActorRef Client, TimeSpan Since, TimeSpan SentAt);
+        public IControllerCommand Command => command;
+
+        public IActorRef Client => client;
+
+        public TimeSpan Since => since;
+
+        public TimeSpan? Timeout => timeout;
+
+        public TimeSpan? SentAt { get; set; }
+
+        /// <summary>See <see cref="ForwardedCommand.RetrySince"/>.</summary>
+        public long? RetrySince { get; set; }
+
+        /// <summary>It has been sent, and only to leaders that keep receipts.</summary>
+        public bool IsRetriable => RetrySince is not null;
+
+        public string? LastRefusal { get; set; }
+    }
 }

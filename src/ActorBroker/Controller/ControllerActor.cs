@@ -64,7 +64,8 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
         _isolation = new Isolation(settings.Node.Id, _peers, _links);
         _admission = new NodeAdmission(_peers, () => Now);
         _hosting = new ImageHosting(partitions, Self);
-        _router = new CommandRouter(_settings.NewId(), (client, reply) => _hosting.Deliver(_published.Current, client, reply));
+        _router = new CommandRouter(
+            _settings.NewId(), Self, FindLeader, (client, reply) => _hosting.Deliver(_published.Current, client, reply));
         _elections = new PreferredElections((node, prefer) => (node == settings.Node.Id ? Self : _links.Find(new ReplicaId(node.Value)))?.Tell(prefer, Self), (client, reply) => client.Tell(reply, Self));
         _reports = new LeaderReports(settings.Node.Id);
         _inSync = new InSyncReports(settings.Node.Id);
@@ -139,7 +140,8 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
         Command<ControllerTick>(_ => OnTick());
         Command<MembersSeen>(OnMembers);
         Command<SendReports>(_ => Report(_reports.TakeNew()));
-        Command<IControllerCommand>(OnCommand);
+        Command<IControllerCommand>(command => _router.Send(command, Sender, Now));
+        Command<RetriedCommand>(retried => _router.Send(retried.Command, Sender, Now, retried.Timeout));
         Command<ElectPreferred>(elect => _elections.Begin(elect, Sender, _published.Current, Now));
         Command<LeaderElected>(OnLeaderElected);
         Command<FollowersLag>(_inSync.Add);
@@ -176,7 +178,7 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
         Command<NodeRejected>(rejected => Context.Parent.Tell(rejected));
         Command<AskElsewhere>(answer => _admission.Answered(Sender.Path.Address, answer.HasMetadata));
         Command<ForwardedCommand>(OnForwarded);
-        Command<CommandAnswered>(answer => _router.Answered(answer, _published.Current.Version));
+        Command<CommandAnswered>(_router.Answered);
         Command<ReportLeaders>(report => _leadership?.OnLeaders(report.Leaders));
         Command<ReportInSync>(report => _leadership?.OnInSync(report.Change));
         Command<ReportMoveReady>(ready => _leadership?.OnMoveReady(ready));
@@ -226,7 +228,7 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
 
     private void OnTick()
     {
-        _router.OnTick(LeaderController, Self, Now);
+        _router.OnTick(Now);
         _elections.OnTick(_published.Current, Now);
         LoseSilentLeader();
         if (_metadata is not null)
@@ -373,20 +375,13 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
             _published.Publish(metadata.State.Image);
             Context.Parent.Tell(new ControllerStarted(metadata.State.Image));    // before any partition can say that it leads
             _hosting.Begin(metadata.State.Image);
+            _router.ImageMoved(metadata.State.Image.Version);
         }
     }
 
-    private void OnCommand(IControllerCommand command)
-    {
-        if (_leadership is { } leadership)
-        {
-            leadership.Handle(command, new CommandSender(Sender, -1));
-        }
-        else
-        {
-            _router.Send(command, Sender, LeaderController, Self, Now);
-        }
-    }
+    private LeaderLink? FindLeader() => IsLeading ? new LeaderLink(Self, KeepsReceipts: true)
+        : LeaderController is { } link ? new LeaderLink(link, _links.KeepsReceipts(_leader!.Value.Node))
+        : null;
 
     private void OnForwarded(ForwardedCommand forwarded)
     {
@@ -394,7 +389,7 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
         {
             Refuse("The metadata leader has changed; nothing was done.");
         }
-        else if (!_links.IsReachable(Sender))
+        else if (!Sender.Equals(Self) && !_links.IsReachable(Sender))
         {
             // It comes out of a network that was cut, and its client has given up long ago.
             Refuse("The node could not be reached by the metadata leader; nothing was done.");
@@ -410,6 +405,7 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
 
     private void OnLeaderElected(LeaderElected elected)
     {
+        _inSync.OnElected(elected);
         if (_reports.Add(elected, _published.Current))
         {
             Timers.StartSingleTimer(nameof(SendReports), new SendReports(), ReportDelay);
@@ -461,7 +457,7 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
     {
         _leader = leader;
         _published.Leader = leader is { } known ? new NodeId(known.Node) : NodeId.None;
-        _router.LeaderChanged(LeaderController, Self, null);
+        _router.LeaderChanged(Now);
     }
 
     /// <summary>Asks again and again whether this node may end.</summary>
@@ -567,10 +563,9 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
             _leader = leader;
             _published.Leader = _settings.Node.Id;
             _log.Info("Node {0} leads the metadata, epoch {1}", _settings.Node.Id, epoch);
-            _leadership = new MetadataLeader(
-                _metadata, _settings, _peers, _log, () => Now, (client, reply) => _hosting.Deliver(_published.Current, client, reply), Self);
+            _leadership = new MetadataLeader(_metadata, _settings, _peers, _log, () => Now, Self);
             _leadership.Begin(_clusterId);
-            _router.LeaderChanged(null, Self, (command, client) => _leadership?.Handle(command, new CommandSender(client, -1)));
+            _router.LeaderChanged(Now);
         }
         else
         {

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json.Serialization;
 using ActorBroker.Cluster;
 using ActorBroker.Kafka.Sasl;
 using ActorBroker.Messages;
@@ -13,6 +14,9 @@ public interface IControllerCommand
 {
     RequestId Id { get; }
 }
+
+/// <summary>A command that waits for a metadata leader and is retried across leader changes, until its timeout.</summary>
+internal sealed record RetriedCommand(IControllerCommand Command, TimeSpan Timeout);
 
 /// <summary>Why the controller changed nothing.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -56,6 +60,9 @@ public enum ControllerError
     InvalidUser,
     UnknownUser,
     InvalidRule,
+
+    /// <summary>The command was retried until its timeout. It may have been executed.</summary>
+    TimedOut,
 }
 
 /// <summary>Command: create a topic. Answered by <see cref="TopicReady"/> or <see cref="ControllerRefused"/>.</summary>
@@ -76,7 +83,12 @@ public sealed record CreateTopic(
 
 /// <summary>Command: delete a topic and its data. Answered by <see cref="TopicGone"/> or <see cref="ControllerRefused"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DeleteTopic(RequestId Id, string Name) : IControllerCommand;
+public sealed record DeleteTopic(RequestId Id, string Name) : IControllerCommand
+{
+    /// <summary>If set, a later topic with the same name is not deleted.</summary>
+    [JsonInclude]
+    internal Guid? TopicId { get; init; }
+}
 
 /// <summary>Command: give a topic more partitions. Answered by <see cref="TopicReady"/> or <see cref="ControllerRefused"/>.</summary>
 /// <param name="PartitionsTotal">The new number of all partitions; above the present one.</param>
@@ -182,7 +194,16 @@ public sealed record QuorumDescribed(
 /// <summary>A replica of the metadata log.</summary>
 /// <param name="LogEnd">Where its log ends, as far as the leader knows.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record QuorumReplica(NodeId Node, long LogEnd);
+public sealed record QuorumReplica(NodeId Node, long LogEnd)
+{
+    /// <summary>The time since its last response to the leader; null if unknown.</summary>
+    [JsonInclude]
+    internal TimeSpan? SinceResponse { get; init; }
+
+    /// <summary>The time since it last had the leader's whole log; null if unknown.</summary>
+    [JsonInclude]
+    internal TimeSpan? SinceCaughtUp { get; init; }
+}
 
 /// <summary>Reply: the topic is as asked for. With <c>ValidateOnly</c> it is what would have been made.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]

@@ -34,10 +34,14 @@ internal interface IMetadataLeader
     /// node leads no longer, or when nothing could be proposed now.</param>
     void Propose(IReadOnlyList<IMetadataEvent> events, Action<bool>? done = null);
 
+    /// <summary>Proposes the events of a command whose reply a later leader could not derive from the metadata.</summary>
+    /// <param name="outcome">The reply that the command gets if the events are committed.</param>
+    void Propose(IReadOnlyList<IMetadataEvent> events, IReply outcome, Action<bool> done) => Propose(events, done);
+
     /// <summary>Answers a command that came from this node or from another.</summary>
     void Reply(in CommandSender sender, IReply reply);
 }
 
 /// <summary>Who waits for a command's reply.</summary>
-/// <param name="Call">Of a <see cref="ForwardedCommand"/>; −1 for a command that came from this node itself.</param>
-internal readonly record struct CommandSender(IActorRef Client, long Call);
+/// <param name="Call">Of a <see cref="ForwardedCommand"/>, like <paramref name="Origin"/>.</param>
+internal readonly record struct CommandSender(IActorRef Client, long Call, Guid Origin = default);

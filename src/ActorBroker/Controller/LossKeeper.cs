@@ -28,7 +28,7 @@ internal sealed class LossKeeper(IMetadataLeader leadership)
         }
 
         leadership.Log.Warning("The replicas that cannot be reached are given up, as somebody has asked for it: {0}", LossPlan.TextOf(losses));
-        leadership.Propose([new ReplicasGivenUp([.. losses.Select(loss => loss.Remaining)])], isCommitted => leadership.Reply(sender, isCommitted
+        leadership.Propose([new ReplicasGivenUp([.. losses.Select(loss => loss.Remaining)])], reply, isCommitted => leadership.Reply(sender, isCommitted
             ? reply
             : new ControllerRefused(command.Id, ControllerError.NotAvailable, "The metadata leader has changed; look whether the partitions have leaders.")));
     }
@@ -69,8 +69,9 @@ internal sealed class LossKeeper(IMetadataLeader leadership)
             events.Add(new ReplicasGivenUp([.. losses.Select(loss => loss.Remaining)]));
         }
 
-        leadership.Propose(events, isCommitted => leadership.Reply(sender, isCommitted
-            ? new NodeChanged(command.Id, node.Id, NodeStatus.Offline, losses.Count == 0 ? null : LossPlan.TextOf(losses))
+        var reply = new NodeChanged(command.Id, node.Id, NodeStatus.Offline, losses.Count == 0 ? null : LossPlan.TextOf(losses));
+        leadership.Propose(events, reply, isCommitted => leadership.Reply(sender, isCommitted
+            ? reply
             : new ControllerRefused(command.Id, ControllerError.NotAvailable, "The metadata leader has changed; look whether the node is still there.")));
 
         void Refuse(ControllerError error, string message) => leadership.Reply(sender, new ControllerRefused(command.Id, error, message));

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using ActorBroker.Cluster;
 using ActorBroker.Controller.Replication;
 using ActorBroker.Membership;
@@ -17,13 +16,8 @@ internal sealed class MetadataLeader : IMetadataLeader
     /// <summary>Of the Raft core: two heartbeats and a half.</summary>
     private const int TicksHeard = 5;
 
-    /// <summary>After an election everybody counts as heard; so long later only those who have answered do.</summary>
-    private static readonly TimeSpan Acquaintance = TimeSpan.FromMilliseconds(700);
-
     private readonly MetadataLog _metadata;
     private readonly Func<TimeSpan> _now;
-    private readonly Action<IActorRef, IReply> _deliver;
-    private readonly IActorRef _self;
     private readonly TopicCommands _topics;
     private readonly NodeRegistry _registry;
     private readonly MoveKeeper _moves;
@@ -31,15 +25,15 @@ internal sealed class MetadataLeader : IMetadataLeader
     private readonly VoterKeeper _voters;
     private readonly QuotaKeeper _quotas;
     private readonly AccessKeeper _access;
-    private readonly TimeSpan _began;
-    private readonly Queue<(IControllerCommand Command, CommandSender Sender)> _held = [];
-    private readonly ForwardedCommands _forwarded = new();
+    private readonly CommandExecutor _commands;
+    private readonly QuorumProgress _progress;
 
     public MetadataLeader(
-        MetadataLog metadata, ControllerSettings settings, ClusterPeers peers, ILoggingAdapter log, Func<TimeSpan> now, Action<IActorRef, IReply> deliver, IActorRef self)
+        MetadataLog metadata, ControllerSettings settings, ClusterPeers peers, ILoggingAdapter log, Func<TimeSpan> now, IActorRef self)
     {
-        (_metadata, Settings, Peers, Log, _now, _deliver, _self) = (metadata, settings, peers, log, now, deliver, self);
-        _began = now();
+        (_metadata, Settings, Peers, Log, _now) = (metadata, settings, peers, log, now);
+        _commands = new CommandExecutor(metadata, now, self, Carry);
+        _progress = new QuorumProgress(metadata.Replica);
         _topics = new TopicCommands(this);
         _registry = new NodeRegistry(this, () => StoredMembership.Of(new MembershipAt(-1, -1, metadata.Replica.Membership)));
         _moves = new MoveKeeper(this);
@@ -83,47 +77,17 @@ internal sealed class MetadataLeader : IMetadataLeader
         }
     }
 
-    public void Propose(IReadOnlyList<IMetadataEvent> events, Action<bool>? done = null) =>
-        _metadata.Propose(events, Settings.Events is { } trail ? new MetadataHistory(Tip.Image, Settings.Node.Id).WhenCommitted(events, trail, done) : done);
+    public void Propose(IReadOnlyList<IMetadataEvent> events, Action<bool>? done = null) => Propose(events, null, done);
 
-    public void Reply(in CommandSender sender, IReply reply)
-    {
-        if (sender.Call < 0)
-        {
-            _deliver(sender.Client, reply);
-        }
-        else
-        {
-            var answer = new CommandAnswered(sender.Call, Committed.Version, reply);
-            _forwarded.Answered(sender, answer);
-            sender.Client.Tell(answer, _self);
-        }
-    }
+    public void Propose(IReadOnlyList<IMetadataEvent> events, IReply? outcome, Action<bool>? done) => _commands.Propose(
+        events,
+        outcome,
+        Settings.Events is { } trail ? new MetadataHistory(Tip.Image, Settings.Node.Id).WhenCommitted(events, trail, done) : done);
 
-    /// <summary>Takes a command of another node, which may have sent it before.</summary>
-    public void Handle(ForwardedCommand forwarded, IActorRef link)
-    {
-        var sender = new CommandSender(link, forwarded.Call);
-        if (_forwarded.TryBegin(sender, Now, out var answer))
-        {
-            Handle(forwarded.Command, sender);
-        }
-        else if (answer is not null)
-        {
-            link.Tell(answer, _self);
-        }
-    }
+    public void Reply(in CommandSender sender, IReply reply) => _commands.Reply(sender, reply);
 
-    public void Handle(IControllerCommand command, CommandSender sender)
-    {
-        if (command is CreateTopic or CreatePartitions && Now - _began < Acquaintance && _metadata.Replica.Followers.Count > 0)
-        {
-            _held.Enqueue((command, sender));    // until it is known who is there to take partitions
-            return;
-        }
-
-        Carry(command, sender);
-    }
+    /// <summary>Takes a command, which its node may have sent before.</summary>
+    public void Handle(ForwardedCommand forwarded, IActorRef link) => _commands.Handle(forwarded, link);
 
     private void Carry(IControllerCommand command, CommandSender sender)
     {
@@ -169,7 +133,7 @@ internal sealed class MetadataLeader : IMetadataLeader
                 _access.Change(change, sender);
                 break;
             case DescribeQuorum describe:
-                Describe(describe, sender);
+                Reply(sender, _progress.Describe(describe.Id, Now));
                 break;
             default:
                 throw new InvariantException($"controller command {command.GetType().Name} is known");
@@ -216,12 +180,8 @@ internal sealed class MetadataLeader : IMetadataLeader
 
     public void OnTick()
     {
-        while (_held.Count > 0 && Now - _began >= Acquaintance)
-        {
-            var (command, sender) = _held.Dequeue();
-            Carry(command, sender);
-        }
-
+        _commands.OnTick();
+        _progress.OnTick(Now);
         _registry.OnTick();
         _moves.OnTick();
         _losses.OnTick();
@@ -236,11 +196,7 @@ internal sealed class MetadataLeader : IMetadataLeader
 
     public void Abandon()
     {
-        while (_held.TryDequeue(out var held))
-        {
-            Reply(held.Sender, new ControllerRefused(held.Command.Id, ControllerError.NotAvailable, "The metadata leader has changed; nothing was done."));
-        }
-
+        _commands.Abandon();
         _topics.Abandon();
         _moves.Abandon();
     }
@@ -251,18 +207,6 @@ internal sealed class MetadataLeader : IMetadataLeader
         return led.Partitions.Zip(led.Epochs).Any(each =>
             topic.Partition(each.First) is { } partition && partition.IsWith(new NodeId(node))
             && (each.Second > partition.Epoch.Value || (each.Second == partition.Epoch.Value && partition.Leader.Value != node)));
-    }
-
-    private void Describe(DescribeQuorum command, CommandSender sender)
-    {
-        var replica = _metadata.Replica;
-        var ends = replica.Followers.ToDictionary(follower => follower.Id, follower => follower.DurableEnd);
-        ends[replica.Self] = replica.End;
-        Reply(sender, new QuorumDescribed(
-            command.Id, new NodeId(replica.Self.Node), replica.Epoch, replica.Commit, Replicas(replica.Membership.Voters), Replicas(replica.Membership.Learners)));
-
-        ImmutableArray<QuorumReplica> Replicas(ImmutableArray<ReplicaId> ids) =>
-            [.. ids.Select(id => new QuorumReplica(new NodeId(id.Node), ends.GetValueOrDefault(id, -1)))];
     }
 
     private static string Text(ChangeKind kind) => kind switch

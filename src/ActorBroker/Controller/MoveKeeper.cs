@@ -39,7 +39,7 @@ internal sealed class MoveKeeper(IMetadataLeader leadership)
             return;
         }
 
-        leadership.Propose([new PartitionsPlaced([.. placed])], isCommitted => leadership.Reply(sender, isCommitted
+        leadership.Propose([new PartitionsPlaced([.. placed])], reply, isCommitted => leadership.Reply(sender, isCommitted
             ? reply
             : new ControllerRefused(command.Id, ControllerError.NotAvailable, "The metadata leader has changed; look whether the partitions move.")));
         Plan();

@@ -13,8 +13,11 @@ internal sealed record RaftEnvelope(Guid ClusterId, RaftMessage Message) : IHasB
     public byte[] Bytes { get; init; } = [];
 }
 
-/// <summary>Command to the metadata leader, from another node. Answered by <see cref="CommandAnswered"/>.</summary>
-internal sealed record ForwardedCommand(long Call, IControllerCommand Command) : IPeerMessage;
+/// <summary>Command to the metadata leader, from any node. Answered by <see cref="CommandAnswered"/>.</summary>
+/// <param name="Origin">Identifies the sender's process, and with <paramref name="Call"/> the command. Empty up to release 1.0.0.</param>
+/// <param name="RetrySince">An earlier attempt may be in the metadata log from this offset on. Null for the first attempt.</param>
+internal sealed record ForwardedCommand(long Call, IControllerCommand Command, Guid Origin = default, long? RetrySince = null)
+    : IPeerMessage;
 
 /// <summary>Reply: the command's own reply.</summary>
 /// <param name="Version">Whoever has an image up to here sees what the command did.</param>

@@ -62,7 +62,7 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
 
     public void Delete(DeleteTopic command, CommandSender sender)
     {
-        if (Tip.Topic(command.Name) is not { } topic)
+        if ((command.TopicId is { } id ? Tip.Topic(id) : Tip.Topic(command.Name)) is not { } topic)
         {
             Refuse(sender, command.Id, ControllerError.UnknownTopic, $"Topic '{TopicNames.Shorten(command.Name)}' does not exist.");
             return;

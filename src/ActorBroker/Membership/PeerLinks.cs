@@ -18,6 +18,7 @@ internal sealed class PeerLinks(IUntypedActorContext context, PeerIdentity self,
 {
     private readonly Dictionary<Address, IActorRef> _controllers = [];
     private readonly HashSet<int> _warnedOf = [];
+    private readonly Dictionary<int, bool> _keepsReceipts = [];
     private ImmutableDictionary<int, IActorRef> _links = ImmutableDictionary<int, IActorRef>.Empty;
     private readonly ILoggingAdapter _log = context.GetLogger();
 
@@ -100,15 +101,21 @@ internal sealed class PeerLinks(IUntypedActorContext context, PeerIdentity self,
     {
         if (ask.Node != self.Node && FindInCluster(ask.Node) is { } controller)
         {
-            controller.Tell(new PeerTicket(self.Node, self.Places, self.Key.TicketFor(ask.Node), MetadataState.EventsVersion), context.Self);
+            controller.Tell(
+                new PeerTicket(self.Node, self.Places, self.Key.TicketFor(ask.Node), MetadataState.EventsVersion, KeepsReceipts: true),
+                context.Self);
         }
     }
+
+    /// <summary>See <see cref="PeerTicket.KeepsReceipts"/>.</summary>
+    public bool KeepsReceipts(int node) => _keepsReceipts.GetValueOrDefault(node);
 
     public void TakeTicket(PeerTicket ticket, Address from)
     {
         if (!ticket.Places.IsDefaultOrEmpty && from.Equals(AddressOf(ticket.Node)))
         {
             peers.Reads(new NodeId(ticket.Node), ticket.Events);
+            _keepsReceipts[ticket.Node] = ticket.KeepsReceipts;
             To(ticket.Node).Tell(ticket);
         }
     }

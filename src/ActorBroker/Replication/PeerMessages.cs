@@ -9,7 +9,9 @@ internal sealed record AskPeerTicket(int Node) : IPeerMessage;
 /// <summary>Reply: the way to the node that sends this, and what proves there who comes.</summary>
 /// <param name="Places">To be tried in this order.</param>
 /// <param name="Events">Which events of the metadata log the node knows, see <see cref="Cluster.MetadataState.EventsVersion"/>.</param>
-internal sealed record PeerTicket(int Node, ImmutableArray<PeerPlace> Places, byte[] Ticket, int Events = 0) : IPeerMessage;
+/// <param name="KeepsReceipts">As metadata leader it recognises commands that other leaders have executed.</param>
+internal sealed record PeerTicket(int Node, ImmutableArray<PeerPlace> Places, byte[] Ticket, int Events = 0, bool KeepsReceipts = false)
+    : IPeerMessage;
 
 /// <summary>Event: a link needs a <see cref="PeerTicket"/> of its node.</summary>
 internal sealed record TicketWanted(int Node);

@@ -10,6 +10,7 @@ namespace ActorBroker.Sessions;
 internal abstract class GatherCall(PendingRequest request) : IReplyTarget
 {
     private PartSet _waiting;
+    private TimeSpan? _timeout;
 
     protected PendingRequest Request { get; } = request;
 
@@ -55,9 +56,17 @@ internal abstract class GatherCall(PendingRequest request) : IReplyTarget
     /// <summary>Puts into the answer that one part did not reply in time.</summary>
     protected abstract void TimedOut(int part);
 
+    /// <summary>Applies an admin request's own timeout. To be called before any part is asked.</summary>
+    protected void UseTimeout(int timeoutMs) => _timeout = AdminTimeouts.Of(Request, timeoutMs);
+
     protected void Ask(int part, IActorRef actor, object message)
     {
         Check.That(_waiting.Add(part));
+        if (message is IControllerCommand command && AdminTimeouts.IsRetried(Request))
+        {
+            message = new RetriedCommand(command, _timeout ?? AdminTimeouts.Default(Request));
+        }
+
         actor.Tell(message, Request.Session);
     }
 
@@ -74,7 +83,7 @@ internal abstract class GatherCall(PendingRequest request) : IReplyTarget
         }
     }
 
-    protected void AnswerWhenAllReplied() => AnswerWhenAllReplied(Request.Node.Settings.RequestTimeout);
+    protected void AnswerWhenAllReplied() => AnswerWhenAllReplied((_timeout + AdminTimeouts.Grace) ?? Request.Node.Settings.RequestTimeout);
 
     protected virtual void Finish() => Request.Reply(Response);
 }

@@ -45,6 +45,8 @@ internal sealed class LostLeaders
 
         public IActorRef Controller => metadata.Controller;
 
+        public bool RetriesCommands => metadata.RetriesCommands;
+
         public int? VersionOf(NodeId node) => metadata.VersionOf(node);
     }
 

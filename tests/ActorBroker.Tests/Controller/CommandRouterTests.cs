@@ -10,18 +10,24 @@ public sealed class CommandRouterTests
     private readonly Letterbox _leader = new();
     private readonly Letterbox _client = new();
     private readonly CommandRouter _router;
+    private LeaderLink? _link;
 
-    public CommandRouterTests() => _router = new CommandRouter(Guid.Empty, (client, reply) =>
+    public CommandRouterTests()
     {
-        Assert.Same(_client, client);
-        _delivered.Add(reply);
-    });
+        _link = new LeaderLink(_leader, KeepsReceipts: true);
+        _router = new CommandRouter(Guid.Empty, Akka.Actor.ActorRefs.Nobody, () => _link, (client, reply) =>
+        {
+            Assert.Same(_client, client);
+            _delivered.Add(reply);
+        });
+        _router.ImageMoved(5);
+    }
 
     [Fact]
     public void A_reply_waits_until_the_image_shows_what_was_done()
     {
         var call = Send(1).Call;
-        _router.Answered(new CommandAnswered(call, 10, Gone(1)), 7);
+        _router.Answered(new CommandAnswered(call, 10, Gone(1)));
         _router.ImageMoved(9);
         Assert.Empty(_delivered);
 
@@ -37,9 +43,9 @@ public sealed class CommandRouterTests
     {
         var (first, second) = (Send(1).Call, Send(2).Call);
 
-        _router.Answered(new CommandAnswered(second, 5, Gone(2)), 5);
-        _router.Answered(new CommandAnswered(second, 5, Gone(2)), 5);
-        _router.Answered(new CommandAnswered(first, 6, Gone(1)), 5);
+        _router.Answered(new CommandAnswered(second, 5, Gone(2)));
+        _router.Answered(new CommandAnswered(second, 5, Gone(2)));
+        _router.Answered(new CommandAnswered(first, 6, Gone(1)));
         _router.ImageMoved(6);
 
         Assert.Equal([Gone(2), Gone(1)], _delivered);
@@ -50,7 +56,7 @@ public sealed class CommandRouterTests
     {
         var done = Send(1).Call;
         Send(2);
-        _router.Answered(new CommandAnswered(done, 10, Gone(1)), 7);
+        _router.Answered(new CommandAnswered(done, 10, Gone(1)));
 
         _router.Abandon();
 
@@ -63,12 +69,12 @@ public sealed class CommandRouterTests
     public void Commands_of_a_leader_that_is_lost_are_refused_and_late_answers_ignored()
     {
         var (open, answered) = (Send(1).Call, Send(2).Call);
-        _router.Answered(new CommandAnswered(answered, 9, Gone(2)), 5);
+        _router.Answered(new CommandAnswered(answered, 9, Gone(2)));
 
-        _router.LeaderChanged(null, _client, null);
+        ChangeLeader(null);
 
         Assert.Equal(ControllerError.NotAvailable, Assert.IsType<ControllerRefused>(Assert.Single(_delivered)).Error);
-        _router.Answered(new CommandAnswered(open, 5, Gone(1)), 5);
+        _router.Answered(new CommandAnswered(open, 5, Gone(1)));
         _router.ImageMoved(9);
         Assert.Equal([Gone(2)], _delivered.Skip(1));    // this one was done: its client hears so
     }
@@ -76,29 +82,48 @@ public sealed class CommandRouterTests
     [Fact]
     public void Commands_wait_for_a_leader_in_order_and_not_for_ever()
     {
-        _router.Send(Command(1), _client, null, _client, Start);
-        _router.Send(Command(2), _client, null, _client, Start + TimeSpan.FromSeconds(4));
-        _router.OnTick(_leader, _client, Start + TimeSpan.FromSeconds(6));
+        ChangeLeader(null);
+        _router.Send(Command(1), _client, Start);
+        _router.Send(Command(2), _client, Start + TimeSpan.FromSeconds(4));
+        _router.OnTick(Start + TimeSpan.FromSeconds(6));
         Assert.Equal(new RequestId(1, 0), Assert.Single(_delivered).Id);
 
-        _router.Send(Command(3), _client, null, _client, Start + TimeSpan.FromSeconds(6));
-        _router.LeaderChanged(_leader, _client, null);
+        _router.Send(Command(3), _client, Start + TimeSpan.FromSeconds(6));
+        ChangeLeader(new LeaderLink(_leader, true));
 
         Assert.Equal([2, 3], _leader.Take().Cast<ForwardedCommand>().Select(sent => sent.Command.Id.Call));
         Assert.Single(_delivered);
     }
 
     [Fact]
-    public void Commands_that_wait_are_handled_here_when_this_node_leads()
+    public void Command_with_a_timeout_is_retried_at_the_next_leader_until_the_timeout()
     {
-        _router.Send(Command(1), _client, null, _client, Start);
-        List<IControllerCommand> handled = [];
+        var first = Send(1, TimeSpan.FromSeconds(60));
+        _router.Answered(new CommandAnswered(first.Call, 0, new ControllerRefused(default, ControllerError.NotAvailable, "Busy.")));
+        ChangeLeader(null);
+        _router.ImageMoved(8);
+        _router.OnTick(Start + TimeSpan.FromSeconds(59));
+        ChangeLeader(new LeaderLink(_leader, true));
 
-        _router.LeaderChanged(null, _client, (command, _) => handled.Add(command));
-        _router.OnTick(_leader, _client, Start + TimeSpan.FromMinutes(20));
-
-        Assert.Equal([Command(1)], handled);
+        Assert.Equal(first with { RetrySince = 5 }, _leader.One<ForwardedCommand>());
         Assert.Empty(_delivered);
+        _router.OnTick(Start + TimeSpan.FromSeconds(61));
+        var refused = Assert.IsType<ControllerRefused>(Assert.Single(_delivered));
+        Assert.Equal((ControllerError.TimedOut, "Busy. An earlier attempt may still take effect."), (refused.Error, refused.Message));
+    }
+
+    [Theory]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public void Command_is_not_retried_if_either_leader_keeps_no_receipts(bool first, bool second)
+    {
+        ChangeLeader(new LeaderLink(_leader, first));
+        Send(1, TimeSpan.FromSeconds(60));
+
+        ChangeLeader(new LeaderLink(_leader, second));
+
+        Assert.Empty(_leader.Take());
+        Assert.Equal(ControllerError.NotAvailable, Assert.IsType<ControllerRefused>(Assert.Single(_delivered)).Error);
     }
 
     [Fact]
@@ -106,22 +131,22 @@ public sealed class CommandRouterTests
     {
         var sent = Send(1);
 
-        _router.OnTick(_leader, _client, Start + TimeSpan.FromSeconds(0.9));
+        _router.OnTick(Start + TimeSpan.FromSeconds(0.9));
         Assert.Empty(_leader.Take());
-        _router.OnTick(_leader, _client, Start + TimeSpan.FromSeconds(1.1));
-        _router.OnTick(_leader, _client, Start + TimeSpan.FromSeconds(2));
+        _router.OnTick(Start + TimeSpan.FromSeconds(1.1));
+        _router.OnTick(Start + TimeSpan.FromSeconds(2));
         Assert.Equal([sent], _leader.Take());
-        _router.OnTick(_leader, _client, Start + TimeSpan.FromSeconds(30));
+        _router.OnTick(Start + TimeSpan.FromSeconds(30));
         Assert.Empty(_leader.Take());
 
-        _router.Answered(new CommandAnswered(sent.Call, 5, Gone(1)), 5);
+        _router.Answered(new CommandAnswered(sent.Call, 5, Gone(1)));
         Assert.Equal([Gone(1)], _delivered);
     }
 
     [Fact]
     public void Another_process_of_the_node_uses_other_numbers()
     {
-        new CommandRouter(Guid.NewGuid(), (_, _) => { }).Send(Command(1), _client, _leader, _client, Start);
+        new CommandRouter(Guid.NewGuid(), _client, () => _link, (_, _) => { }).Send(Command(1), _client, Start);
 
         Assert.NotEqual(_leader.One<ForwardedCommand>().Call, Send(1).Call);
     }
@@ -131,15 +156,21 @@ public sealed class CommandRouterTests
     {
         for (var call = 0; call <= 10_000; call++)
         {
-            _router.Send(Command(call), _client, call % 2 == 0 ? _leader : null, _client, Start);
+            _router.Send(Command(call), _client, Start);
         }
 
         Assert.Equal(10_000, Assert.IsType<ControllerRefused>(Assert.Single(_delivered)).Id.Call);
     }
 
-    private ForwardedCommand Send(int call)
+    private void ChangeLeader(LeaderLink? link)
     {
-        _router.Send(Command(call), _client, _leader, _client, Start);
+        _link = link;
+        _router.LeaderChanged(Start);
+    }
+
+    private ForwardedCommand Send(int call, TimeSpan? timeout = null)
+    {
+        _router.Send(Command(call), _client, Start, timeout);
         return _leader.One<ForwardedCommand>();
     }
 

@@ -13,20 +13,26 @@ public sealed class ForwardedCommandsTests
     {
         var answer = new CommandAnswered(7, 3, new TopicGone(default, "orders", Guid.Empty));
 
-        Assert.True(_forwarded.TryBegin(Sender, TimeSpan.Zero, out _));
-        Assert.False(_forwarded.TryBegin(Sender, TimeSpan.FromSeconds(1), out var none));
-        _forwarded.Answered(Sender, answer);
-        Assert.False(_forwarded.TryBegin(Sender, TimeSpan.FromSeconds(20), out var known));
+        Assert.True(_forwarded.TryBegin(Sender, out _));
+        Assert.False(_forwarded.TryBegin(Sender, out var none));
+        _forwarded.Answered(Sender, answer, TimeSpan.Zero);
+        _forwarded.Expire(TimeSpan.FromSeconds(20));
+        Assert.False(_forwarded.TryBegin(Sender, out var known));
 
         Assert.Equal((null, answer), (none, known));
-        Assert.True(_forwarded.TryBegin(Sender with { Call = 8 }, TimeSpan.FromSeconds(20), out _));
+        Assert.True(_forwarded.TryBegin(Sender with { Call = 8 }, out _));
     }
 
     [Fact]
-    public void What_nobody_asks_again_is_forgotten()
+    public void Answers_expire_and_pending_commands_do_not()
     {
-        _forwarded.TryBegin(Sender, TimeSpan.Zero, out _);
+        _forwarded.TryBegin(Sender, out _);
+        _forwarded.Expire(TimeSpan.FromSeconds(60));
+        Assert.False(_forwarded.TryBegin(Sender, out _));
 
-        Assert.True(_forwarded.TryBegin(Sender, TimeSpan.FromSeconds(31), out _));
+        _forwarded.Answered(Sender, new CommandAnswered(7, 3, new QuotaChanged(default)), TimeSpan.FromSeconds(60));
+        _forwarded.Expire(TimeSpan.FromSeconds(91));
+
+        Assert.True(_forwarded.TryBegin(Sender, out _));
     }
 }

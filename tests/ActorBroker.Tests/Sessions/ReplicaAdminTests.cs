@@ -87,7 +87,14 @@ public sealed class ReplicaAdminTests : KafkaKit
         Lead("t", 1);
         MetadataLeader = NodeId.None;
 
-        Assert.Equal(ErrorCode.NotController, Error((await AskAsync<ElectLeadersResponse>(new ElectLeadersRequest { ElectionType = Unclean, TopicPartitions = null }, 2)).ErrorCode));
+        var request = new ElectLeadersRequest { ElectionType = Unclean, TopicPartitions = [new() { Topic = "t", Partitions = [0] }] };
+        var asked = AskAsync<ElectLeadersResponse>(request, 2);
+        Controller.Reply(new ControllerRefused(Controller.ExpectMsg<DescribeQuorum>().Id, ControllerError.TimedOut, "no leader"));
+        Assert.Equal(ErrorCode.RequestTimedOut, Error((await asked).ErrorCode));
+
+        asked = AskAsync<ElectLeadersResponse>(request, 2);
+        Controller.Reply(new QuorumDescribed(Controller.ExpectMsg<DescribeQuorum>().Id, new NodeId(1), 2, 9, [], []));
+        Assert.Equal(ErrorCode.ElectionNotNeeded, Error((await asked).ReplicaElectionResults[0].PartitionResult[0].ErrorCode));
     }
 
     [Fact]

@@ -59,6 +59,7 @@ internal sealed class MetadataLog : IReplicatedLogHost
         (_store, _host, _clock, _recordsPerSnapshot) = (store, host, clock, recordsPerSnapshot);
         _replica = new ReplicatedLog(self, ControllerSettings.Raft, stored, store.Log, store.Epochs(), this, clock, random);
         _applied = store.Snapshot?.EndOffset ?? 0;
+        Receipts = new CommandReceipts(_applied);
         State = store.StateAtStart();
         Tip = State;
         _reports.Enqueue((_replica.Commit, null));
@@ -72,6 +73,8 @@ internal sealed class MetadataLog : IReplicatedLogHost
 
     /// <summary>This node leads, and everybody who waits for it has been told.</summary>
     public bool IsLeading { get; private set; }
+
+    public CommandReceipts Receipts { get; private set; }
 
     public ReplicatedLog Replica => _replica;
 
@@ -95,7 +98,7 @@ internal sealed class MetadataLog : IReplicatedLogHost
         Settle();
     }
 
-    /// <summary>See <see cref="IMetadataLeader.Propose"/>.</summary>
+    /// <summary>Proposes as <see cref="IMetadataLeader"/> describes.</summary>
     public void Propose(IReadOnlyList<IMetadataEvent> events, Action<bool>? done)
     {
         Tip = Tip.Apply(events, Tip.Image.Version);
@@ -131,6 +134,7 @@ internal sealed class MetadataLog : IReplicatedLogHost
             State = MetadataState.From(snapshot.State, snapshot.EndOffset);
             Tip = State;
             _applied = snapshot.EndOffset;
+            Receipts = new CommandReceipts(_applied);
             _host.Applied(before, null);
         });
     }
@@ -320,6 +324,10 @@ internal sealed class MetadataLog : IReplicatedLogHost
         {
             State = State.Apply(events, next);
             all.AddRange(events);
+            if (events is CommandEvents command)
+            {
+                Receipts.Add(command.Receipt, next);
+            }
         }
 
         _applied = commit;

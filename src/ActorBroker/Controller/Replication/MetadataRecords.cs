@@ -6,7 +6,8 @@ namespace ActorBroker.Controller.Replication;
 
 /// <summary>Records of the metadata log: one batch of one record for everything that is proposed together, so that it is there as a whole
 /// or not at all.</summary>
-/// <remarks><code>value  [[manifest, event], …]   JSON; manifests and events as in <see cref="StateSerializer"/></code></remarks>
+/// <remarks><code>key    null, or a <see cref="CommandReceipt"/> as JSON; releases up to 1.0.0 ignore the key
+/// value  [[manifest, event], …]   JSON; manifests and events as in <see cref="StateSerializer"/></code></remarks>
 internal static class MetadataRecords
 {
     /// <summary>Largest record, in bytes: a topic of 100,000 partitions has about a tenth of it.</summary>
@@ -30,7 +31,13 @@ internal static class MetadataRecords
         }
 
         var batch = new BatchWriter();
-        batch.Add(timestampMs, NullableBytes.Null, value.GetBuffer().AsSpan(0, (int)value.Length));
+        var key = NullableBytes.Null;
+        if (events is CommandEvents command)
+        {
+            key = JsonSerializer.SerializeToUtf8Bytes(command.Receipt, ReceiptJson.Default.CommandReceipt).AsSpan();
+        }
+
+        batch.Add(timestampMs, key, value.GetBuffer().AsSpan(0, (int)value.Length));
         return batch.ToArray();
     }
 
@@ -44,9 +51,15 @@ internal static class MetadataRecords
             return events;
         }
 
+        CommandReceipt? receipt = null;
         using var records = new RecordReader(batch);
         while (records.MoveNext())
         {
+            if (!records.Current.Key.Span.IsEmpty)
+            {
+                receipt = JsonSerializer.Deserialize(records.Current.Key.Span, ReceiptJson.Default.CommandReceipt);
+            }
+
             var json = new Utf8JsonReader(records.Current.Value.Span);
             using var document = JsonDocument.ParseValue(ref json);
             try
@@ -62,6 +75,8 @@ internal static class MetadataRecords
             }
         }
 
-        return records.Error == BatchError.None ? events : throw new JsonException($"a metadata record cannot be read: {records.Error}");
+        return records.Error != BatchError.None ? throw new JsonException($"a metadata record cannot be read: {records.Error}")
+            : receipt is null ? events
+            : new CommandEvents(events, receipt);
     }
 }

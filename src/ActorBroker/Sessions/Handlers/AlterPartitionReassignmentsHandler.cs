@@ -24,6 +24,7 @@ internal sealed class AlterPartitionReassignmentsHandler()
         /// <summary>One command for all partitions: the controller decides on them together.</summary>
         public void Start(AlterPartitionReassignmentsRequest body)
         {
+            UseTimeout(body.TimeoutMs);
             var targets = new Dictionary<TopicPartition, PartitionTarget>();
             foreach (var topic in body.Topics)
             {
@@ -55,7 +56,7 @@ internal sealed class AlterPartitionReassignmentsHandler()
                 Ask(0, Request.Node.Metadata.Controller, new MovePartitions(Request.Part(0), [.. targets.Values]));
             }
 
-            AnswerWhenAllReplied(TimeSpan.FromMilliseconds(Math.Clamp(body.TimeoutMs, 1, Request.Node.Settings.RequestTimeout.TotalMilliseconds)));
+            AnswerWhenAllReplied();
         }
 
         protected override void Take(int part, IReply reply)

@@ -17,6 +17,7 @@ internal static class ControllerErrors
         ControllerError.InvalidConfig => ErrorCode.InvalidConfig,
         ControllerError.StorageFailed => ErrorCode.KafkaStorageError,
         ControllerError.NotAvailable => ErrorCode.NotController,
+        ControllerError.TimedOut => ErrorCode.RequestTimedOut,
         ControllerError.UnknownNode => ErrorCode.InvalidRequest,
         ControllerError.NoOtherNode => ErrorCode.InvalidRequest,
         ControllerError.UnknownPartition => ErrorCode.UnknownTopicOrPartition,

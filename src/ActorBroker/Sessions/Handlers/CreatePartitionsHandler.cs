@@ -19,7 +19,7 @@ internal sealed class CreatePartitionsHandler() : RequestHandler<CreatePartition
 
         public void Start(CreatePartitionsRequest body)
         {
-            var timeout = TimeSpan.FromMilliseconds(Math.Clamp(body.TimeoutMs, 1, Request.Node.Settings.RequestTimeout.TotalMilliseconds));
+            UseTimeout(body.TimeoutMs);
             foreach (var topic in body.Topics)
             {
                 var part = _response.Results.Count;
@@ -29,7 +29,7 @@ internal sealed class CreatePartitionsHandler() : RequestHandler<CreatePartition
                 Ask(part, Request.Node.Metadata.Controller, new CreatePartitions(Request.Part(part), topic.Name, topic.Count, assignment, body.ValidateOnly));
             }
 
-            AnswerWhenAllReplied(timeout + TimeSpan.FromSeconds(1));
+            AnswerWhenAllReplied();
         }
 
         protected override void Take(int part, IReply reply)

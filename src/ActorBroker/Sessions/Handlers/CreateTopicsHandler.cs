@@ -20,7 +20,7 @@ internal sealed class CreateTopicsHandler() : RequestHandler<CreateTopicsRequest
 
         public void Start(CreateTopicsRequest body)
         {
-            var timeout = TimeSpan.FromMilliseconds(Math.Clamp(body.TimeoutMs, 1, Request.Node.Settings.RequestTimeout.TotalMilliseconds));
+            UseTimeout(body.TimeoutMs);
             var twice = body.Topics.GroupBy(topic => topic.Name, StringComparer.Ordinal).Where(group => group.Count() > 1).Select(group => group.Key).ToHashSet();
             foreach (var topic in body.Topics)
             {
@@ -41,7 +41,7 @@ internal sealed class CreateTopicsHandler() : RequestHandler<CreateTopicsRequest
                     Request.Part(part), topic.Name, topic.NumPartitions, topic.ReplicationFactor, assignment, configs, body.ValidateOnly, IsInternal: false));
             }
 
-            AnswerWhenAllReplied(timeout + TimeSpan.FromSeconds(1));
+            AnswerWhenAllReplied();
         }
 
         protected override void Take(int part, IReply reply)
@@ -51,7 +51,7 @@ internal sealed class CreateTopicsHandler() : RequestHandler<CreateTopicsRequest
             {
                 answer.TopicId = ready.Topic.Id;
                 answer.NumPartitions = ready.Topic.Partitions.Length;
-                answer.ReplicationFactor = (short)ready.Topic.Partitions[0].Replicas.Length;
+                answer.ReplicationFactor = (short)(ready.Topic.Partition(0)?.Replicas.Length ?? -1);
                 var sources = SettingSources.Of(Request.Node, ready.Topic);
                 answer.Configs = [.. TopicSetting.All.Values.OrderBy(setting => setting.Name, StringComparer.Ordinal).Select(setting =>
                 {

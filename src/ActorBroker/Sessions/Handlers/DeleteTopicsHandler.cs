@@ -20,7 +20,7 @@ internal sealed class DeleteTopicsHandler() : RequestHandler<DeleteTopicsRequest
 
         public void Start(DeleteTopicsRequest body)
         {
-            var timeout = TimeSpan.FromMilliseconds(Math.Clamp(body.TimeoutMs, 1, Request.Node.Settings.RequestTimeout.TotalMilliseconds));
+            UseTimeout(body.TimeoutMs);
             if (Request.Header.Version >= FirstVersionWithTopicIds)
             {
                 foreach (var topic in body.Topics)
@@ -36,7 +36,7 @@ internal sealed class DeleteTopicsHandler() : RequestHandler<DeleteTopicsRequest
                 }
             }
 
-            AnswerWhenAllReplied(timeout + TimeSpan.FromSeconds(1));
+            AnswerWhenAllReplied();
         }
 
         protected override void Take(int part, IReply reply)
@@ -48,7 +48,8 @@ internal sealed class DeleteTopicsHandler() : RequestHandler<DeleteTopicsRequest
             }
             else if (reply is ControllerRefused refused)
             {
-                answer.ErrorCode = (short)refused.Error.ToErrorCode();
+                var isUnknownId = refused.Error == ControllerError.UnknownTopic && answer.TopicId != Guid.Empty;
+                answer.ErrorCode = (short)(isUnknownId ? ErrorCode.UnknownTopicId : refused.Error.ToErrorCode());
                 answer.ErrorMessage = refused.Message;
             }
         }
@@ -79,7 +80,10 @@ internal sealed class DeleteTopicsHandler() : RequestHandler<DeleteTopicsRequest
             }
 
             var part = _response.Responses.Count - 1;
-            Ask(part, Request.Node.Metadata.Controller, new DeleteTopic(Request.Part(part), name));
+            Ask(part, Request.Node.Metadata.Controller, new DeleteTopic(Request.Part(part), name)
+            {
+                TopicId = topicId == Guid.Empty ? null : topicId,
+            });
         }
     }
 }

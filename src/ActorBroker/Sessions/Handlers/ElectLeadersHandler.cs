@@ -38,10 +38,12 @@ internal sealed class ElectLeadersHandler() : RequestHandler<ElectLeadersRequest
 
     private sealed class Call(PendingRequest request) : GatherCall(request)
     {
+        private const int AwaitLeader = 1;
         private readonly ElectLeadersResponse _response = new();
 
         /// <summary>One for each partition of the command, in its order.</summary>
         private readonly List<PartitionAnswer> _asked = [];
+        private ElectLeadersRequest? _postponed;
 
         protected override IResponse Response => _response;
 
@@ -55,27 +57,38 @@ internal sealed class ElectLeadersHandler() : RequestHandler<ElectLeadersRequest
                 return;
             }
 
+            UseTimeout(body.TimeoutMs);
             if (Request.Node.Metadata.Leader == NodeId.None)
             {
-                // Nobody notes then that nodes go: that a partition has its leader is not known.
-                _response.ErrorCode = (short)ErrorCode.NotController;
-                Request.Reply(_response);
-                return;
+                // Without a metadata leader the image may be stale. This query is answered when the image is current again.
+                _postponed = body;
+                Ask(AwaitLeader, Request.Node.Metadata.Controller, new DescribeQuorum(Request.Part(AwaitLeader)));
+            }
+            else
+            {
+                Elect(body);
             }
 
+            AnswerWhenAllReplied();
+        }
+
+        private void Elect(ElectLeadersRequest body)
+        {
             var isPreferred = body.ElectionType == Preferred;
             var elected = Sort(Request.Node.Metadata.Current, body.TopicPartitions, isPreferred);
             if (elected.Count > 0)
             {
                 Ask(0, Request.Node.Metadata.Controller, isPreferred ? new ElectPreferred(Request.Part(0), [.. elected]) : new ElectRemaining(Request.Part(0), [.. elected]));
             }
-
-            AnswerWhenAllReplied(TimeSpan.FromMilliseconds(Math.Clamp(body.TimeoutMs, 1, Request.Node.Settings.RequestTimeout.TotalMilliseconds)));
         }
 
         protected override void Take(int part, IReply reply)
         {
-            if (reply is MovesPlanned { Refusals: var refusals })
+            if (reply is QuorumDescribed)
+            {
+                Elect(_postponed!);
+            }
+            else if (reply is MovesPlanned { Refusals: var refusals })
             {
                 Check.That(refusals.Length == _asked.Count);
                 for (var i = 0; i < _asked.Count; i++)
@@ -130,6 +143,11 @@ internal sealed class ElectLeadersHandler() : RequestHandler<ElectLeadersRequest
 
         private void RefuseAll(ErrorCode error, string message)
         {
+            if (_asked.Count == 0)
+            {
+                _response.ErrorCode = (short)error;
+            }
+
             foreach (var answer in _asked)
             {
                 (answer.ErrorCode, answer.ErrorMessage) = ((short)error, message);
