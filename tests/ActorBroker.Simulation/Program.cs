@@ -18,7 +18,7 @@ internal static class Program
           --minutes   of virtual time that each life lasts (1)
           --lives     how many there are (1)
           --seconds   of real time, after which no further life begins
-          --scenario  faults, or time-limits: how long start-up and failover take, on 3 nodes or more (faults)
+          --scenario  faults (the default); on 3 nodes or more also time-limits, slow-opens, delete-records or admin-failover
           --then      begins another set of options, which runs in the same process
           --trace     writes all that happens to this file; of several lives, the last
           --lie       a promise that is broken on purpose, and the run ends when it has found that: UnflushedRecords, UnflushedVotes, ForgottenEpochs, CutLogs,
@@ -27,6 +27,15 @@ internal static class Program
 
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
     private static readonly string[] Options = ["--seed", "--nodes", "--minutes", "--lives", "--seconds", "--trace", "--lie", "--scenario"];
+
+    /// <summary>The scenarios beside <c>faults</c>.</summary>
+    private static readonly Dictionary<string, Func<int, int, Trace, IScenario>> Scenarios = new()
+    {
+        ["time-limits"] = (seed, nodes, trace) => new TimeLimits(seed, nodes, trace),
+        ["slow-opens"] = (seed, nodes, trace) => new SlowOpens(seed, nodes, trace),
+        ["delete-records"] = (seed, nodes, trace) => new RecordDeletions(seed, nodes, trace),
+        ["admin-failover"] = (seed, nodes, trace) => new AdminFailover(seed, nodes, trace),
+    };
 
     public static int Main(string[] args)
     {
@@ -53,7 +62,7 @@ internal static class Program
         return parts.Sum(part => Run(part.Chunk(2).ToDictionary(pair => pair[0], pair => pair[1]))) == 0 ? 0 : ExitFound;
     }
 
-    private static bool IsUnknownScenario(string[] option) => option is ["--scenario", not ("faults" or "time-limits")];
+    private static bool IsUnknownScenario(string[] option) => option is ["--scenario", not "faults"] && !Scenarios.ContainsKey(option[1]);
 
     /// <returns>The number of problems found.</returns>
     private static int Run(Dictionary<string, string> words)
@@ -66,8 +75,8 @@ internal static class Program
         for (var seed = first; seed < first + Number(words, "--lives", 1) && (lie == Lie.None || found == 0) && TimeProvider.System.GetElapsedTime(began).TotalSeconds < seconds; seed++)
         {
             using var trace = new Trace(words.GetValueOrDefault("--trace"));
-            IScenario run = words.GetValueOrDefault("--scenario") == "time-limits"
-                ? new TimeLimits(seed, nodes, trace)
+            var run = Scenarios.TryGetValue(words.GetValueOrDefault("--scenario", "faults"), out var create)
+                ? create(seed, nodes, trace)
                 : new Life(seed, nodes, length, lie, trace);
             run.Run(Patience + (length * 5));
             Console.WriteLine(lie == Lie.None ? $"{run}" : $"{lie} on {nodes}, {run}");

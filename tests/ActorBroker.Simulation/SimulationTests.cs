@@ -60,6 +60,23 @@ public sealed class SimulationTests(ITestOutputHelper output)
             lines, line => line.StartsWith($"{each.Lie} on {each.Nodes},", StringComparison.Ordinal) && !IsWithoutProblems(line)));
     }
 
+    /// <summary>Seed 1 of each scenario fails without the mechanism that it checks.</summary>
+    [Fact]
+    [Trait(Tier.Name, Tier.Integration)]
+    public async Task Targeted_scenarios_keep_their_invariants()
+    {
+        (string Name, int Seeds)[] scenarios =
+        [
+            ("slow-opens", 4),
+            ("admin-failover", 3),
+        ];
+
+        var (exitCode, lines) = await RunAsync([.. scenarios.Select(each => $"--scenario {each.Name} --lives {each.Seeds}")]);
+
+        Assert.Equal(0, exitCode);
+        Assert.Equal(scenarios.Sum(each => each.Seeds), lines.Count(IsWithoutProblems));
+    }
+
     private static bool IsWithoutProblems(string line) => line.EndsWith(", 0 problems", StringComparison.Ordinal);
 
     /// <summary>One process for all runs: it spends its first seconds compiling.</summary>

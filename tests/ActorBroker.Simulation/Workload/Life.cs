@@ -279,7 +279,7 @@ internal sealed class Life(int seed, int nodeCount, TimeSpan length, Lie lie, Tr
             var left = nodes.Select(node => (node.Id, Folders: node.Folders.Except(held.Where(each => each.Replicas.Contains(node.Id)).Select(each => PartitionFolder.NameOf(each.Name))).ToArray()))
                 .Where(each => each.Folders.Length > 0)
                 .Select(each => $"node {each.Id} has what it should not have: {string.Join(", ", each.Folders)}");
-            var problems = different.Concat(left).ToArray();
+            var problems = different.Concat(left).Concat(LeaderInvariant.Violations(nodes)).ToArray();
             if (problems.Length == 0 || _world.Now > _wasMended + RecoveryMax)
             {
                 _problems.AddRange(problems);

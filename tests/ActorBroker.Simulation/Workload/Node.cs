@@ -32,6 +32,12 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
 
     public MemoryDisk Disk { get; } = new();
 
+    /// <summary>The metadata of its latest process.</summary>
+    public PublishedImage Metadata { get; private set; } = new();
+
+    /// <summary>The roles of the replicas in its latest process.</summary>
+    public Partitions.PartitionDirectory Directory { get; private set; } = new();
+
     /// <summary>Null while it is down.</summary>
     public Machine? Machine { get; private set; }
 
@@ -74,7 +80,8 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
         NodeStorage.Register(machine.System, storage);
         IReadOnlyList<IClientListener> listeners = [Host.Listener!];
         var image = new NodeImage(Id, Host.Name, Port, $"rack-{Id}", RemoteProvider.AddressOf(Host.Name).ToString(), FolderId: new Guid(Id.Value, (short)_folders, 0, new byte[8]));
-        var views = new NodeViews(new PublishedImage(), new Partitions.PartitionDirectory(), null);
+        (Metadata, Directory) = (new(), new());
+        var views = new NodeViews(Metadata, Directory, null);
         var secret = new byte[PeerKey.Bytes];
         world.Random.NextBytes(secret);
         var identity = new PeerIdentity(Id.Value, new PeerKey(secret), [new PeerPlace(Host.Name, Port)], new HostNetwork(network, Host));

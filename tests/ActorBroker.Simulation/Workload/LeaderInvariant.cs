@@ -1,0 +1,32 @@
+using ActorBroker.Messages;
+
+namespace ActorBroker.Simulation.Workload;
+
+/// <summary>Once the faults are over, every node's metadata names the actual Raft leader of every partition, and a full ISR.</summary>
+internal static class LeaderInvariant
+{
+    public static IEnumerable<string> Violations(IReadOnlyList<Node> nodes)
+    {
+        foreach (var node in nodes)
+        {
+            var image = node.Metadata.Current;
+            if (image.Topics.IsEmpty)
+            {
+                yield return $"node {node.Id} has no metadata";
+            }
+
+            foreach (var (topic, partition) in image.Topics.Values.SelectMany(topic => topic.Partitions, ValueTuple.Create))
+            {
+                var (name, leader) = (new TopicPartition(topic.Name, partition.Number), image.LeaderOf(partition));
+                var problem = leader == NodeId.None ? "no leader"
+                    : nodes[leader.Value - 1].Directory.FindLeader(name)?.Epoch != partition.Epoch ? $"the stale leader {leader}"
+                    : partition.OutOfSync is not null ? "an incomplete ISR"
+                    : null;
+                if (problem is not null)
+                {
+                    yield return $"{name} has {problem} in the metadata of node {node.Id}";
+                }
+            }
+        }
+    }
+}
