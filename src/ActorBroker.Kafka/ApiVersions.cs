@@ -21,7 +21,7 @@ public static class ApiVersions
         [ApiKey.Heartbeat] = (0, 4),
         [ApiKey.LeaveGroup] = (0, 5),
         [ApiKey.SyncGroup] = (0, 5),
-        [ApiKey.DescribeGroups] = (0, 5),
+        [ApiKey.DescribeGroups] = (0, 6),
         [ApiKey.ListGroups] = (0, 5),
         [ApiKey.SaslHandshake] = (0, 1),
         [ApiKey.ApiVersions] = (0, 4),
@@ -61,7 +61,7 @@ public static class ApiVersions
         [ApiKey.DescribeTransactions] = (0, 0),
         [ApiKey.ListTransactions] = (0, 1),
         [ApiKey.ConsumerGroupHeartbeat] = (0, 1),
-        [ApiKey.ConsumerGroupDescribe] = (0, 0),
+        [ApiKey.ConsumerGroupDescribe] = (0, 1),
         [ApiKey.DescribeTopicPartitions] = (0, 0),
         [ApiKey.ShareGroupHeartbeat] = (1, 1),
     }.ToFrozenDictionary();

@@ -142,6 +142,11 @@ public static class GroupAdmin
         }
 
         var group = (await broker.AskAsync<DescribeGroupsResponse>(new DescribeGroupsRequest { Groups = [groupId] }).ConfigureAwait(false)).Groups[0];
+        if ((ErrorCode)group.ErrorCode == ErrorCode.GroupIdNotFound)
+        {
+            return (new GroupDescription(groupId, "Dead", "", "", []), (short)ErrorCode.None);    // as before version 6
+        }
+
         var isOfConsumers = group.ProtocolType == ConsumerProtocol.ProtocolType;
         return (new GroupDescription(groupId, group.GroupState, group.ProtocolType, group.ProtocolData, [.. group.Members.Select(member => Member(member, isOfConsumers))]), group.ErrorCode);
     }

@@ -18,7 +18,11 @@ internal abstract class CoordinatorActor : ReceiveActor, IWithTimers, IWithUnbou
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(30);
 
     private Offset _loadFrom;
-    private bool _isLoading = true;
+
+    /// <summary>Changes when a load times out, so that its late replies are not applied to the next one.</summary>
+    private RequestId _loadId;
+    private bool _isReading;
+    private StateReplay _replay = new();
     private int _stashed;
 
     /// <param name="leader">Of the partition, in the term that the coordinator is for.</param>
@@ -41,8 +45,8 @@ internal abstract class CoordinatorActor : ReceiveActor, IWithTimers, IWithUnbou
 
     protected ILoggingAdapter Log { get; } = Context.GetLogger();
 
-    /// <summary>Nothing is done any more.</summary>
-    protected bool HasResigned { get; private set; }
+    /// <summary>The state is loaded, and the coordinator has not resigned.</summary>
+    protected bool IsServing { get; private set; }
 
     /// <summary>What is stored carries this time, since it outlives the node: milliseconds since 1970, UTC.</summary>
     protected long WallNow => Clock.GetUtcNow().ToUnixTimeMilliseconds();
@@ -53,7 +57,7 @@ internal abstract class CoordinatorActor : ReceiveActor, IWithTimers, IWithUnbou
     protected abstract void Clear();
 
     /// <summary>Takes over a batch that is stored.</summary>
-    protected abstract void Apply(BatchView batch);
+    protected abstract void Apply(BatchView batch, StateReplay replay);
 
     /// <summary>All is read.</summary>
     protected abstract void Begin();
@@ -76,42 +80,77 @@ internal abstract class CoordinatorActor : ReceiveActor, IWithTimers, IWithUnbou
         }
         catch (Exception failure)
         {
-            Log.Error(failure, "{0}: {1} failed; what is stored is read anew", Partition, message.GetType().Name);
+            Log.Error(failure, "{0}: {1} failed; reloading the coordinator state", Partition, message.GetType().Name);
             Refuse(message, CoordinatorRefusal.Failed);
+            Reload();    // first: it fails the writes in flight, whose callbacks use the present state
             Clear();
-            Reload();
             return true;
         }
     }
 
-    /// <summary>What was confirmed is in the log, and nobody knows what else is: reads it anew.</summary>
+    /// <summary>Memory may differ from the log: loads the state again, once the writes in flight have been answered.</summary>
     protected void Reload()
     {
-        if (_isLoading || HasResigned)
+        if (!IsServing)
         {
             return;
         }
 
-        _isLoading = true;
-        Records.Abandon();
+        IsServing = false;
         Become(Loading);
-        Self.Tell(new LoadTick());
+        Timers.StartSingleTimer(nameof(LoadTick), new LoadTick(), ReadTimeout);
+        Records.Abandon();
+        if (!Records.HasAbandonedWrites)
+        {
+            Self.Tell(new LoadTick());
+        }
     }
 
     private void Loading()
     {
         Receive<LoadTick>(_ => LoadFromStart());
-        Receive<Fetched>(OnLoaded);
-        Receive<FetchRefused>(OnLoadRefused);
-        Receive<OffsetFound>(found => ReadOn(found.Offset));
+        Receive<Fetched>(fetched => fetched.Id == _loadId, OnLoaded);
+        Receive<FetchRefused>(refused => refused.Id == _loadId, OnLoadRefused);
+        Receive<OffsetFound>(found => found.Id == _loadId, found => ReadOn(found.Offset));
+        Receive<IReply>(reply => reply is Appended or AppendRefused && Records.HasAbandonedWrites, OnAbandonedWriteAnswered);
         Receive<Resign>(_ => OnResign());
+        DropLateReads();
         ReceiveAny(HoldCommand);
+    }
+
+    private void OnAbandonedWriteAnswered(IReply reply)
+    {
+        Records.OnWritten(reply.Id.Call, new StateWritten(Offset.None));
+        if (!Records.HasAbandonedWrites)
+        {
+            LoadFromStart();
+        }
+    }
+
+    private void DropLateReads()
+    {
+        Receive<Fetched>(late => late.Batches?.Dispose());
+        Receive<IReply>(late => late is FetchRefused or OffsetFound, _ => { });
+    }
+
+    /// <summary>Serving without a record could abort a committed transaction or rewind a group, so every request is refused.</summary>
+    private void Unreadable()
+    {
+        Receive<LoadTick>(_ =>
+        {
+            Become(Loading);
+            LoadFromStart();
+        });
+        Receive<Resign>(_ => OnResign());
+        DropLateReads();
+        ReceiveAny(message => Refuse(message, CoordinatorRefusal.Unreadable));
     }
 
     private void Ready()
     {
         Serve();
-        Receive<Appended>(stored => Records.OnWritten(stored.Id.Call, new StateWritten(stored.BaseOffset)));
+        Receive<Appended>(stored =>
+            Records.OnWritten(stored.Id.Call, new StateWritten(stored.BaseOffset) { IsDuplicate = stored.IsDuplicate }));
         Receive<AppendRefused>(refused =>
         {
             // Nodes come and go, and whoever asked asks again; a producer that may not hears of it.
@@ -123,7 +162,7 @@ internal abstract class CoordinatorActor : ReceiveActor, IWithTimers, IWithUnbou
 
             Records.OnWritten(refused.Id.Call, new StateWritten(Offset.None, refused.Error));
         });
-        Receive<FetchRefused>(_ => { });
+        DropLateReads();
         Receive<LoadTick>(_ => { });
         Receive<Resign>(_ => OnResign());
     }
@@ -132,13 +171,14 @@ internal abstract class CoordinatorActor : ReceiveActor, IWithTimers, IWithUnbou
     private void Resigned()
     {
         Receive<Resign>(_ => Context.Stop(Self));
+        DropLateReads();
         ReceiveAny(message => Refuse(message, CoordinatorRefusal.Elsewhere));
     }
 
     private void OnResign()
     {
         Become(Resigned);
-        HasResigned = true;
+        IsServing = false;
         Records.Abandon();
         End();
         Stash.UnstashAll();
@@ -169,21 +209,23 @@ internal abstract class CoordinatorActor : ReceiveActor, IWithTimers, IWithUnbou
     private void LoadFromStart()
     {
         Clear();
-        var isOpen = Records.IsOpen;
-        if (isOpen)
+        _replay = new StateReplay();
+        _loadId = _isReading ? new RequestId(_loadId.Call + 1, 0) : _loadId;
+        _isReading = Records.IsOpen;
+        if (_isReading)
         {
-            Records.Tell(new FindOffset(default, OffsetQuestion.Earliest, 0, Records.Epoch));
+            Records.Tell(new FindOffset(_loadId, OffsetQuestion.Earliest, 0, Records.Epoch));
         }
 
         // Also when the question goes unanswered: asked again until it is.
-        Timers.StartSingleTimer(nameof(LoadTick), new LoadTick(), isOpen ? AnswerTimeout : RetryInterval);
+        Timers.StartSingleTimer(nameof(LoadTick), new LoadTick(), _isReading ? AnswerTimeout : RetryInterval);
     }
 
     private void ReadOn(Offset from)
     {
         _loadFrom = from;
         Timers.StartSingleTimer(nameof(LoadTick), new LoadTick(), ReadTimeout);
-        Records.Tell(new Fetch(default, from, LoadBytes, 0, Records.Epoch));
+        Records.Tell(new Fetch(_loadId, from, LoadBytes, 0, Records.Epoch));
     }
 
     private void OnLoadRefused(FetchRefused refused)
@@ -207,44 +249,42 @@ internal abstract class CoordinatorActor : ReceiveActor, IWithTimers, IWithUnbou
             while (batches.MoveNext())
             {
                 next = batches.Current.NextOffset;
-                Apply(batches.Current);
+                Apply(batches.Current, _replay);
             }
 
-            Check.That(next > _loadFrom);
-            if (next < fetched.HighWatermark)
+            _replay.Note(batches.Error, next);
+            if (batches.Error == BatchError.None && next < fetched.HighWatermark)
             {
+                Check.That(next > _loadFrom);
                 ReadOn(next);
                 return;
             }
         }
 
-        Timers.Cancel(nameof(LoadTick));
-        (_stashed, _isLoading) = (0, false);
-        Become(Ready);
-        Stash.UnstashAll();
-        Begin();
+        FinishLoading();
     }
 
-    /// <summary>Calls back with each record of a batch, copied.</summary>
-    /// <param name="take">Gets key, value and offset; returns false when it cannot read them.</param>
-    protected void Each(BatchView batch, Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>?, Offset, bool> take)
+    private void FinishLoading()
     {
-        var records = new RecordReader(batch);
-        while (records.MoveNext())
+        (_stashed, _isReading) = (0, false);
+        Stash.UnstashAll();
+        if (_replay.Problem is { } problem)
         {
-            var record = records.Current;
-            var value = record.Value.IsNull ? (ReadOnlyMemory<byte>?)null : record.Value.Span.ToArray();
-            if (!take(record.Key.Span.ToArray(), value, record.Offset))
-            {
-                Log.Warning("{0}: the record at offset {1} cannot be read and is passed over", Partition, record.Offset);
-            }
+            Log.Error(
+                "{0}: the coordinator is unavailable because {1}. Upgrade this node, or move leadership to another replica.",
+                Partition,
+                problem);
+            Clear();
+            Become(Unreadable);
+            Timers.StartSingleTimer(nameof(LoadTick), new LoadTick(), ReadTimeout);
+            return;
         }
 
-        records.Dispose();
-        if (records.Error != BatchError.None)
-        {
-            Log.Error("{0}: the batch at offset {1} cannot be read: {2}", Partition, batch.BaseOffset, records.Error);
-        }
+        Timers.Cancel(nameof(LoadTick));
+        IsServing = true;
+        Records.Resume();
+        Become(Ready);
+        Begin();
     }
 
     private sealed record LoadTick;

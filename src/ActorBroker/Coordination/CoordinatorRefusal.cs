@@ -11,4 +11,7 @@ internal enum CoordinatorRefusal
 
     /// <summary>It cannot be carried out, now or later.</summary>
     Failed,
+
+    /// <summary>The log holds a record that this node cannot read.</summary>
+    Unreadable,
 }

@@ -12,12 +12,17 @@ namespace ActorBroker.Coordination;
 internal sealed class StateLog(TopicPartition partition, PartitionRoute leader, PartitionDirectory directory, TimeProvider clock, IActorRef coordinator)
 {
     private readonly Dictionary<long, Action<StateWritten>> _writes = [];
+    private readonly HashSet<long> _abandoned = [];
     private long _nextWrite;
+    private bool _isSuspended;
 
     /// <summary>False while the partition refuses everything, and once its term is over.</summary>
     public bool IsOpen => directory.FindLeader(partition) is { Fenced: null } route && route.IsSameTerm(leader);
 
     public LeaderEpoch Epoch => leader.Epoch;
+
+    /// <summary>Writes that were reported as failed are still in flight, and may yet be committed.</summary>
+    public bool HasAbandonedWrites => _abandoned.Count > 0;
 
     private long Now => clock.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -51,31 +56,40 @@ internal sealed class StateLog(TopicPartition partition, PartitionRoute leader, 
     /// <summary>A write was answered.</summary>
     public void OnWritten(long id, StateWritten written)
     {
+        _abandoned.Remove(id);
         if (_writes.Remove(id, out var then))
         {
             then(written);
         }
     }
 
-    /// <summary>The term is over. What was being written may be in the log: nobody is told that it is.</summary>
+    /// <summary>Fails the writes in flight, which may still reach the log, and all further ones until <see cref="Resume"/>.</summary>
     public void Abandon()
     {
+        _isSuspended = true;
         foreach (var id in _writes.Keys.ToArray())
         {
             OnWritten(id, new StateWritten(Offset.None));
+            _abandoned.Add(id);
         }
+    }
+
+    public void Resume()
+    {
+        _isSuspended = false;
+        _abandoned.Clear();
     }
 
     private void Send(Func<RequestId, object> command, Action<StateWritten> then)
     {
-        if (!IsOpen)
+        if (_isSuspended || !IsOpen)
         {
             then(new StateWritten(Offset.None));
             return;
         }
 
         var id = _nextWrite++;
-        _writes[id] = then;
         Tell(command(new RequestId(id, 0)));
+        _writes[id] = then;
     }
 }

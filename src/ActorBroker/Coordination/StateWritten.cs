@@ -9,4 +9,7 @@ namespace ActorBroker.Coordination;
 internal readonly record struct StateWritten(Offset At, AppendError? Error = null)
 {
     public bool IsStored => At != Offset.None;
+
+    /// <summary>The log already had this transaction marker or a later one, and did not append it.</summary>
+    public bool IsDuplicate { get; init; }
 }

@@ -60,6 +60,9 @@ internal sealed class Group(string id, GroupSettings settings)
     /// <summary>Set when the assignment of this generation, or the group's emptiness, must be stored before <see cref="Stored"/>.</summary>
     public bool MustStore { get; private set; }
 
+    /// <summary>The last write failed, so the log has other members than the group. The next tick retries it.</summary>
+    public bool HasFailedWrite { get => field && State is GroupState.Empty or GroupState.Stable; private set; }
+
     /// <summary>True while time matters to the group.</summary>
     public bool NeedsTicks => _members.Count > 0 || _pendingMembers.Count > 0;
 
@@ -137,6 +140,7 @@ internal sealed class Group(string id, GroupSettings settings)
             return;
         }
 
+        HasFailedWrite = !isStored;
         MustStore = _mustStoreAgain;
         _mustStoreAgain = false;
         if (State == GroupState.Stable && !MustStore)
@@ -230,13 +234,14 @@ internal sealed class Group(string id, GroupSettings settings)
         }
 
         KeepAlive(_members.Find(commit.MemberId)!, now);
-        return State == GroupState.CompletingRebalance ? GroupError.RebalanceInProgress : GroupError.None;
+        return State == GroupState.CompletingRebalance && commit.Transaction is null ? GroupError.RebalanceInProgress : GroupError.None;
     }
 
     /// <summary>Members that fell silent leave; a rebalance that takes too long goes on without those that did not come. Static members
     /// among them stay for as long as their sessions last (KIP-345).</summary>
     public void Tick(long now)
     {
+        MustStore |= HasFailedWrite;
         foreach (var pending in _pendingMembers.Where(pending => pending.Value <= now).Select(pending => pending.Key).ToArray())
         {
             _pendingMembers.Remove(pending);

@@ -21,6 +21,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
     private readonly HashSet<(string Group, int Generation)> _storing = [];
     private readonly IActorRef _matcher = Context.ActorOf(Props.Create(() => new TopicMatcherActor()));
     private GroupTable _store;
+    private GroupTransitions _transitions;
     private ConsumerGroupKeeper _consumers;
     private bool _ticks;
 
@@ -30,6 +31,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
         : base(partition, leader, directory, clock)
     {
         (_settings, _metadata, _store) = (settings, metadata, new GroupTable(settings));
+        _transitions = new GroupTransitions(Records, Self);
         _consumers = Keeper();
     }
 
@@ -48,7 +50,9 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
     {
         AnswerWaiting(GroupError.CoordinatorNotAvailable);
         _storing.Clear();
+        _settings.Positions.Hide(Partition, _store);
         _store = new GroupTable(_settings);
+        _transitions = new GroupTransitions(Records, Self);
         _consumers = Keeper();
     }
 
@@ -59,6 +63,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
             CoordinatorRefusal.Loading => GroupError.CoordinatorLoading,
             CoordinatorRefusal.Elsewhere => GroupError.NotCoordinator,
             CoordinatorRefusal.Failed => GroupError.Failed,
+            CoordinatorRefusal.Unreadable => GroupError.CoordinatorNotAvailable,
         };
         return message switch
         {
@@ -72,8 +77,8 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
     protected override void Serve()
     {
         // What is not about a group of the new protocol goes on to the next that takes it.
-        Receive<IGroupCommand>(m => _consumers.ServeClassic(m, Sender));
-        Receive<JoinGroup>(m => WithGroup(m.GroupId, group => group.Join(m, Sender, Now)));
+        Receive<IGroupCommand>(m => _transitions.TryHold(m, Sender) || _consumers.ServeClassic(m, Sender));
+        Receive<JoinGroup>(OnJoin);
         Receive<SyncGroup>(m => WithKnownGroup(m.GroupId, group => group.Sync(m, Sender, Now), () => SyncedGroup.Refused(m.Id, GroupError.UnknownMember)));
         Receive<GroupHeartbeat>(OnHeartbeat);
         Receive<ConsumerHeartbeat>(OnConsumerHeartbeat);
@@ -92,7 +97,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
         Receive<ExpireOffsets>(_ => OnExpiry());
     }
 
-    protected override void Apply(BatchView batch)
+    protected override void Apply(BatchView batch, StateReplay replay)
     {
         var transaction = batch.IsTransactional ? batch.ProducerId : (long?)null;
         if (batch.IsControl)
@@ -101,7 +106,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
             return;
         }
 
-        Each(batch, (key, value, _) => GroupRecords.Apply(_store, key, value, transaction));
+        replay.Each(batch, (key, value, _) => GroupRecords.Apply(_store, key, value, transaction));
     }
 
     protected override void Begin()
@@ -229,7 +234,8 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
         var coordinator = Sender;
         Records.End(command.ProducerId, command.Marker, written =>
         {
-            if (written.IsStored)
+            // A duplicate belongs to an earlier transaction, and must not end the one that is open now.
+            if (written is { IsStored: true, IsDuplicate: false })
             {
                 _store.EndTransaction(command.ProducerId, command.IsCommitted);
             }
@@ -260,17 +266,28 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
 
     private void OnDeleteOffsets(DeleteOffsets command)
     {
-        if (!_store.Knows(command.GroupId))
+        var (id, client, image) = (command.GroupId, Sender, _metadata.Current);
+        var active = _store.FindGroup(id) is { Members.Count: > 0 } group ? group : null;
+        if (!_store.Knows(id) || active is { ProtocolType: not ConsumerSubscription.ProtocolType })
         {
-            Sender.Tell(new OffsetsCommitted(command.Id, [.. command.Partitions.Select(_ => GroupError.GroupNotFound)]));
+            client.Tell(new GroupRefused(command.Id, active is null ? GroupError.GroupNotFound : GroupError.NonEmptyGroup));
             return;
         }
 
-        var read = _store.FindGroup(command.GroupId) is { Members.Count: > 0 } group ? group.SubscribedTopics
-            : _store.Consumers.Find(command.GroupId)?.SubscribedTopics ?? [];
-        var isRead = command.Partitions.Select(partition => read?.Contains(partition.Topic) ?? true).ToArray();
-        Delete(command.GroupId, [.. command.Partitions.Where((_, i) => !isRead[i])], alsoGroup: false, Sender, isStored => new OffsetsCommitted(
-            command.Id, [.. isRead.Select(each => each ? GroupError.SubscribedToTopic : isStored ? GroupError.None : GroupError.CoordinatorNotAvailable)]));
+        var subscribed = active is not null ? active.SubscribedTopics : _store.Consumers.Find(id)?.SubscribedTopics ?? [];
+        var outcomes = command.Partitions.Select(partition => image.Partition(partition) is null ? GroupError.UnknownPartition
+            : subscribed?.Contains(partition.Topic) != false ? GroupError.SubscribedToTopic
+            : GroupError.None).ToArray();
+        var isBeingDeleted = _transitions.Contains(id);
+        Delete(id, [.. command.Partitions.Where((_, i) => outcomes[i] == GroupError.None)], alsoGroup: false, error =>
+        {
+            if (!_store.Knows(id) && !isBeingDeleted)
+            {
+                _store.Group(id);    // a group without offsets stays until the next expiry check, as in Kafka
+            }
+
+            client.Tell(new OffsetsCommitted(command.Id, [.. outcomes.Select(each => each == GroupError.None ? error : each)]));
+        });
     }
 
     private void OnDeleteGroup(DeleteGroup command)
@@ -287,43 +304,47 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
             return;
         }
 
-        Delete(command.GroupId, [.. _store.OffsetsOf(command.GroupId).Keys], alsoGroup: true, Sender, isStored =>
-            new GroupAnswered(command.Id, isStored ? GroupError.None : GroupError.CoordinatorNotAvailable));
+        var client = Sender;
+        var partitions = _store.OffsetsOf(command.GroupId).Keys.Union(_store.PendingOf(command.GroupId));
+        Delete(command.GroupId, [.. partitions], alsoGroup: true, error => client.Tell(new GroupAnswered(command.Id, error)));
     }
 
-    private void Delete(string group, ImmutableArray<TopicPartition> partitions, bool alsoGroup, IActorRef client, Func<bool, object> answer)
+    private void Delete(string group, ImmutableArray<TopicPartition> partitions, bool alsoGroup, Action<GroupError> answer)
     {
-        var keys = partitions.Select(partition => GroupRecords.OffsetKey(group, partition))
-            .Concat(alsoGroup ? [GroupRecords.GroupKey(group), .. _consumers.KeysOf(group)] : []).ToArray();
-        if (keys.Length == 0)
+        var tombstones = partitions.Select(partition => GroupRecords.OffsetKey(group, partition))
+            .Concat(alsoGroup ? [GroupRecords.GroupKey(group), .. _consumers.KeysOf(group)] : []).Select(key => (key, (byte[]?)null));
+        if (alsoGroup && (_transitions.Contains(group) || _consumers.HasUnsavedChanges(group)))
         {
-            client.Tell(answer(true));
-            return;
+            answer(GroupError.CoordinatorLoading);
+        }
+        else if (alsoGroup)
+        {
+            _transitions.Write(group, tombstones, OnWritten);
+        }
+        else if (partitions.IsEmpty)
+        {
+            answer(GroupError.None);
+        }
+        else
+        {
+            Records.Write(tombstones, OnWritten);
         }
 
-        Records.Write(keys.Select(key => (key, (byte[]?)null)), isStored =>
+        void OnWritten(bool isStored)
         {
-            if (isStored)
+            foreach (var partition in isStored ? partitions : [])
             {
-                foreach (var partition in partitions)
-                {
-                    _store.Forget(group, partition);
-                }
-
-                // One may have joined while this was written: its group is stored behind it.
-                if (alsoGroup && _store.FindGroup(group) is not { NeedsTicks: true })
-                {
-                    _store.ForgetGroup(group);
-                }
-
-                if (alsoGroup)
-                {
-                    _consumers.Forget(group);
-                }
+                _store.Forget(group, partition);
             }
 
-            client.Tell(answer(isStored));
-        });
+            if (isStored && alsoGroup)
+            {
+                _store.ForgetGroup(group);
+                _store.Consumers.Forget(group);
+            }
+
+            answer(isStored ? GroupError.None : GroupError.CoordinatorNotAvailable);
+        }
     }
 
     private void OnDescribe(DescribeGroup command)
@@ -347,10 +368,16 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
             : _store.Consumers.Find(id) is { } consumers ? new ListedGroup(id, ConsumerSubscription.ProtocolType, consumers.State, IsClassic: false)
             : new ListedGroup(id, "", nameof(GroupState.Empty)))]));
 
-    private void WithGroup(string groupId, Action<Group> work)
+    private void OnJoin(JoinGroup command)
     {
-        var group = _store.Group(groupId);
-        work(group);
+        var isNew = _store.FindGroup(command.GroupId) is null;
+        var group = _store.Group(command.GroupId);
+        group.Join(command, Sender, Now);
+        if (isNew && !group.NeedsTicks)
+        {
+            _store.ForgetGroup(group.Id);    // a refused join creates no group
+        }
+
         AfterChange(group);
     }
 
@@ -371,13 +398,13 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
     private void AfterChange(Group group)
     {
         Send(group);
-        if (HasResigned || _store.FindGroup(group.Id) != group)
+        if (!IsServing || _store.FindGroup(group.Id) != group)
         {
             return;
         }
 
         EnsureTicks();
-        if (!group.MustStore || _storing.Contains((group.Id, group.Generation)))
+        if (!group.MustStore || _storing.Contains((group.Id, group.Generation)) || _transitions.Contains(group.Id))
         {
             return;
         }
@@ -407,9 +434,11 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
         group.Outbox.Clear();
     }
 
+    private static bool NeedsTicks(Group group) => group.NeedsTicks || group.HasFailedWrite;
+
     private void EnsureTicks()
     {
-        if (!_ticks && (_consumers.NeedsTicks || _store.Groups.Any(group => group.NeedsTicks)))
+        if (!_ticks && (_consumers.NeedsTicks || _store.Groups.Any(NeedsTicks)))
         {
             _ticks = true;
             Timers.StartPeriodicTimer(nameof(GroupTick), new GroupTick(), TickInterval);
@@ -422,11 +451,11 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
         var isNeeded = _consumers.NeedsTicks;
         foreach (var group in _store.Groups.ToArray())
         {
-            if (group.NeedsTicks)
+            if (NeedsTicks(group))
             {
                 group.Tick(Now);
                 AfterChange(group);
-                isNeeded |= group.NeedsTicks;
+                isNeeded |= NeedsTicks(group);
             }
         }
 
@@ -435,17 +464,33 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
             _ticks = false;
             Timers.Cancel(nameof(GroupTick));
         }
+
+        TickAtNextExpiry();
+    }
+
+    /// <summary>Removes a silent member when its session ends, and not up to a tick later.</summary>
+    private void TickAtNextExpiry()
+    {
+        var now = Now;
+        var wait = _store.Groups.SelectMany(group => group.Members, (_, member) => member.ExpiresAt - now)
+            .Concat(_store.Consumers.Groups.SelectMany(group => group.Members, (_, member) => member.ExpiresAt - now))
+            .Where(left => left > 0).DefaultIfEmpty(long.MaxValue).Min();
+        if (wait < TickInterval.TotalMilliseconds)
+        {
+            Timers.StartSingleTimer(nameof(TickAtNextExpiry), new GroupTick(), TimeSpan.FromMilliseconds(wait));
+        }
     }
 
     private void OnExpiry()
     {
         foreach (var (group, positions, alsoGroup) in _store.Expired(_metadata.Current, WallNow).ToArray())
         {
-            Delete(group, positions, alsoGroup, ActorRefs.Nobody, isStored => isStored);
+            Delete(group, positions, alsoGroup, _ => { });
         }
     }
 
-    private ConsumerGroupKeeper Keeper() => new(_settings, _store, Records, _metadata, new TopicPatterns(_matcher, Self), () => Now, () => WallNow);
+    private ConsumerGroupKeeper Keeper() =>
+        new(_settings, _store, Records, _transitions, _metadata, new TopicPatterns(_matcher, Self), () => Now, () => WallNow);
 
     private sealed record GroupTick;
 }

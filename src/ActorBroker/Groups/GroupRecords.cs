@@ -16,6 +16,7 @@ internal static class GroupRecords
     private const short OffsetValueVersion = 4;
     private const short GroupKeyVersion = 2;
     private const short GroupValueVersion = 3;
+    private const short NewestValueVersion = 4;
 
     public static byte[] OffsetKey(string group, TopicPartition partition) => Encode(
         OffsetKeyVersion, writer => new OffsetCommitKey { Group = group, Topic = partition.Topic, Partition = partition.Partition }.Write(writer, OffsetKeyVersion));
@@ -62,12 +63,13 @@ internal static class GroupRecords
         return Encode(GroupValueVersion, writer => value.Write(writer, GroupValueVersion));
     }
 
-    /// <summary>All records that are alive.</summary>
+    /// <summary>All live records, except offsets with a pending commit: writing those again would supersede it.</summary>
     /// <param name="now">Milliseconds since 1970, UTC.</param>
     public static IEnumerable<(byte[] Key, byte[] Value)> Of(GroupTable table, long now) => table.Groups
         .Select(group => (GroupKey(group.Id), GroupValue(group, now)))
         .Concat(table.Consumers.Groups.SelectMany(ConsumerGroupRecords.All))
-        .Concat(table.Offsets.Select(each => (OffsetKey(each.Group, each.Partition), OffsetValue(each.Offset))));
+        .Concat(table.Offsets.Where(each => !table.PendingOf(each.Group).Contains(each.Partition))
+            .Select(each => (OffsetKey(each.Group, each.Partition), OffsetValue(each.Offset))));
 
     /// <summary>Reads one record into the store. Records of kinds that are not known are left alone.</summary>
     /// <param name="transaction">Id of the producer in whose transaction it was written; null: in none.</param>
@@ -104,7 +106,7 @@ internal static class GroupRecords
             return true;
         }
 
-        if (bytes.Length < sizeof(short))
+        if (!HasKnownVersion(bytes.Span))
         {
             return false;
         }
@@ -134,7 +136,7 @@ internal static class GroupRecords
             return true;
         }
 
-        if (bytes.Length < sizeof(short))
+        if (!HasKnownVersion(bytes.Span))
         {
             return false;
         }
@@ -157,6 +159,9 @@ internal static class GroupRecords
             stored.Members.Count == 0 && stored.CurrentStateTimestamp >= 0 ? stored.CurrentStateTimestamp : null);
         return true;
     }
+
+    private static bool HasKnownVersion(ReadOnlySpan<byte> value) =>
+        value.Length >= sizeof(short) && BinaryPrimitives.ReadUInt16BigEndian(value) <= NewestValueVersion;
 
     private static JoinGroup MemberOf(string group, GroupMetadataValue stored, GroupMetadataValue.MemberMetadata member) => new(
         default,

@@ -13,9 +13,7 @@ internal sealed class GroupTable(GroupSettings settings)
     private readonly Dictionary<string, Group> _groups = [];
     private readonly Dictionary<string, Dictionary<TopicPartition, CommittedOffset>> _offsets = [];
     private readonly Dictionary<string, int> _commits = [];
-
-    /// <summary>Positions that count when the transaction of a producer is committed.</summary>
-    private readonly Dictionary<long, Dictionary<(string Group, TopicPartition Partition), CommittedOffset>> _pending = [];
+    private readonly PendingOffsets _pending = new();
 
     /// <summary>As <see cref="_offsets"/>, which keep their order: what is stored and answered has the same one each time.</summary>
     private readonly ConcurrentDictionary<(string Group, TopicPartition Partition), CommittedOffset> _shown = new();
@@ -33,7 +31,7 @@ internal sealed class GroupTable(GroupSettings settings)
         _shown.Select(offset => (offset.Key.Group, offset.Key.Partition, offset.Value));
 
     /// <summary>Ids of groups that have members or positions, or had them lately.</summary>
-    public IEnumerable<string> Ids => _groups.Keys.Union(Consumers.Ids).Union(_offsets.Keys);
+    public IEnumerable<string> Ids => _groups.Keys.Union(Consumers.Ids).Union(_offsets.Keys).Union(_pending.Groups);
 
     /// <summary>The group; a new and empty one when it is not known.</summary>
     public Group Group(string id)
@@ -48,7 +46,8 @@ internal sealed class GroupTable(GroupSettings settings)
 
     public Group? FindGroup(string id) => _groups.GetValueOrDefault(id);
 
-    public bool Knows(string group) => _groups.ContainsKey(group) || Consumers.Find(group) is not null || _offsets.ContainsKey(group);
+    public bool Knows(string group) =>
+        _groups.ContainsKey(group) || Consumers.Find(group) is not null || _offsets.ContainsKey(group) || _pending.Groups.Contains(group);
 
     public IReadOnlyDictionary<TopicPartition, CommittedOffset> OffsetsOf(string group) =>
         _offsets.TryGetValue(group, out var offsets) ? offsets : new Dictionary<TopicPartition, CommittedOffset>();
@@ -70,21 +69,11 @@ internal sealed class GroupTable(GroupSettings settings)
     {
         if (transaction is { } producer)
         {
-            if (!_pending.TryGetValue(producer, out var pending))
-            {
-                _pending[producer] = pending = [];
-            }
-
-            pending[(group, partition)] = offset;
+            _pending.Add(producer, group, partition, offset);
             return;
         }
 
-        // The later word counts, whenever the transaction of the earlier one ends.
-        foreach (var pending in _pending.Values)
-        {
-            pending.Remove((group, partition));
-        }
-
+        _pending.Supersede(group, partition);
         Keep(group, partition, offset);
     }
 
@@ -100,23 +89,14 @@ internal sealed class GroupTable(GroupSettings settings)
     }
 
     /// <summary>What was committed in the producer's transaction counts, or is forgotten.</summary>
-    public void EndTransaction(long producer, bool isCommitted)
-    {
-        if (_pending.Remove(producer, out var pending) && isCommitted)
-        {
-            foreach (var ((group, partition), offset) in pending)
-            {
-                Keep(group, partition, offset);
-            }
-        }
-    }
+    public void EndTransaction(long producer, bool isCommitted) => _pending.End(producer, isCommitted, Keep);
 
-    /// <summary>Partitions whose position a transaction is about to change.</summary>
-    public ImmutableHashSet<TopicPartition> PendingOf(string group) =>
-        [.. _pending.Values.SelectMany(pending => pending.Keys).Where(key => key.Group == group).Select(key => key.Partition)];
+    /// <summary>Partitions whose committed offset an open transaction may change.</summary>
+    public ImmutableHashSet<TopicPartition> PendingOf(string group) => _pending.Of(group);
 
     public void Forget(string group, TopicPartition partition)
     {
+        _pending.Supersede(group, partition);
         _shown.TryRemove((group, partition), out _);
         if (_offsets.TryGetValue(group, out var offsets) && offsets.Remove(partition) && offsets.Count == 0)
         {
@@ -144,7 +124,7 @@ internal sealed class GroupTable(GroupSettings settings)
     /// <param name="now">Milliseconds since 1970, UTC.</param>
     public IEnumerable<(string Group, ImmutableArray<TopicPartition> Positions, bool AlsoGroup)> Expired(ClusterImage image, long now)
     {
-        var inTransaction = _pending.Values.SelectMany(pending => pending.Keys).Select(key => key.Group).ToHashSet();
+        var inTransaction = _pending.Groups.ToHashSet();
         foreach (var id in Ids.Where(id => !_commits.ContainsKey(id) && !inTransaction.Contains(id)).ToArray())
         {
             var group = FindGroup(id);

@@ -43,17 +43,8 @@ internal sealed class GroupsActor : CoordinatorsActor
         }
         else
         {
-            Sender.Tell(new GroupRefused(command.Id, command is FetchOffsets && MayLeadSoon(topic, command.GroupId) ? GroupError.CoordinatorLoading : GroupError.NotCoordinator));
+            Sender.Tell(new GroupRefused(command.Id, GroupError.NotCoordinator));
         }
-    }
-
-    /// <summary>This node has a replica of the group's partition, and there is no other leader to send anybody to: as just after its start. Who asks for positions is told
-    /// to wait then, since librdkafka never asks for them again after NOT_COORDINATOR, and reads nothing (its issue 5586).</summary>
-    private bool MayLeadSoon(TopicImage topic, string group)
-    {
-        var partition = topic.Partitions[PartitionFor(group, topic.Partitions.Length)];
-        var leader = LeaderOf(topic, partition);
-        return leader == Node || (leader == NodeId.None && partition.Replicas.Contains(Node));
     }
 
     private void OnEndTransaction(EndGroupTransaction command)

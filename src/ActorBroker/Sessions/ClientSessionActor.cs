@@ -85,6 +85,9 @@ internal sealed class ClientSessionActor : ReceiveActor, IWithTimers
     /// <summary>Of a connection that another node has opened; null on all others.</summary>
     public PeerGate? Gate { get; set; }
 
+    /// <inheritdoc cref="PendingRequest.ClientSoftware"/>
+    public string ClientSoftware { get; set; } = "";
+
     /// <summary>Nothing more is served; when all answers are sent the connection ends.</summary>
     public bool IsEnding { get; set; }
 

@@ -36,6 +36,13 @@ internal sealed class PendingRequest(ClientSessionActor session, RequestHeader h
     /// <summary>The client's address.</summary>
     public string Client => session.Client;
 
+    /// <summary>The software name that the connection sent in ApiVersions (KIP-511); empty if it sent none.</summary>
+    public string ClientSoftware
+    {
+        get => session.ClientSoftware;
+        set => session.ClientSoftware = value;
+    }
+
     /// <summary>The session, as sender of the inner requests.</summary>
     public IActorRef Session => session.Reference;
 

@@ -53,6 +53,7 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
             CoordinatorRefusal.Loading => TransactionError.CoordinatorLoading,
             CoordinatorRefusal.Elsewhere => TransactionError.NotCoordinator,
             CoordinatorRefusal.Failed => TransactionError.Failed,
+            CoordinatorRefusal.Unreadable => TransactionError.CoordinatorNotAvailable,
         };
         return message switch
         {
@@ -62,11 +63,11 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
         };
     }
 
-    protected override void Apply(BatchView batch)
+    protected override void Apply(BatchView batch, StateReplay replay)
     {
         if (!batch.IsControl)
         {
-            Each(batch, Apply);
+            replay.Each(batch, Apply);
         }
     }
 
@@ -255,9 +256,7 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
             if (!written.IsStored)
             {
                 answer(TransactionError.CoordinatorNotAvailable);
-                entry.Joining.ForEach(joining => joining.Answer(TransactionError.CoordinatorNotAvailable));
-                entry.Joining.Clear();
-                AfterFailure(written);
+                AfterFailure(entry, written);
                 return;
             }
 
@@ -275,8 +274,10 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
     }
 
     /// <summary>Where it is not certain that nothing was written, the log is read anew.</summary>
-    private void AfterFailure(StateWritten written)
+    private void AfterFailure(TransactionEntry entry, StateWritten written)
     {
+        entry.Joining.ForEach(joining => joining.Answer(TransactionError.CoordinatorNotAvailable));
+        entry.Joining.Clear();
         if (written.Error is not (AppendError.TooFewInSync or AppendError.Overloaded))
         {
             Reload();
@@ -393,11 +394,12 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
                 if (written.IsStored)
                 {
                     _entries.Remove(entry.Id);
+                    entry.State = TransactionState.None;
                     AddJoining(entry);
                 }
                 else
                 {
-                    AfterFailure(written);
+                    AfterFailure(entry, written);
                 }
             });
         }

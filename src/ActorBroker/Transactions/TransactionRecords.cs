@@ -29,6 +29,7 @@ internal static class TransactionRecords
             ProducerId = state.ProducerId,
             ProducerEpoch = state.Epoch,
             PreviousProducerId = state.FormerProducerId,
+            PreviousProducerEpoch = state.FormerEpoch,
             NextProducerId = state.NextProducerId,
             TransactionTimeoutMs = (int)state.Timeout.TotalMilliseconds,
             TransactionStatus = (sbyte)state.Status,
@@ -60,7 +61,7 @@ internal static class TransactionRecords
     /// <returns>Null: the bytes are not what their version says.</returns>
     public static TransactionState? ReadValue(ReadOnlyMemory<byte> value)
     {
-        if (value.Length < sizeof(short))
+        if (value.Length < sizeof(short) || BinaryPrimitives.ReadUInt16BigEndian(value.Span) > ValueVersion)
         {
             return null;
         }
@@ -82,6 +83,7 @@ internal static class TransactionRecords
             read.TransactionLastUpdateTimestampMs)
         {
             FormerProducerId = read.PreviousProducerId,
+            FormerEpoch = read.PreviousProducerEpoch,
             NextProducerId = read.NextProducerId,
             HasRisen = read.ClientTransactionVersion >= 2,
         };

@@ -25,7 +25,7 @@ internal sealed record TransactionState(
     /// <summary>The one that takes the present one's place when the transaction is over; −1: none does.</summary>
     public long NextProducerId { get; init; } = -1;
 
-    /// <summary>The epoch before the producer raised it itself: it may ask for that again, if the answer was lost. Not stored. −1: it did not.</summary>
+    /// <summary>The epoch before the producer's own bump, so that it can retry after a lost response. −1: there was no bump.</summary>
     public short FormerEpoch { get; init; } = -1;
 
     /// <summary>Whether the epoch rose when the transaction was ended (version 2 of the protocol).</summary>
@@ -117,9 +117,13 @@ internal sealed record TransactionState(
     public TransactionStep End(long producerId, short epoch, bool isCommitted, bool rises, long freshProducerId, long now)
     {
         var hasEndedSo = (HasEnded || IsEnding) && IsCommitted == isCommitted;
-        if (rises && HasRisen && hasEndedSo && ((producerId == ProducerId && epoch == Epoch - 1) || (producerId == FormerProducerId && Epoch == 0)))
+        var isPreviousEpoch = (producerId == ProducerId && epoch == Epoch - 1) || (producerId == FormerProducerId && Epoch == 0);
+        if (rises && HasRisen && (HasEnded || IsEnding) && isPreviousEpoch)
         {
-            return IsEnding ? TransactionError.ConcurrentTransactions : new TransactionStep(TransactionError.None);    // the answer was lost
+            // The response was lost. The producer bumped the epoch itself, so it is not fenced.
+            return !hasEndedSo ? TransactionError.InvalidTransactionState
+                : IsEnding ? TransactionError.ConcurrentTransactions
+                : TransactionError.None;
         }
 
         if (ErrorOf(producerId, epoch) is not TransactionError.None and var error)

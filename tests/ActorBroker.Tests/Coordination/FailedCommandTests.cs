@@ -24,12 +24,12 @@ public sealed class FailedCommandTests : SessionKit
         var transactions = Start(Props.Create(() => new TransactionsActor(new NodeId(1), settings, node.Metadata, node.Partitions, node.Clock, node.Groups)));
         transactions.Tell(Begin(1, "good"), Client);
         Load(log);
-        log.ExpectMsg<Append>().Batch.Dispose();
 
         transactions.Tell(Begin(2, TooLong), Client);
         Client.ExpectMsg(new TransactionAnswered(new RequestId(2, 0), TransactionError.Failed));
         Client.ExpectMsg(new ProducerBegun(new RequestId(1, 0), TransactionError.CoordinatorNotAvailable));
 
+        Store(log);    // the reload waits for the write in flight
         Load(log);
         transactions.Tell(Begin(3, "good"), Client);
         Store(log);

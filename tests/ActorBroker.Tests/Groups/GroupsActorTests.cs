@@ -92,10 +92,10 @@ public sealed class GroupsActorTests : SessionKit
     }
 
     [Theory]
-    [InlineData(1, true)]
-    [InlineData(-1, true)]
-    [InlineData(2, false)]
-    public void Who_asks_for_positions_is_sent_away_only_when_another_node_leads(int leader, bool shallWait)
+    [InlineData(1)]
+    [InlineData(-1)]
+    [InlineData(2)]
+    public void OffsetFetch_is_refused_like_any_command_whichever_leader_the_metadata_names(int leader)
     {
         Image = Image with { Nodes = Cluster(new NodeImage(new NodeId(1), "localhost", 9092, null), new NodeImage(new NodeId(2), "localhost", 9093, null)) };
         Topic(Offsets);
@@ -104,7 +104,7 @@ public sealed class GroupsActorTests : SessionKit
 
         Groups().Tell(new FetchOffsets(new RequestId(1, 0), "g", null), Client);
 
-        Assert.Equal(shallWait ? GroupError.CoordinatorLoading : GroupError.NotCoordinator, Client.ExpectMsg<GroupRefused>().Error);
+        Assert.Equal(GroupError.NotCoordinator, Client.ExpectMsg<GroupRefused>().Error);
     }
 
     [Fact]

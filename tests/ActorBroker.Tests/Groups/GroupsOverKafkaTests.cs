@@ -238,7 +238,7 @@ public sealed class GroupsOverKafkaTests
 
     /// <summary>A copied one would say that the records before the position are lost: topics of Kafka begin in epoch 0, ours never do.</summary>
     [Fact]
-    public async Task The_epoch_of_a_position_is_kept_for_members_only_since_others_may_have_it_from_another_cluster()
+    public async Task A_commit_without_membership_keeps_the_current_leader_epoch_and_drops_a_foreign_one()
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -248,9 +248,9 @@ public sealed class GroupsOverKafkaTests
         await client.AskAsync<SyncGroupResponse>(GroupRequests.Sync("member", joined), 3);
         var (member, copied) = (GroupRequests.Commit("member", "t", (0, 50)), GroupRequests.Commit("copied", "t", (0, 50)));
         (member.GenerationIdOrMemberEpoch, member.MemberId) = (joined.GenerationId, joined.MemberId);
-        foreach (var (commit, kept) in new[] { (member, 1), (copied, -1) })
+        foreach (var (commit, sent, kept) in new[] { (member, 9, 9), (copied, 1, 1), (copied, 0, -1), (copied, 9, -1) })
         {
-            commit.Topics[0].Partitions[0].CommittedLeaderEpoch = 1;
+            commit.Topics[0].Partitions[0].CommittedLeaderEpoch = sent;
             Assert.Equal(ErrorCode.None, await CommitErrorAsync(client, commit));
 
             var fetched = await client.AskAsync<OffsetFetchResponse>(new OffsetFetchRequest { GroupId = commit.GroupId, Topics = null }, 7);

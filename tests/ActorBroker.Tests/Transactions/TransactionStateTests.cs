@@ -87,7 +87,7 @@ public sealed class TransactionStateTests
         var ended = ending.Complete(Now);
 
         Assert.Equal(new TransactionStep(TransactionError.None), ended.End(7, 0, isCommitted, rises: true, -1, Now));
-        Assert.Equal(TransactionError.ProducerFenced, ended.End(7, 0, !isCommitted, rises: true, -1, Now).Error);
+        Assert.Equal(TransactionError.InvalidTransactionState, ended.End(7, 0, !isCommitted, rises: true, -1, Now).Error);
         Assert.Equal(TransactionError.ProducerFenced, ended.Add(7, 0, [First], Now).Error);
         Assert.Equal(TransactionStatus.Ongoing, After(ended.Add(7, 1, [First], Now)).Status);
     }

@@ -8,7 +8,10 @@ namespace ActorBroker.Clients.Acceptance.Programs;
 public sealed class NodeFixture : IAsyncLifetime
 {
     private readonly ConcurrentDictionary<string, Lazy<Task<IReadOnlyList<KafkaRecord>>>> _produced = new();
-    private readonly Lazy<Task<NodeProcess>> _node = new(() => NodeProcess.StartAsync());
+
+    /// <summary>With the default interval, each step of a rebalance takes librdkafka 5 s.</summary>
+    private readonly Lazy<Task<NodeProcess>> _node =
+        new(() => NodeProcess.StartAsync("broker.groups.consumer.heartbeat-interval-max=500ms"));
 
     internal Task<NodeProcess> NodeAsync() => _node.Value;
 

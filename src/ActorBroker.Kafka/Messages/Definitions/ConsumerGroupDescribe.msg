@@ -1,8 +1,8 @@
-request ConsumerGroupDescribeRequest key=69 versions=0 flexible=0+
+request ConsumerGroupDescribeRequest key=69 versions=0-1 flexible=0+
   GroupIds []string 0+
   IncludeAuthorizedOperations bool 0+
 
-response ConsumerGroupDescribeResponse key=69 versions=0 flexible=0+
+response ConsumerGroupDescribeResponse key=69 versions=0-1 flexible=0+
   ThrottleTimeMs int32 0+
   Groups []DescribedGroup 0+
     ErrorCode int16 0+
@@ -27,4 +27,5 @@ response ConsumerGroupDescribeResponse key=69 versions=0 flexible=0+
           TopicName string 0+
           Partitions []int32 0+
       TargetAssignment Assignment 0+
+      MemberType int8 1+ default=-1
     AuthorizedOperations int32 0+ default=-2147483648

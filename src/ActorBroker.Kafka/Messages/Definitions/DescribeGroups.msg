@@ -1,11 +1,12 @@
-request DescribeGroupsRequest key=15 versions=0-5 flexible=5+
+request DescribeGroupsRequest key=15 versions=0-6 flexible=5+
   Groups []string 0+
   IncludeAuthorizedOperations bool 3+
 
-response DescribeGroupsResponse key=15 versions=0-5 flexible=5+
+response DescribeGroupsResponse key=15 versions=0-6 flexible=5+
   ThrottleTimeMs int32 1+
   Groups []DescribedGroup 0+
     ErrorCode int16 0+
+    ErrorMessage string 6+ null=6+ default=null
     GroupId string 0+
     GroupState string 0+
     ProtocolType string 0+

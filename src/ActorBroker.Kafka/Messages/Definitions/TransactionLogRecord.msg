@@ -14,3 +14,4 @@ data TransactionLogValue versions=0-1 flexible=1+
   TransactionLastUpdateTimestampMs int64 0+
   TransactionStartTimestampMs int64 0+
   ClientTransactionVersion int16 1+ tag=2:1+ default=0
+  PreviousProducerEpoch int16 1+ tag=1000:1+ default=-1

@@ -8,7 +8,7 @@ using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
 
-/// <summary>ConsumerGroupDescribeRequest, versions 0 to 0.</summary>
+/// <summary>ConsumerGroupDescribeRequest, versions 0 to 1.</summary>
 public sealed class ConsumerGroupDescribeRequest : IRequest
 {
     public ApiKey Api => ApiKey.ConsumerGroupDescribe;
@@ -19,7 +19,7 @@ public sealed class ConsumerGroupDescribeRequest : IRequest
 
     public static ConsumerGroupDescribeRequest Read(ref WireReader reader, short version)
     {
-        if (version < 0 || version > 0)
+        if (version < 0 || version > 1)
         {
             reader.Fail(WireError.UnknownVersion);
         }

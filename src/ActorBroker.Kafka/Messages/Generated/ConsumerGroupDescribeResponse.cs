@@ -8,7 +8,7 @@ using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
 
-/// <summary>ConsumerGroupDescribeResponse, versions 0 to 0.</summary>
+/// <summary>ConsumerGroupDescribeResponse, versions 0 to 1.</summary>
 public sealed class ConsumerGroupDescribeResponse : IResponse
 {
     public ApiKey Api => ApiKey.ConsumerGroupDescribe;
@@ -19,7 +19,7 @@ public sealed class ConsumerGroupDescribeResponse : IResponse
 
     public static ConsumerGroupDescribeResponse Read(ref WireReader reader, short version)
     {
-        if (version < 0 || version > 0)
+        if (version < 0 || version > 1)
         {
             reader.Fail(WireError.UnknownVersion);
         }
@@ -177,6 +177,8 @@ public sealed class ConsumerGroupDescribeResponse : IResponse
 
         public AssignmentData TargetAssignment { get; set; } = new();
 
+        public sbyte MemberType { get; set; } = -1;
+
         public static Member Read(ref WireReader reader, short version)
         {
             var message = new Member();
@@ -216,6 +218,11 @@ public sealed class ConsumerGroupDescribeResponse : IResponse
 
             message.TargetAssignment = AssignmentData.Read(ref reader, version);
 
+            if (version >= 1)
+            {
+                message.MemberType = reader.ReadInt8();
+            }
+
             reader.SkipTags();
 
             return message;
@@ -246,6 +253,11 @@ public sealed class ConsumerGroupDescribeResponse : IResponse
             Assignment.Write(writer, version);
 
             TargetAssignment.Write(writer, version);
+
+            if (version >= 1)
+            {
+                writer.WriteInt8(MemberType);
+            }
 
             writer.WriteUnsignedVarInt(0);
 

@@ -8,7 +8,7 @@ using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
 
-/// <summary>DescribeGroupsRequest, versions 0 to 5.</summary>
+/// <summary>DescribeGroupsRequest, versions 0 to 6.</summary>
 public sealed class DescribeGroupsRequest : IRequest
 {
     public ApiKey Api => ApiKey.DescribeGroups;
@@ -19,7 +19,7 @@ public sealed class DescribeGroupsRequest : IRequest
 
     public static DescribeGroupsRequest Read(ref WireReader reader, short version)
     {
-        if (version < 0 || version > 5)
+        if (version < 0 || version > 6)
         {
             reader.Fail(WireError.UnknownVersion);
         }

@@ -8,7 +8,7 @@ using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
 
-/// <summary>DescribeGroupsResponse, versions 0 to 5.</summary>
+/// <summary>DescribeGroupsResponse, versions 0 to 6.</summary>
 public sealed class DescribeGroupsResponse : IResponse
 {
     public ApiKey Api => ApiKey.DescribeGroups;
@@ -19,7 +19,7 @@ public sealed class DescribeGroupsResponse : IResponse
 
     public static DescribeGroupsResponse Read(ref WireReader reader, short version)
     {
-        if (version < 0 || version > 5)
+        if (version < 0 || version > 6)
         {
             reader.Fail(WireError.UnknownVersion);
         }
@@ -80,6 +80,8 @@ public sealed class DescribeGroupsResponse : IResponse
     {
         public short ErrorCode { get; set; }
 
+        public string? ErrorMessage { get; set; }
+
         public string GroupId { get; set; } = "";
 
         public string GroupState { get; set; } = "";
@@ -96,6 +98,11 @@ public sealed class DescribeGroupsResponse : IResponse
         {
             var message = new DescribedGroup();
             message.ErrorCode = reader.ReadInt16();
+
+            if (version >= 6)
+            {
+                message.ErrorMessage = version >= 6 ? reader.ReadNullableString(version >= 5) : reader.ReadString(version >= 5);
+            }
 
             message.GroupId = reader.ReadString(version >= 5);
 
@@ -139,6 +146,18 @@ public sealed class DescribeGroupsResponse : IResponse
         public void Write(WireWriter writer, short version)
         {
             writer.WriteInt16(ErrorCode);
+
+            if (version >= 6)
+            {
+                if (version >= 6)
+                {
+                    writer.WriteNullableString(ErrorMessage, version >= 5);
+                }
+                else
+                {
+                    writer.WriteString(ErrorMessage ?? "", version >= 5);
+                }
+            }
 
             writer.WriteString(GroupId, version >= 5);
 

@@ -31,6 +31,8 @@ public sealed class TransactionLogValue
 
     public short ClientTransactionVersion { get; set; }
 
+    public short PreviousProducerEpoch { get; set; } = -1;
+
     public static TransactionLogValue Read(ref WireReader reader, short version)
     {
         if (version < 0 || version > 1)
@@ -90,6 +92,10 @@ public sealed class TransactionLogValue
                         message.ClientTransactionVersion = reader.ReadInt16();
                         reader.ExpectAt(end);
                         break;
+                    case 1000 when version >= 1:
+                        message.PreviousProducerEpoch = reader.ReadInt16();
+                        reader.ExpectAt(end);
+                        break;
                     default:
                         reader.SkipTo(end);
                         break;
@@ -145,6 +151,11 @@ public sealed class TransactionLogValue
                 tags++;
             }
 
+            if (version >= 1 && PreviousProducerEpoch != -1)
+            {
+                tags++;
+            }
+
             writer.WriteUnsignedVarInt(tags);
             if (version >= 1 && PreviousProducerId != -1)
             {
@@ -167,6 +178,14 @@ public sealed class TransactionLogValue
                 writer.WriteTag(2, (Message: this, Version: version), static (inner, state) =>
                 {
                     inner.WriteInt16(state.Message.ClientTransactionVersion);
+                });
+            }
+
+            if (version >= 1 && PreviousProducerEpoch != -1)
+            {
+                writer.WriteTag(1000, (Message: this, Version: version), static (inner, state) =>
+                {
+                    inner.WriteInt16(state.Message.PreviousProducerEpoch);
                 });
             }
 

@@ -103,7 +103,9 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
             member.MustHear = false;
         }
 
-        var interval = settings.Consumers.HeartbeatInterval(_members.Count, isBusy: !member.HasReached(Epoch));
+        var interval = command.MayTimeOutAtInterval
+            ? settings.Consumers.HeartbeatIntervalMax
+            : settings.Consumers.HeartbeatInterval(_members.Count, isBusy: !member.HasReached(Epoch));
         Outbox.Add((client, new ConsumerHeartbeatAnswered(command.Id, GroupError.None, null, member.Id, member.Epoch, interval, assigned)));
     }
 

@@ -10,7 +10,8 @@ namespace ActorBroker.Groups.Consumers;
 /// replies. Of each group one change is stored at a time, with all that has come together since the one before.</summary>
 /// <remarks>Owner: the coordinator. Used once its table is read.</remarks>
 internal sealed class ConsumerGroupKeeper(
-    GroupSettings settings, GroupTable table, StateLog log, IClusterMetadata metadata, TopicPatterns patterns, Func<long> now, Func<long> wallNow)
+    GroupSettings settings, GroupTable table, StateLog log, GroupTransitions transitions, IClusterMetadata metadata,
+    TopicPatterns patterns, Func<long> now, Func<long> wallNow)
 {
     /// <summary>How long who has lost its connection may take to be heard through another one.</summary>
     private const long LostPatienceMs = 1000;
@@ -27,7 +28,7 @@ internal sealed class ConsumerGroupKeeper(
     private AccessBook _seenAccess = AccessBook.Empty;
 
     /// <summary>True while time matters to a group.</summary>
-    public bool NeedsTicks => table.Consumers.Groups.Any(group => group.Members.Count > 0 || group.Unsaved.Count > 0);
+    public bool NeedsTicks => table.Consumers.Groups.Any(group => group.Members.Count > 0 || !IsSaved(group));
 
     private TopicView Topics => new(metadata.Current, patterns);
 
@@ -134,7 +135,12 @@ internal sealed class ConsumerGroupKeeper(
                 return true;
             case JoinGroup when group.Members.Count == 0:
                 MakeClassic(group);
-                return false;
+                if (!transitions.TryHold(command, client))
+                {
+                    client.Tell(new GroupRefused(command.Id, GroupError.CoordinatorNotAvailable));
+                }
+
+                return true;
             case JoinGroup join:
                 _classic.Join(group, join, client, metadata.Current, Topics, now());
                 break;
@@ -170,7 +176,7 @@ internal sealed class ConsumerGroupKeeper(
             LookAtPatterns();
         }
 
-        foreach (var group in table.Consumers.Groups.ToArray())
+        foreach (var group in table.Consumers.Groups.Where(group => !transitions.Contains(group.Id)).ToArray())
         {
             if (group.IsClassic && IsSaved(group))
             {
@@ -203,18 +209,8 @@ internal sealed class ConsumerGroupKeeper(
     public IEnumerable<byte[]> KeysOf(string group) => table.Consumers.Find(group) is null ? []
         : new[] { GroupRecord.Epoch, GroupRecord.Topics, GroupRecord.TargetEpoch }.Select(record => ConsumerGroupRecords.Of(group, null, record, "").Key);
 
-    /// <summary>These records are deleted. If somebody has joined meanwhile, they are written anew.</summary>
-    public void Forget(string groupId)
-    {
-        if (table.Consumers.FindAlive(groupId) is not { } group)
-        {
-            table.Consumers.Forget(groupId);
-            return;
-        }
-
-        group.SaveGroup();
-        Save(group);
-    }
+    /// <summary>Such a group cannot be deleted yet: the log may still hold records of members that have left.</summary>
+    public bool HasUnsavedChanges(string groupId) => table.Consumers.Find(groupId) is { } group && !IsSaved(group);
 
     /// <summary>Answers all who wait: the groups go on elsewhere, or are read anew.</summary>
     public void End(GroupError error)
@@ -269,14 +265,18 @@ internal sealed class ConsumerGroupKeeper(
     /// that read them before would take them for settled.</summary>
     private void MakeClassic(ConsumerGroup group)
     {
-        table.Consumers.Forget(group.Id);
-        var classic = table.Group(group.Id);
-        classic.Restore(group.Epoch, ConsumerSubscription.ProtocolType, null, null, [], group.EmptySince ?? wallNow());
-        var stored = GroupRecords.GroupValue(classic, wallNow());
-        log.Write(
-            ConsumerGroupRecords.All(group).Select(record => (record.Key, (byte[]?)null)).Append((GroupRecords.GroupKey(group.Id), stored)),
-            _ => { });
-        GroupConversion.ToClassic(group, classic, now());
+        var empty = new Group(group.Id, settings);
+        empty.Restore(group.Epoch, ConsumerSubscription.ProtocolType, null, null, [], group.EmptySince ?? wallNow());
+        var records = ConsumerGroupRecords.All(group).Select(record => (record.Key, (byte[]?)null))
+            .Append((GroupRecords.GroupKey(group.Id), GroupRecords.GroupValue(empty, wallNow())));
+        transitions.Write(group.Id, records, isStored =>
+        {
+            if (isStored)
+            {
+                table.Consumers.Forget(group.Id);
+                GroupConversion.ToClassic(group, table.Group(group.Id), now());
+            }
+        });
     }
 
     private void LookAtPatterns()

@@ -31,6 +31,9 @@ internal sealed record ConsumerHeartbeat(
     /// <inheritdoc cref="Subscription.Reader"/>
     public BoundClient? Reader { get; init; }
 
+    /// <summary>The client may use the heartbeat interval as the timeout of its next heartbeat, as librdkafka does.</summary>
+    public bool MayTimeOutAtInterval { get; init; }
+
     public const int Join = 0;
     public const int Leave = -1;
     public const int LeaveForAWhile = ConsumerMember.AwayEpoch;

@@ -1,12 +1,11 @@
 using System.Collections.Immutable;
-using ActorBroker.Security;
 using ActorBroker.Security.Access;
 
 namespace ActorBroker.Groups.Consumers;
 
 /// <summary>What a member wants to read: topics by name, and all that fit a pattern.</summary>
 /// <param name="Names">In their order, each once.</param>
-/// <param name="Pattern">Null: none (see <see cref="WholePattern"/>).</param>
+/// <param name="Pattern">Null: none (see <see cref="Re2Pattern"/>).</param>
 internal sealed record Subscription(ImmutableArray<string> Names, string? Pattern)
 {
     public static readonly Subscription Nothing = new([], null);

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Text.RegularExpressions;
-using ActorBroker.Security;
 using Akka.Actor;
 
 namespace ActorBroker.Groups.Consumers;
@@ -14,7 +13,7 @@ internal sealed class TopicMatcherActor : ReceiveActor
     {
         Receive<MatchTopics>(command =>
         {
-            if (WholePattern.Read(command.Pattern, out _) is { } pattern)
+            if (Re2Pattern.Read(command.Pattern, out _) is { } pattern)
             {
                 Compare(new Comparison(Sender, pattern, command, 0, []));
             }

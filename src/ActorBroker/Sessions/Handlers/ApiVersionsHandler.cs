@@ -16,6 +16,7 @@ internal sealed class ApiVersionsHandler(Func<RequestTable> table) : RequestHand
             return;
         }
 
+        request.ClientSoftware = body.ClientSoftwareName;
         request.Reply(table().Describe(ErrorCode.None, request.Header.Version >= FirstVersionWithOldFeatures));
     }
 

@@ -9,6 +9,9 @@ namespace ActorBroker.Sessions.Handlers;
 /// <summary>Tells tools about groups of the new protocol.</summary>
 internal sealed class ConsumerGroupDescribeHandler() : RequestHandler<ConsumerGroupDescribeRequest>(ApiKey.ConsumerGroupDescribe)
 {
+    private const sbyte ClassicMemberType = 0;
+    private const sbyte ConsumerMemberType = 1;
+
     protected override void Handle(PendingRequest request, ConsumerGroupDescribeRequest body) => new Call(request).Start(body);
 
     private sealed class Call(PendingRequest request) : GatherCall(request)
@@ -58,7 +61,8 @@ internal sealed class ConsumerGroupDescribeHandler() : RequestHandler<ConsumerGr
                 RackId = member.Profile.RackId,
                 MemberEpoch = member.Epoch,
                 ClientId = member.Profile.ClientId,
-                ClientHost = member.Profile.ClientHost,
+                ClientHost = DescribeGroupsHandler.HostOf(member.Profile.ClientHost),
+                MemberType = member.Profile.Classic is null ? ConsumerMemberType : ClassicMemberType,
                 SubscribedTopicNames = [.. member.Profile.Subscription.Names],
                 SubscribedTopicRegex = member.Profile.Subscription.Pattern,
                 Assignment = Told(member.Assigned),

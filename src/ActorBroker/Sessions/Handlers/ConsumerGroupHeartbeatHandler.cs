@@ -1,7 +1,6 @@
 using ActorBroker.Groups.Consumers;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
-using ActorBroker.Security;
 
 namespace ActorBroker.Sessions.Handlers;
 
@@ -18,7 +17,7 @@ internal sealed class ConsumerGroupHeartbeatHandler() : RequestHandler<ConsumerG
             return;
         }
 
-        if (body.SubscribedTopicRegex is { Length: > 0 } pattern && WholePattern.Read(pattern, out var error) is null)
+        if (body.SubscribedTopicRegex is { Length: > 0 } pattern && Re2Pattern.Read(pattern, out var error) is null)
         {
             Refuse(request, ErrorCode.InvalidRegularExpression, error!);
             return;
@@ -44,8 +43,12 @@ internal sealed class ConsumerGroupHeartbeatHandler() : RequestHandler<ConsumerG
             {
                 EndsWithConnection = body.EndsWithConnection,
                 Reader = request.Login.Rights.Bound,
+                MayTimeOutAtInterval = MayBeLibrdkafka(request.ClientSoftware),
             });
     }
+
+    /// <summary>librdkafka always sends a software name, but each of its many bindings sends its own.</summary>
+    private static bool MayBeLibrdkafka(string software) => software is not ("" or "actorbroker" or "apache-kafka-java");
 
     /// <returns>What is missing or too much, for people; null: nothing.</returns>
     private static string? Mistake(ConsumerGroupHeartbeatRequest body, short version) =>
@@ -57,10 +60,10 @@ internal sealed class ConsumerGroupHeartbeatHandler() : RequestHandler<ConsumerG
         {
             < ConsumerHeartbeat.LeaveForAWhile => $"there is no member epoch {body.MemberEpoch}",
             ConsumerHeartbeat.LeaveForAWhile when body.InstanceId is null => "only a member with an instance id can leave for a while (member epoch -2)",
-            ConsumerHeartbeat.Join when body.RebalanceTimeoutMs < 0 => "who joins has to say its rebalance timeout",
-            ConsumerHeartbeat.Join when body.TopicPartitions is not { Count: 0 } => "who joins has no partitions, and has to say so",
-            ConsumerHeartbeat.Join when body.SubscribedTopicNames is not { Count: > 0 } && string.IsNullOrEmpty(body.SubscribedTopicRegex) =>
-                "who joins has to subscribe to a topic",
+            ConsumerHeartbeat.Join when body.RebalanceTimeoutMs < 0 => "a joining member must send its rebalance timeout",
+            ConsumerHeartbeat.Join when body.TopicPartitions is not { Count: 0 } => "a joining member must send an empty list of partitions",
+            ConsumerHeartbeat.Join when body is { SubscribedTopicNames: null, SubscribedTopicRegex: null } =>
+                "a joining member must send topic names or a pattern; either may be empty",
             _ => null,
         };
 

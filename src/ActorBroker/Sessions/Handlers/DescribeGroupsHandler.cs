@@ -1,4 +1,5 @@
 using ActorBroker.Groups;
+using ActorBroker.History;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Messages;
@@ -8,6 +9,11 @@ namespace ActorBroker.Sessions.Handlers;
 /// <summary>Tells tools about groups and their members.</summary>
 internal sealed class DescribeGroupsHandler() : RequestHandler<DescribeGroupsRequest>(ApiKey.DescribeGroups)
 {
+    private const short FirstVersionWithNotFound = 6;
+
+    /// <summary>A member's host in Kafka's form, which tools parse: <c>/10.0.0.7</c>.</summary>
+    public static string HostOf(string endPoint) => endPoint.StartsWith('/') ? endPoint : $"/{EventTrail.AddressOf(endPoint)}";
+
     protected override void Handle(PendingRequest request, DescribeGroupsRequest body) => new Call(request).Start(body);
 
     private sealed class Call(PendingRequest request) : GatherCall(request)
@@ -45,6 +51,11 @@ internal sealed class DescribeGroupsHandler() : RequestHandler<DescribeGroupsReq
                 answer.AuthorizedOperations = Request.Login.Rights.OperationsOn(ResourceKind.Group, answer.GroupId);
             }
 
+            if (described.State == nameof(GroupState.Dead) && Request.Header.Version >= FirstVersionWithNotFound)
+            {
+                (answer.ErrorCode, answer.ErrorMessage) = ((short)ErrorCode.GroupIdNotFound, $"group {answer.GroupId} does not exist");
+            }
+
             answer.GroupState = described.State;
             answer.ProtocolType = described.ProtocolType;
             answer.ProtocolData = described.ProtocolName;
@@ -55,7 +66,7 @@ internal sealed class DescribeGroupsHandler() : RequestHandler<DescribeGroupsReq
                     MemberId = member.MemberId,
                     GroupInstanceId = member.InstanceId,
                     ClientId = member.ClientId,
-                    ClientHost = member.ClientHost,
+                    ClientHost = HostOf(member.ClientHost),
                     MemberMetadata = member.Metadata,
                     MemberAssignment = member.Assignment,
                 });

@@ -16,7 +16,8 @@ internal sealed class GroupCall<TReply>(PendingRequest request, Func<TReply, IRe
     /// <param name="wait">How long the coordinator may hold the answer back, besides the ordinary time.</param>
     public void Send(IGroupCommand command, TimeSpan wait = default)
     {
-        if (command.GroupId.Length == 0)
+        // Older clients without a group.id store their offsets under the empty id.
+        if (command is { GroupId: "" } and not (CommitOffsets { Transaction: null } or FetchOffsets))
         {
             Tell(GroupError.InvalidGroupId);
             request.Reply(refusal(GroupError.InvalidGroupId));

@@ -12,7 +12,12 @@ internal sealed class InitProducerIdHandler() : RequestHandler<InitProducerIdReq
 
     protected override void Handle(PendingRequest request, InitProducerIdRequest body)
     {
-        if (body.TransactionalId is not { } id)
+        if (body is { ProducerId: -1, ProducerEpoch: not -1 } or { ProducerId: not -1, ProducerEpoch: -1 })
+        {
+            request.TellRefusal($"producer id {body.ProducerId} with epoch {body.ProducerEpoch}: set both, or both to -1");
+            request.Reply(Refusal(ErrorCode.InvalidRequest));
+        }
+        else if (body.TransactionalId is not { } id)
         {
             new Call(request).Start();
         }

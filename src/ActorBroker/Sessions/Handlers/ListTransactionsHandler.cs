@@ -7,6 +7,9 @@ namespace ActorBroker.Sessions.Handlers;
 /// <summary>Lists the transactional ids that this node coordinates.</summary>
 internal sealed class ListTransactionsHandler() : RequestHandler<ListTransactionsRequest>(ApiKey.ListTransactions)
 {
+    /// <summary>With two transient states of Kafka that never occur here.</summary>
+    private static readonly string[] States = [.. Enum.GetNames<TransactionStatus>(), "Dead", "PrepareEpochFence"];
+
     protected override void Handle(PendingRequest request, ListTransactionsRequest body) => new Call(request, body).Start();
 
     private sealed class Call(PendingRequest request, ListTransactionsRequest body) : GatherCall(request)
@@ -17,7 +20,7 @@ internal sealed class ListTransactionsHandler() : RequestHandler<ListTransaction
 
         public void Start()
         {
-            _response.UnknownStateFilters = [.. body.StateFilters.Where(state => !Enum.TryParse<TransactionStatus>(state, out _))];
+            _response.UnknownStateFilters = [.. body.StateFilters.Where(state => !States.Contains(state))];
             Ask(0, Request.Node.Transactions, new ListTransactions(Request.Part(0)));
             AnswerWhenAllReplied();
         }

@@ -24,18 +24,24 @@ internal sealed class OffsetCommitHandler() : RequestHandler<OffsetCommitRequest
 
         var now = request.Node.Clock.GetUtcNow().ToUnixTimeMilliseconds();
         var expiresAt = body.RetentionTimeMs < 0 ? -1 : body.RetentionTimeMs > long.MaxValue - now ? long.MaxValue : now + body.RetentionTimeMs;
-        // A tool that copies a group from another cluster gives that one's epochs along. Here they say something else: consumers would take records for lost, and begin anew.
         var isMember = body.GenerationIdOrMemberEpoch >= 0;
-        var offsets = body.Topics.SelectMany(topic => topic.Partitions.Select(partition => (
-            new TopicPartition(topic.Name, partition.PartitionIndex),
-            new CommittedOffset(
-                new Offset(partition.CommittedOffset), isMember ? new LeaderEpoch(partition.CommittedLeaderEpoch) : LeaderEpoch.None, partition.CommittedMetadata ?? "", now, expiresAt)))).ToImmutableArray();
+        var offsets = body.Topics.SelectMany(topic => topic.Partitions, (topic, partition) =>
+        {
+            var (name, epoch) = (new TopicPartition(topic.Name, partition.PartitionIndex), new LeaderEpoch(partition.CommittedLeaderEpoch));
+            var kept = isMember || IsCurrentEpoch(request.Node, name, epoch) ? epoch : LeaderEpoch.None;
+            return (name, new CommittedOffset(new Offset(partition.CommittedOffset), kept, partition.CommittedMetadata ?? "", now, expiresAt));
+        }).ToImmutableArray();
         new GroupCall<OffsetsCommitted>(
             request,
             committed => Answer(body, committed.Outcomes),
             error => Answer(body, [.. offsets.Select(_ => error)]))
             .Send(new CommitOffsets(request.Part(0), body.GroupId, body.GenerationIdOrMemberEpoch, body.MemberId, body.GroupInstanceId, offsets));
     }
+
+    /// <summary>A commit without membership comes from a consumer that uses assign(), or from a tool that copies another cluster's
+    /// offsets. A foreign epoch looks like log truncation and rewinds the consumer, which the current epoch can never do.</summary>
+    private static bool IsCurrentEpoch(NodeServices node, TopicPartition partition, LeaderEpoch epoch) =>
+        epoch == (node.Partitions.Find(partition)?.Epoch ?? node.Metadata.Current.Partition(partition)?.Epoch);
 
     private static OffsetCommitResponse Answer(OffsetCommitRequest body, ImmutableArray<GroupError> outcomes)
     {

@@ -22,11 +22,6 @@ internal sealed class OffsetDeleteHandler() : RequestHandler<OffsetDeleteRequest
 
     private static OffsetDeleteResponse Answer(ImmutableArray<TopicPartition> partitions, ImmutableArray<GroupError> outcomes)
     {
-        if (outcomes.Length > 0 && outcomes[0] == GroupError.GroupNotFound)
-        {
-            return new OffsetDeleteResponse { ErrorCode = (short)ErrorCode.GroupIdNotFound };
-        }
-
         var response = new OffsetDeleteResponse();
         foreach (var topic in partitions.Zip(outcomes).GroupBy(pair => pair.First.Topic, StringComparer.Ordinal))
         {

@@ -11,13 +11,13 @@ internal sealed class OffsetFetchHandler() : RequestHandler<OffsetFetchRequest>(
 {
     private const short FirstVersionWithTopicIds = 10;
     private const short FirstVersionWithManyGroups = 8;
-    private const short FirstVersionWithTopLevelError = 2;
+    private const short FirstVersionWithUnstableOffsets = 7;
 
     protected override void Handle(PendingRequest request, OffsetFetchRequest body)
     {
         if (request.Header.Version >= FirstVersionWithManyGroups)
         {
-            new ManyGroups(request).Start(body);
+            new ManyGroups(request, body).Start();
             return;
         }
 
@@ -50,28 +50,34 @@ internal sealed class OffsetFetchHandler() : RequestHandler<OffsetFetchRequest>(
         return response;
     }
 
-    /// <summary>Version 1 has no place for an error but the partitions.</summary>
+    /// <summary>The error of each partition when the whole group is refused.</summary>
+    /// <remarks>Without one, a client that reads only the partitions would conclude that nothing is committed. After NOT_COORDINATOR,
+    /// librdkafka finds the new coordinator but repeats the request only if a partition is unstable; otherwise it never starts
+    /// to fetch (https://github.com/confluentinc/librdkafka/issues/5586).</remarks>
+    private static ErrorCode PartitionError(PendingRequest request, GroupError error) =>
+        error is GroupError.NotCoordinator or GroupError.CoordinatorNotAvailable
+        && request.Header.Version >= FirstVersionWithUnstableOffsets
+            ? ErrorCode.UnstableOffsetCommit
+            : error.ToErrorCode();
+
     private static OffsetFetchResponse RefuseOne(PendingRequest request, ImmutableArray<TopicPartition> wanted, GroupError error)
     {
         var response = AnswerOne(new OffsetsFetched(default, error, [.. wanted.Select(partition => (partition, (CommittedOffset?)null))]));
-        if (request.Header.Version < FirstVersionWithTopLevelError)
+        foreach (var partition in response.Topics.SelectMany(topic => topic.Partitions))
         {
-            foreach (var partition in response.Topics.SelectMany(topic => topic.Partitions))
-            {
-                partition.ErrorCode = (short)error.ToErrorCode();
-            }
+            partition.ErrorCode = (short)PartitionError(request, error);
         }
 
         return response;
     }
 
-    private sealed class ManyGroups(PendingRequest request) : GatherCall(request)
+    private sealed class ManyGroups(PendingRequest request, OffsetFetchRequest body) : GatherCall(request)
     {
         private readonly OffsetFetchResponse _response = new();
 
         protected override IResponse Response => _response;
 
-        public void Start(OffsetFetchRequest body)
+        public void Start()
         {
             foreach (var group in body.Groups)
             {
@@ -102,26 +108,36 @@ internal sealed class OffsetFetchHandler() : RequestHandler<OffsetFetchRequest>(
                 return false;
             }
 
-            answer.Topics.Add(new()
-            {
-                TopicId = topic.TopicId,
-                Partitions = [.. topic.PartitionIndexes.Select(partition => new OffsetFetchResponse.OffsetFetchResponsePartitions
-                {
-                    PartitionIndex = partition,
-                    CommittedOffset = -1,
-                    Metadata = "",
-                    ErrorCode = (short)ErrorCode.UnknownTopicId,
-                })],
-            });
+            answer.Topics.Add(Refused(topic, ErrorCode.UnknownTopicId));
             return true;
         });
+
+        private static OffsetFetchResponse.OffsetFetchResponseTopics Refused(
+            OffsetFetchRequest.OffsetFetchRequestTopics topic, ErrorCode error)
+        {
+            var partitions = topic.PartitionIndexes.Select(partition => new OffsetFetchResponse.OffsetFetchResponsePartitions
+            {
+                PartitionIndex = partition,
+                CommittedOffset = -1,
+                Metadata = "",
+                ErrorCode = (short)error,
+            });
+            return new() { Name = topic.Name, TopicId = topic.TopicId, Partitions = [.. partitions] };
+        }
+
+        private void Refuse(int part, GroupError error)
+        {
+            var answer = _response.Groups[part];
+            answer.ErrorCode = (short)error.ToErrorCode();
+            answer.Topics.AddRange((body.Groups[part].Topics ?? []).Select(topic => Refused(topic, PartitionError(Request, error))));
+        }
 
         protected override void Take(int part, IReply reply)
         {
             var answer = _response.Groups[part];
             if (reply is not OffsetsFetched fetched)
             {
-                answer.ErrorCode = (short)((reply as GroupRefused)?.Error ?? GroupError.CoordinatorNotAvailable).ToErrorCode();
+                Refuse(part, (reply as GroupRefused)?.Error ?? GroupError.CoordinatorNotAvailable);
                 return;
             }
 
@@ -144,6 +160,6 @@ internal sealed class OffsetFetchHandler() : RequestHandler<OffsetFetchRequest>(
             }
         }
 
-        protected override void TimedOut(int part) => _response.Groups[part].ErrorCode = (short)ErrorCode.CoordinatorNotAvailable;
+        protected override void TimedOut(int part) => Refuse(part, GroupError.CoordinatorNotAvailable);
     }
 }

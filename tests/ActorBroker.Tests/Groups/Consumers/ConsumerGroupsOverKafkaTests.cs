@@ -95,7 +95,7 @@ public sealed class ConsumerGroupsOverKafkaTests : IAsyncLifetime
         await RefusedAsync(ErrorCode.InvalidRequest, Join("g", "me", request => request.RackId = ""));
         await RefusedAsync(ErrorCode.InvalidRequest, Join("g", "me", request => request.RebalanceTimeoutMs = -1));
         await RefusedAsync(ErrorCode.InvalidRequest, Join("g", "me", request => request.TopicPartitions = null));
-        await RefusedAsync(ErrorCode.InvalidRequest, Join("g", "me", request => request.SubscribedTopicNames = []));
+        await RefusedAsync(ErrorCode.InvalidRequest, Join("g", "me", request => request.SubscribedTopicNames = null));
         await RefusedAsync(ErrorCode.InvalidRequest, Beat("g", "me", -2));
         await RefusedAsync(ErrorCode.InvalidRequest, Beat("g", "me", -3));
         await RefusedAsync(ErrorCode.UnsupportedAssignor, Join("g", "me", request => request.ServerAssignor = "mine"));

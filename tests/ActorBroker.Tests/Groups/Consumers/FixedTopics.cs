@@ -5,7 +5,6 @@ using ActorBroker.Cluster;
 using ActorBroker.Groups.Consumers;
 using ActorBroker.Log;
 using ActorBroker.Messages;
-using ActorBroker.Security;
 
 namespace ActorBroker.Tests.Groups.Consumers;
 
@@ -40,7 +39,7 @@ internal sealed class FixedTopics : ITopicView
 
     public ImmutableArray<TopicShape> TopicsOf(Subscription subscription)
     {
-        var pattern = subscription.Pattern is { } text ? Patterns.GetOrAdd(text, _ => WholePattern.Read(text, out var _)!) : null;
+        var pattern = subscription.Pattern is { } text ? Patterns.GetOrAdd(text, _ => Re2Pattern.Read(text, out var _)!) : null;
         return [.. _topics.Values.Where(topic => subscription.Names.Contains(topic.Name) || pattern?.IsMatch(topic.Name) == true)];
     }
 }
