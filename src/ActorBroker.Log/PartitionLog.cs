@@ -91,7 +91,10 @@ public sealed class PartitionLog : IDisposable
     public Offset FirstOpenTransaction => _producers.FirstOpenTransaction;
 
     /// <summary>Everything committed before it belongs to no open transaction: consumers that want to see nothing else read up to here.</summary>
-    public Offset LastStable => FirstOpenTransaction == Offset.None ? Offsets.HighWatermark : Offset.Min(Offsets.HighWatermark, FirstOpenTransaction);
+    /// <remarks>Never before the log start, even if an open transaction began in records that are deleted.</remarks>
+    public Offset LastStable => FirstOpenTransaction == Offset.None
+        ? Offsets.HighWatermark
+        : Offset.Max(Offsets.Start, Offset.Min(Offsets.HighWatermark, FirstOpenTransaction));
 
     /// <summary>The disk did not take new batches, or the notes about those that it has, as when it is full. What was there before is as it was and can be read on; anything
     /// else needs the log to be opened again.</summary>
@@ -132,7 +135,7 @@ public sealed class PartitionLog : IDisposable
     }
 
     /// <summary>As <see cref="Stage"/>, for a batch from the leader's log: offsets and epoch are kept, sequence numbers are the leader's
-    /// business.</summary>
+    /// business. So is its size: the segment size may have been lowered since the leader wrote it.</summary>
     /// <param name="batch">One whole batch, its CRC checked, that begins where this log ends.</param>
     public AppendResult StageReplicated(ReadOnlyMemory<byte> batch)
     {
@@ -140,7 +143,6 @@ public sealed class PartitionLog : IDisposable
         var view = BatchView.Trust(batch.Span);
         Check.That(view.BaseOffset == _stagedEnd);
         Check.That(view.Epoch >= _stagedEpoch);
-        if (batch.Length > Settings.SegmentBytes) return AppendResult.Refused(AppendVerdict.TooLargeForSegment);
         return Take(batch, view, NowMs());
     }
 

@@ -30,14 +30,24 @@ internal sealed class TimestampSearch(SegmentList segments)
             var segment = segments.ForReading(i);
             var from = Offset.Max(start, segment.BaseOffset);
             if (from >= segment.End || segment.MaxTimestamp <= (best?.Timestamp ?? -1)) continue;
-
-            // Where the bounds leave the segment's largest in, the index leads to it; else it is one of the others.
-            var hasLargest = segment.BaseOffset >= start && segment.MaxTimestampUpTo < end;
-            if (hasLargest) from = Offset.Max(from, segment.FirstCandidate(segment.MaxTimestamp));
-            best = Younger(best, Youngest(segment, from, start, end, long.MaxValue));
+            best = Younger(best, LargestIn(segment, from, end));
         }
 
         return best;
+    }
+
+    /// <remarks>The index leads to the segment's largest timestamp, which may be out of bounds or belong to a replica's own record. Then
+    /// any record near it gives a lower bound, from which the index leads on: the whole segment is seldom read.</remarks>
+    private static TimestampHit? LargestIn(Segment segment, Offset start, Offset end)
+    {
+        var from = Offset.Max(start, segment.FirstCandidate(segment.MaxTimestamp));
+        for (var step = 1L; ; step *= 2)
+        {
+            var hit = Youngest(segment, from, start, end, long.MaxValue);
+            var earlier = Offset.Max(start, hit is { } found ? segment.FirstCandidate(found.Timestamp) : new Offset(from.Value - step));
+            if (earlier >= from) return hit;
+            from = earlier;
+        }
     }
 
     /// <summary>The youngest record in [<paramref name="start"/>, <paramref name="end"/>), or the first that is young enough.</summary>
@@ -48,7 +58,7 @@ internal sealed class TimestampSearch(SegmentList segments)
         using var walk = segment.Walk(segment.PositionOf(at), Offset.None, BatchWalk.SequentialChunkBytes);
         while (walk.MoveNext() && walk.Current.BaseOffset < end)
         {
-            if (walk.Current.MaxTimestamp <= (best?.Timestamp ?? -1)) continue;
+            if (OwnRecords.IsReplaced(walk.Current) || walk.Current.MaxTimestamp <= (best?.Timestamp ?? -1)) continue;
             if (enough != long.MaxValue && walk.Current.MaxTimestamp < enough) continue;
             best = Younger(best, Youngest(segment, walk.Position, walk.Current.SizeInBytes, start, end, enough));
             if (best?.Timestamp >= enough) return best;

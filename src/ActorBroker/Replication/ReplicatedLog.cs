@@ -104,7 +104,7 @@ internal sealed class ReplicatedLog
     public void Step(RaftMessage message, ReadOnlyMemory<byte> records)
     {
         if (message is AppendRequest { HasEntries: true } append
-            && !AreBatches(records.Span, append.FromOffset, append.EndOffset, append.EntriesEpoch, _log.Settings.SegmentBytes))
+            && !AreBatches(records.Span, append.FromOffset, append.EndOffset, append.EntriesEpoch, records.Length))
         {
             return;
         }
