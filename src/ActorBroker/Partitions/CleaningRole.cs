@@ -8,8 +8,12 @@ namespace ActorBroker.Partitions;
 /// <summary>What a partition does to have its log compacted, whether it leads or follows: it decides when, and puts in place what the node's
 /// <see cref="CleanerActor"/> has made.</summary>
 /// <remarks>Owner: the partition's actor; one for each time that its log is open.</remarks>
-internal sealed class CleaningRole(PartitionLog log, PartitionIdentity identity, ILoggingAdapter logger, IActorRef self)
+internal sealed class CleaningRole(PartitionLog log, PartitionIdentity identity, ILoggingAdapter logger, IActorContext context)
 {
+    private static readonly TimeSpan RecheckMin = TimeSpan.FromSeconds(1), RecheckMax = TimeSpan.FromHours(1);
+
+    private readonly IActorRef _self = context.Self;
+    private ICancelable? _recheck;
     private LogCleaning? _cleaning;
     private int _segments = -1;
 
@@ -23,18 +27,22 @@ internal sealed class CleaningRole(PartitionLog log, PartitionIdentity identity,
     /// <param name="isTime">Look closely: time alone may have made the difference.</param>
     public void Consider(TopicSettings topic, Offset tombstonesMax, bool isTime)
     {
-        if (IsActive || (!isTime && log.SegmentCount == _segments))
+        if (!isTime && log.SegmentCount == _segments)
         {
             return;
         }
 
         _segments = log.SegmentCount;
-        if (log.IsCleaningDue(RulesOf(topic, tombstonesMax)))
+        if (!IsActive && log.IsCleaningDue(RulesOf(topic, tombstonesMax)))
         {
             IsActive = true;
-            identity.Cleaner.Tell(AwaitCleaning.Instance, self);
+            identity.Cleaner.Tell(AwaitCleaning.Instance, _self);
         }
+
+        ScheduleRecheck(topic);
     }
+
+    public void CancelRecheck() => _recheck?.Cancel();
 
     public void OnBegin(BeginCleaning command, TopicSettings topic, Offset tombstonesMax)
     {
@@ -58,11 +66,24 @@ internal sealed class CleaningRole(PartitionLog log, PartitionIdentity identity,
     private static CleaningRules RulesOf(TopicSettings topic, Offset tombstonesMax) =>
         new(topic.DirtyRatioMin, topic.CompactionLagMin, topic.CompactionLagMax, topic.TombstoneRetention, tombstonesMax);
 
+    /// <summary>A lag or a tombstone retention can end long before the node's next retention check.</summary>
+    private void ScheduleRecheck(TopicSettings topic)
+    {
+        CancelRecheck();
+        TimeSpan[] limits = [topic.CompactionLagMin, topic.CompactionLagMax ?? RecheckMax, topic.TombstoneRetention, RecheckMax];
+        var shortest = limits.Where(limit => limit > TimeSpan.Zero).Min();
+        if (shortest < RecheckMax && IsNeeded)
+        {
+            var delay = shortest / 2 > RecheckMin ? shortest / 2 : RecheckMin;
+            _recheck = context.System.Scheduler.ScheduleTellOnceCancelable(delay, _self, CleaningTick.Instance, ActorRefs.NoSender);
+        }
+    }
+
     private void GoOn()
     {
         if (_cleaning?.Next() is { } step)
         {
-            identity.Cleaner.Tell(new RunCleaning(step), self);
+            identity.Cleaner.Tell(new RunCleaning(step), _self);
             return;
         }
 
@@ -78,6 +99,12 @@ internal sealed class CleaningRole(PartitionLog log, PartitionIdentity identity,
     private void End()
     {
         (_cleaning, IsActive, _segments) = (null, false, -1);
-        identity.Cleaner.Tell(EndCleaning.Instance, self);
+        identity.Cleaner.Tell(EndCleaning.Instance, _self);
     }
+}
+
+/// <summary>Time alone may have made compaction due.</summary>
+internal sealed record CleaningTick : IDeadLetterSuppression
+{
+    public static readonly CleaningTick Instance = new();
 }

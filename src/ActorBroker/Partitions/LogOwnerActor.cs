@@ -215,6 +215,7 @@ internal abstract class LogOwnerActor : UntypedPersistentActor
     protected virtual void Abandon(AppendError append, FetchError fetch)
     {
         Flushes?.End();
+        _cleaning?.CancelRecheck();
         EndDelivery();
         if (Leader is { } leader)
         {
@@ -231,6 +232,7 @@ internal abstract class LogOwnerActor : UntypedPersistentActor
     /// <summary>The log is closed.</summary>
     protected void End()
     {
+        _cleaning?.CancelRecheck();
         EndDelivery();
         (Leader, Store, _cleaning) = (null, null, null);
         Take(Gone);
@@ -288,10 +290,10 @@ internal abstract class LogOwnerActor : UntypedPersistentActor
     /// <summary>After a flush, since what is full was flushed then, and at intervals.</summary>
     private void ConsiderCleaning(object message)
     {
-        if (message is ApplyRetention or Flushed && Topic.IsCompacted && Store is { } log && !_isReadOnly)
+        if (message is ApplyRetention or CleaningTick or Flushed && Topic.IsCompacted && Store is { } log && !_isReadOnly)
         {
-            _cleaning ??= new CleaningRole(log, Identity, Log, Self);
-            _cleaning.Consider(Topic, TombstonesMax, isTime: message is ApplyRetention);
+            _cleaning ??= new CleaningRole(log, Identity, Log, Context);
+            _cleaning.Consider(Topic, TombstonesMax, isTime: message is not Flushed);
         }
     }
 
@@ -322,7 +324,7 @@ internal abstract class LogOwnerActor : UntypedPersistentActor
     /// <summary>A message of no role, or of one that is over: a late tick or flush, a fetch that was answered.</summary>
     private static bool IsLateForAny(object message) =>
         message is TransactionChecked or CompleteFetch or AbandonFetch or RoomFree or DrainTick or FlushTick or Flushed or FlushFailed or ApplyRetention
-            or DeliveryTick or DeadLettersWritten;
+            or CleaningTick or DeliveryTick or DeadLettersWritten;
 
     private static RequestId? QuestionOf(object message) => message switch
     {
