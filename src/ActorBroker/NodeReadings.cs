@@ -180,7 +180,7 @@ internal sealed class NodeReadings(
                 {
                     Led = counts.Led + 1,
                     UnderReplicated = counts.UnderReplicated + (missing > 0 ? 1 : 0),
-                    UnderMinInSync = counts.UnderMinInSync + (inSync < route.Settings.InSyncMin ? 1 : 0),
+                    UnderMinInSync = counts.UnderMinInSync + (missing > 0 && inSync < route.Settings.InSyncMin ? 1 : 0),
                 };
             }
         }

@@ -64,7 +64,7 @@ internal static class TopicChecks
     {
         foreach (var finding in OfOffline(load, topic, partition => partition.Leader == NodeId.None)) yield return finding;
         var led = topic.Partitions.Where(partition => partition.Leader != NodeId.None).ToArray();
-        if (led.Count(partition => partition.InSync.Length < least && partition.Replicas.Length >= least) is > 0 and var refusing)
+        if (led.Count(partition => partition.InSync.Length < Math.Min(least, partition.Replicas.Length)) is > 0 and var refusing)
         {
             yield return new(Problem, "too-few-in-sync", topic.Name, $"{PartOf(topic, refusing)}: fewer than {least} replicas are in sync, and producers with acks=all are refused",
                 "start the nodes that are away; or go on with fewer copies", "topics", "alter", topic.Name, "--config", $"{MinInSync}={Math.Max(1, led.Min(each => each.InSync.Length))}");
@@ -94,7 +94,8 @@ internal static class TopicChecks
         string[] lower = ["topics", "alter", topic.Name, "--config", $"{MinInSync}={Math.Max(1, Math.Min(replicas - 1, (replicas / 2) + 1))}"];
         if (least > replicas)
         {
-            yield return new(Problem, "min-in-sync-unreachable", topic.Name, $"{topic.Name} has {Words.Count(replicas, "replica")} and {MinInSync}={least}: no write with acks=all succeeds",
+            yield return new(Problem, "min-in-sync-unreachable", topic.Name,
+                $"{topic.Name} has {Words.Count(replicas, "replica")} and {MinInSync}={least}: writes get fewer copies than configured",
                 "ask for no more than there are", lower);
         }
         else if (least == replicas && replicas >= 3)

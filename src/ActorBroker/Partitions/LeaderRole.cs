@@ -23,6 +23,7 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
     private TopicSettings _topic = topic;
     private ReaderRole? _readers;
     private TracedAppends? _traced;
+    private PendingDeletions? _deletions;
     private int _collectedBytes;
     private bool _isStopped;
     private bool _hasReadersElsewhere;
@@ -31,8 +32,11 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
     /// <summary>In which it leads, to the end.</summary>
     public LeaderEpoch Epoch { get; } = new(replica.Epoch);
 
-    /// <summary>Replicas that do not keep up. When too few are left, who wants all to have a record is refused.</summary>
+    /// <summary>Replicas that do not keep up. Below the minimum ISR, appends with <c>acks=all</c> are refused.</summary>
     public int OutOfSync { get; set; }
+
+    /// <summary>A DeleteRecords request waits for followers, so the group must not quiesce.</summary>
+    public bool HasPendingDeletions => _deletions is { Count: > 0 };
 
     /// <summary>No append is taken, and none that was taken waits for the disk.</summary>
     public bool IsSettled => _isStopped && !replica.IsFlushing && _collected.Count == 0 && log.Offsets.Flushed == log.Offsets.End;
@@ -51,6 +55,11 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
     public ReaderRole Readers => _readers ??= new ReaderRole(log, identity, WriteCollected, self);
 
     private int Voters => replica.Membership.Voters.Length;
+
+    /// <summary>As in Kafka, <c>min.insync.replicas</c> asks for no more replicas than the partition has.</summary>
+    private int InSyncMin => Math.Min(_topic.InSyncMin, Voters);
+
+    private bool IsUnderMinInSync => Voters - OutOfSync < InSyncMin;
 
     private int AcksCount => _written.Count + _committed.Count + (_starts?.Count ?? 0);
 
@@ -179,7 +188,14 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
     {
         _traced?.Advance(new Offset(replica.DurableEnd), log.Offsets.HighWatermark, Voters);
         _written.Release(new Offset(replica.DurableEnd), log.Offsets.Start, self);
-        _committed.Release(Offset.Min(log.Offsets.HighWatermark, new Offset(replica.EndHeldBy(Math.Min(_topic.InSyncMin, Voters)))), log.Offsets.Start, self);
+        _committed.Release(Offset.Min(log.Offsets.HighWatermark, new Offset(replica.EndHeldBy(InSyncMin))), log.Offsets.Start, self);
+        if (IsUnderMinInSync && !TopicNames.IsInternal(identity.Name.Topic))
+        {
+            // A coordinator keeps waiting instead: its memory must follow every record that is in its log.
+            _committed.RefuseAll(AppendError.TimedOut, self, isUnderReplicated: true);
+        }
+
+        _deletions?.ReleaseReplicated();
         _readers?.Wake();
         TellReadersElsewhere();
         while (_doubted.TryTake(out var client, out var question))
@@ -247,9 +263,9 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
 
     public void OnDeleteRecords(DeleteRecords command, IActorRef client)
     {
-        if (_isStopped)
+        if (_isStopped || _deletions?.Count >= _settings.AppendsPendingMax)
         {
-            Readers.Refuse(command.Id, FetchError.NotLeader, client);
+            Readers.Refuse(command.Id, _isStopped ? FetchError.NotLeader : FetchError.Overloaded, client);
             return;
         }
 
@@ -268,8 +284,16 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
             _readers?.Wake();
         }
 
-        client.Tell(new RecordsDeleted(command.Id, log.Offsets.Start), self);
+        (_deletions ??= new PendingDeletions(replica, self)).Add(client, command.Id, log.Offsets.Start);
+        _deletions.ReleaseReplicated();
+        if (HasPendingDeletions && !replica.IsBusy)
+        {
+            replica.Wake();
+            replica.Announce();
+        }
     }
+
+    public void OnFollowerStart(ReplicaId follower, long logStart) => _deletions?.OnFollowerStart(follower, logStart);
 
     public void OnApplyRetention()
     {
@@ -298,6 +322,10 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
         if (_isStopped)
         {
             flushes.Flush();
+        }
+        else
+        {
+            flushes.AfterWrite(_topic);    // a segment may have been closed during that flush
         }
     }
 
@@ -333,6 +361,7 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
     public void StepDown(AppendError appendError = AppendError.NotLeader, FetchError fetchError = FetchError.NotLeader)
     {
         RefuseAppends(appendError);
+        _deletions?.RefuseAll(fetchError);
         foreach (var (client, id) in _doubted.TakeAll())
         {
             Readers.Refuse(id, fetchError, client);
@@ -399,7 +428,7 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
     private AppendError? Refusal(Append command) =>
         _isStopped || !replica.TakesProposals || LeaderEpochs.Compare(command.CurrentEpoch, Epoch) is not null ? AppendError.NotLeader
         : _collected.Count + AcksCount >= _settings.AppendsPendingMax ? AppendError.Overloaded
-        : _topic.InSyncMin > Voters - OutOfSync && command.Acks == Acks.All ? AppendError.TooFewInSync
+        : IsUnderMinInSync && command.Acks == Acks.All ? AppendError.TooFewInSync
         : Voters > 1 && !command.IsAfterUnwritten && _unknown.SendsAway(BatchView.Of(command.Batch)) ? AppendError.NotLeader    // the one answer that every client repeats in order
         : null;
 

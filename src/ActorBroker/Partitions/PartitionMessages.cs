@@ -87,9 +87,13 @@ public sealed record Appended(RequestId Id, Offset BaseOffset, long LogAppendTim
     internal bool IsDuplicate { get; init; }
 }
 
-/// <summary>Reply: nothing was written.</summary>
+/// <summary>Reply: the batch is not acknowledged.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AppendRefused(RequestId Id, AppendError Error, Offset LogStart) : IPartitionMessage, IReply;
+public sealed record AppendRefused(RequestId Id, AppendError Error, Offset LogStart) : IPartitionMessage, IReply
+{
+    /// <summary>With <see cref="AppendError.TimedOut"/>: the batch is in the log, but the ISR then fell below its minimum.</summary>
+    internal bool IsUnderReplicated { get; init; }
+}
 
 /// <summary>Command: read whole batches from <paramref name="From"/> on.
 /// Answered by exactly one <see cref="Fetched"/> or <see cref="FetchRefused"/>; before that, when
@@ -107,6 +111,9 @@ public sealed record Fetch(RequestId Id, Offset From, int BytesMax, int BytesMin
 
     /// <summary>The client cannot take an answer whose batches have no record: such batches are passed over, and no news for it.</summary>
     public bool NeedsRecords { get; init; }
+
+    /// <summary>A first batch above the byte limit is not read: the response already has records of another partition.</summary>
+    internal bool IsLimitHard { get; init; }
 
     /// <summary>Nothing is read behind the first open transaction, and what was aborted is named.</summary>
     public bool IsCommittedOnly { get; init; }
@@ -133,7 +140,11 @@ public sealed record FetchParked(RequestId Id, long Available, Offset HighWaterm
 /// <summary>Command: answer the parked fetch with what is there. No effect when it was answered before.</summary>
 /// <param name="BytesMax">As in <see cref="Fetch"/>, if it is less.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CompleteFetch(RequestId Id, int BytesMax = int.MaxValue) : IPartitionMessage;
+public sealed record CompleteFetch(RequestId Id, int BytesMax = int.MaxValue) : IPartitionMessage
+{
+    /// <inheritdoc cref="Fetch.IsLimitHard"/>
+    internal bool IsLimitHard { get; init; }
+}
 
 /// <summary>Command: forget the parked fetch; nobody wants an answer any more. No effect when it was answered before.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]

@@ -38,11 +38,11 @@ internal sealed class PendingAcks
     }
 
     /// <summary>Tells all that wait that they will never be acknowledged.</summary>
-    public void RefuseAll(AppendError error, IActorRef self)
+    public void RefuseAll(AppendError error, IActorRef self, bool isUnderReplicated = false)
     {
         while (_waiting.TryDequeue(out var first))
         {
-            first.Producer.Tell(new AppendRefused(first.Id, error, Offset.None), self);
+            first.Producer.Tell(new AppendRefused(first.Id, error, Offset.None) { IsUnderReplicated = isUnderReplicated }, self);
         }
     }
 

@@ -41,7 +41,7 @@ internal sealed class ReaderRole(PartitionLog log, PartitionIdentity identity, A
     {
         if (_parked.Remove(consumer, command.Id) is { } fetch)
         {
-            Answer(command.BytesMax < fetch.BytesMax ? fetch with { BytesMax = command.BytesMax } : fetch, consumer);
+            Answer(fetch with { BytesMax = Math.Min(command.BytesMax, fetch.BytesMax), IsLimitHard = command.IsLimitHard }, consumer);
         }
     }
 
@@ -211,7 +211,7 @@ internal sealed class ReaderRole(PartitionLog log, PartitionIdentity identity, A
         var bytes = 0;
         try
         {
-            var read = log.Read(fetch.From, EndFor(fetch), bytesMax, firstBatchWhole: true);
+            var read = log.Read(fetch.From, EndFor(fetch), bytesMax, firstBatchWhole: !fetch.IsLimitHard);
             var batches = read.HasOwnRecords ? OwnRecords.Without(read.Batches!) : read.Batches;
             bytes = batches?.Length ?? 0;
             identity.Figures.Traffic.Read(read.Next - fetch.From, bytes);

@@ -33,6 +33,7 @@ internal sealed class ReplicaActor(PartitionIdentity identity) : LogOwnerActor(i
     private bool _isResting;
     private int _electedEpoch = -1;
     private long _electedEnd;
+    private (int Epoch, long LogStart) _votedStart;
     private LeaderEpoch? _told;
     private ReplicaId? _toldLeader;
     private NodeId _lastLeader = NodeId.None;
@@ -162,6 +163,12 @@ internal sealed class ReplicaActor(PartitionIdentity identity) : LogOwnerActor(i
         if (message is MeasureLog measure)
         {
             Sender.Tell(new LogMeasured(measure.Id, Store!.SizeInBytes));
+            return true;
+        }
+
+        if (message is ListProducers list)
+        {
+            Sender.Tell(new ProducersListed(list.Id, [.. Store!.Producers]));
             return true;
         }
 
@@ -378,10 +385,16 @@ internal sealed class ReplicaActor(PartitionIdentity identity) : LogOwnerActor(i
 
         _lastTick = Identity.Storage.Clock.GetTimestamp();
         _ticks++;
+        if (Leader is { HasPendingDeletions: true })
+        {
+            Act(static replica => replica.Wake());
+        }
+
         Act(static replica => replica.Tick());
         if (Leader is { } leader && _inSync!.OnTick())
         {
             leader.OutOfSync = _inSync.OutOfSync.Length;
+            Settle();
             Context.Parent.Tell(new FollowersLag(Identity.Name, Identity.TopicId, leader.Epoch, _inSync.OutOfSync));
         }
 
@@ -449,9 +462,16 @@ internal sealed class ReplicaActor(PartitionIdentity identity) : LogOwnerActor(i
         Settle();
     }
 
-    /// <summary>Records that were deleted at the leader are deleted here.</summary>
+    /// <summary>Replicates the log start: a follower takes the leader's, and a candidate the highest of its voters.</summary>
     private void FollowStart(ReplicaMail mail)
     {
+        Leader?.OnFollowerStart(mail.Message.From, mail.LogStart);
+        if (mail.Message is VoteResponse { IsGranted: true, IsPreVote: false } vote
+            && (vote.ForEpoch, mail.LogStart).CompareTo(_votedStart) > 0)
+        {
+            _votedStart = (vote.ForEpoch, mail.LogStart);
+        }
+
         var start = Offset.Min(new Offset(mail.LogStart), Store!.Offsets.HighWatermark);
         if (!_replica!.IsBusy && _replica.IsOfLeader(mail.Message) && start > Store.Offsets.Start)
         {
@@ -510,6 +530,12 @@ internal sealed class ReplicaActor(PartitionIdentity identity) : LogOwnerActor(i
         if (_replica.Commit < _electedEnd)
         {
             return;
+        }
+
+        var votedStart = new Offset(Math.Min(_votedStart.LogStart, _electedEnd));
+        if (_votedStart.Epoch == _replica.Epoch && votedStart > Store!.Offsets.Start)
+        {
+            _replica.DeleteBefore(votedStart);    // this replica has missed a deletion
         }
 
         EndFollowing();

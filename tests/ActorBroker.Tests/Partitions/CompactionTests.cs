@@ -66,6 +66,21 @@ public class CompactionTests
         await CompactedAsync(trio, "a=new last=1", 1, 2, 3);
     }
 
+    [Fact]
+    public async Task Compaction_starts_when_the_minimum_lag_ends_without_a_retention_check()
+    {
+        await using var trio = await ReplicaTrio.StartAsync([1], [.. Compacted, ("min.compaction.lag.ms", "2000")]);
+        var now = trio.Clock.GetUtcNow().ToUnixTimeMilliseconds();
+        foreach (var (key, value) in new[] { ("a", "old"), ("a", "new"), ("last", "1") })
+        {
+            var batch = new BatchWriter();
+            batch.Add(now += 10, Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(value));
+            Assert.IsType<Appended>(await trio.AppendAsync(1, batch.ToArray()));
+        }
+
+        await Eventually.GetAsync(() => string.Join(' ', trio.RecordsOf(1)), records => records == "a=new last=1");
+    }
+
     private static async Task WriteAsync(ReplicaTrio trio, string key, string? value)
     {
         var now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();

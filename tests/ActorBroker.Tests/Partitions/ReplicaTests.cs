@@ -136,24 +136,25 @@ public class ReplicaTests
         var lag = await trio[1].NextAsync<FollowersLag>();
 
         Assert.Equal(new NodeId(3), Assert.Single(lag.OutOfSync));
-        Assert.False(waiting.IsCompleted);
+        Assert.True(Assert.IsType<AppendRefused>(await waiting).IsUnderReplicated);
         Assert.Equal(AppendError.TooFewInSync, Assert.IsType<AppendRefused>(await trio.AppendAsync(1, KafkaRequests.Batch("c"))).Error);
         trio.CutOff(3, isCut: false);
-        Assert.Equal(1, Assert.IsType<Appended>(await waiting).BaseOffset.Value);
         Assert.Empty((await trio[1].NextAsync<FollowersLag>()).OutOfSync);
+        Assert.Equal(2, await trio.StoreAsync(1, "d"));
     }
 
     [Fact]
-    public async Task A_topic_that_wants_two_in_sync_is_written_when_it_has_got_them_and_refused_when_it_has_lost_them()
+    public async Task The_minimum_ISR_is_capped_at_the_replica_count()
     {
         await using var trio = await ReplicaTrio.StartAsync([1], ("min.insync.replicas", "2"));
-        Assert.Equal(AppendError.TooFewInSync, Assert.IsType<AppendRefused>(await trio.AppendAsync(1, KafkaRequests.Batch("a"))).Error);
+        await trio.StoreAsync(1, "a");
 
         await trio.MoveAsync(5, from: -1, to: 2);
         await trio.StoreAsync(await trio.LeaderAsync(above: 0, 1, 2), "b");
 
         await trio.MoveAsync(6, from: 2, to: -1);
-        Assert.Equal(AppendError.TooFewInSync, Assert.IsType<AppendRefused>(await trio.AppendAsync(1, KafkaRequests.Batch("c"))).Error);
+        await trio.StoreAsync(1, "c");
+        Assert.Equal(["a", "b", "c"], await trio.ReadAsync(1));
     }
 
     [Fact]

@@ -83,6 +83,12 @@ internal sealed class ReplicaTrio : IAsyncDisposable
         }
     }
 
+    public void Configure(string key, string value)
+    {
+        Topic = Topic with { Configs = Topic.Configs.SetItem(key, value) };
+        Publish();
+    }
+
     public void Publish(PartitionImage partition)
     {
         Topic = Topic with { Partitions = [partition] };

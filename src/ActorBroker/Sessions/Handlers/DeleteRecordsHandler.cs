@@ -55,7 +55,8 @@ internal sealed class DeleteRecordsHandler() : RequestHandler<DeleteRecordsReque
                 }
             }
 
-            AnswerWhenAllReplied();
+            var limitMs = Request.Node.Settings.RequestTimeout.TotalMilliseconds;
+            AnswerWhenAllReplied(TimeSpan.FromMilliseconds(body.TimeoutMs > 0 ? Math.Min(body.TimeoutMs, limitMs) : limitMs));
         }
 
         protected override void Take(int part, IReply reply)

@@ -29,7 +29,7 @@ internal sealed class DescribeProducersHandler() : RequestHandler<DescribeProduc
                     topicAnswer.Partitions.Add(answer);
                     _answers.Add(answer);
                     var name = new TopicPartition(topic.Name, index);
-                    if (Request.Node.Partitions.FindLeader(name) is { ServesReaders: true } route)
+                    if (Request.Node.Partitions.Find(name) is { ServesReaders: true } route)
                     {
                         Ask(_answers.Count - 1, route.Actor, new ListProducers(Request.Part(_answers.Count - 1)));
                     }
