@@ -27,6 +27,7 @@ internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
     private readonly Lane[] _lanes;
     private bool _isConnecting;
     private bool _isFetchDue;
+    private long _reads;
 
     /// <param name="connect">Makes another connection to the same broker.</param>
     /// <param name="silenceMax">The session ends when an answer is late by so much: a broker that hangs keeps its connections, and leads nothing any more.</param>
@@ -123,7 +124,9 @@ internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
     {
         var request = new FetchRequest { MaxWaitMs = isShort ? ShortWaitMs : FetchWaitMs, MinBytes = 1, MaxBytes = FetchBytesMax, IsolationLevel = (sbyte)streams[0].IsolationLevel };
         var asked = new Dictionary<TopicPartition, Reading>(streams.Length);
-        foreach (var stream in streams)
+
+        // A broker serves partitions in request order, and only the first may exceed its limit, so they take turns (KIP-74).
+        foreach (var stream in streams.OrderBy(stream => stream.LastRead))
         {
             if (!asked.TryAdd(stream.Partition, stream))
             {
@@ -131,8 +134,8 @@ internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
             }
 
             stream.IsAsked = true;
-            var topic = request.Topics.Find(topic => topic.Topic == stream.Partition.Topic);
-            if (topic is null)
+            var topic = request.Topics.LastOrDefault();
+            if (topic is null || topic.Topic != stream.Partition.Topic)
             {
                 topic = new FetchRequest.FetchTopic { Topic = stream.Partition.Topic };
                 request.Topics.Add(topic);
@@ -199,6 +202,7 @@ internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
 
         var batches = WholeBatches(answer.Records ?? default, out var next);
         stream.IsIdle = batches.Length == 0;
+        stream.LastRead = stream.IsIdle ? stream.LastRead : ++_reads;
         if (batches.Length > 0 || highWatermark != stream.HighWatermark)
         {
             stream.Credit -= batches.Length;
@@ -253,6 +257,9 @@ internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
         public long Credit { get; set; } = open.CreditBytes;
 
         public Offset HighWatermark { get; set; } = Offset.None;
+
+        /// <summary>Orders the streams by when each last received records; 0: never.</summary>
+        public long LastRead { get; set; }
 
         /// <summary>The last fetch had nothing for it.</summary>
         public bool IsIdle { get; set; }

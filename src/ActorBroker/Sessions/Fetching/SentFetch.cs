@@ -46,10 +46,10 @@ internal sealed class SentFetch(TopicPartition name, PartitionRoute route, Fetch
 
     public void Send(IActorRef session) => route.Actor.Tell(message, session);
 
-    public void Complete(int bytesMax, IActorRef session)
+    public void Complete(int bytesMax, bool isLimitHard, IActorRef session)
     {
         State = FetchState.Asked;
-        route.Actor.Tell(new CompleteFetch(Id, bytesMax), session);
+        route.Actor.Tell(new CompleteFetch(Id, bytesMax) { IsLimitHard = isLimitHard }, session);
     }
 
     public void Abandon(IActorRef session) => route.Actor.Tell(new AbandonFetch(Id), session);

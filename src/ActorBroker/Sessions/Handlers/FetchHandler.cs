@@ -62,6 +62,8 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
         private readonly List<Part> _parts = [];
         private readonly FetchResponse _response = new();
         private StandingFetches? _standing;
+        private FetchBudget _budget;
+        private bool _isFull;
         private long _bytesLeft;
         private long _bytesFound;
         private int _open;
@@ -76,6 +78,7 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
             var partitions = session?.Partitions ?? FetchedPartition.AllOf(body);
             var wanted = partitions.Sum(static partition => (long)Math.Max(0, partition.Wanted.PartitionMaxBytes));
             var bytesMax = Math.Clamp(body.MaxBytes, 1, request.Quotas.BurstOf(QuotaKey.ConsumerByteRate, request.Node.Settings.FetchBytesMax));    // a first batch comes whole, however little is asked for
+            _budget = new FetchBudget(bytesMax);
             _fits = wanted <= bytesMax && partitions.Count <= FewPartitions;
             _bytesLeft = Math.Min(wanted, bytesMax);
             request.Reserve(_bytesLeft);
@@ -273,7 +276,10 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
         private void OnFetched(Part part, Fetched fetched)
         {
             _bytesLeft += part.Reserved;
-            if (request.Login.WhyOver() is not null || !MayRead(part.Name.Topic))
+
+            // It had the rest of the response: asking each later partition for the few bytes left would cost a round trip each.
+            _isFull |= part.Reserved > 0 && part.Reserved < part.BytesMax && part.IsLimitHard && fetched.Batches is null;
+            if (request.Login.WhyOver() is null && !MayRead(part.Name.Topic))
             {
                 // Taken back while the request waited.
                 ReplyReturns.GiveBack(fetched, request.Replies);
@@ -294,11 +300,6 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
             {
                 request.Own(batches, fetched.BytesTaken);
                 part.Answer.Records = batches.Bytes;
-                if (RecordTraces.IsOn)
-                {
-                    RecordTraces.Delivered(request.Node.Node, part.Name, batches.Bytes.Span, new Offset(part.Asked.Wanted.FetchOffset), request.Header.ClientId);
-                }
-
                 foreach (var aborted in fetched.Aborted)
                 {
                     part.Answer.AbortedTransactions!.Add(new() { ProducerId = aborted.ProducerId, FirstOffset = aborted.First.Value });
@@ -342,6 +343,7 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
         private void CompleteParked()
         {
             var isRead = false;
+            var hasRecords = _bytesFound > 0;
             foreach (var part in _parts)
             {
                 if (!part.IsParked)
@@ -352,12 +354,14 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
                 var sent = part.Sent!;
                 if (!_fits && sent.Available > 0 && part.Reserved == 0)
                 {
-                    if (_bytesLeft == 0 && isRead)
+                    if (_bytesLeft < part.BytesMax && isRead && !_isFull)
                     {
                         return;
                     }
 
-                    part.Reserved = (int)Math.Min(part.BytesMax, _bytesLeft);
+                    part.Reserved = _isFull ? 0 : (int)Math.Min(part.BytesMax, _bytesLeft);
+                    part.IsLimitHard = hasRecords;
+                    hasRecords |= part.Reserved > 0;
                     _bytesLeft -= part.Reserved;
                     isRead |= part.Reserved > 0 || _standing is null;
                 }
@@ -386,7 +390,7 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
 
         private void Complete(Part part, int bytesMax)
         {
-            part.Sent!.Complete(bytesMax, request.Session);
+            part.Sent!.Complete(bytesMax, part.IsLimitHard, request.Session);
             _asked++;
         }
 
@@ -408,8 +412,18 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
         private void Reply()
         {
             _standing?.Leave();
+            if (request.Login.WhyOver() is { } why)
+            {
+                // Clients authenticate again after a disconnect, but hand an authorization error to the application.
+                session?.Leave(request.Node.Now());
+                request.CloseConnection(why);
+                return;
+            }
+
             foreach (var part in _parts)
             {
+                LimitRecords(part);
+
                 // A session's consumer is told only what it does not know.
                 if (part.Asked.Learn(part.Answer) || session is null)
                 {
@@ -425,8 +439,23 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
             }
 
             CurrentLeaders.AddTo(_response, request.Header.Version, request.Node);
-            request.Quotas.Spend(QuotaKey.ConsumerByteRate, _bytesFound);
+            request.Quotas.Spend(QuotaKey.ConsumerByteRate, _budget.BytesTaken);
             request.Reply(_response);
+        }
+
+        private void LimitRecords(Part part)
+        {
+            var records = _budget.Take(part.Answer.Records ?? default, part.BytesMax);
+            part.Answer.Records = records;
+            if (records.IsEmpty)
+            {
+                part.Answer.AbortedTransactions?.Clear();
+            }
+            else if (RecordTraces.IsOn)
+            {
+                var from = new Offset(part.Asked.Wanted.FetchOffset);
+                RecordTraces.Delivered(request.Node.Node, part.Name, records.Span, from, request.Header.ClientId);
+            }
         }
 
         private static void AddTo(List<FetchResponse.FetchableTopicResponse> topics, Part part)
@@ -473,5 +502,8 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
 
         /// <summary>Bytes of the answer that are kept for it, while it is read.</summary>
         public int Reserved { get; set; }
+
+        /// <inheritdoc cref="Fetch.IsLimitHard"/>
+        public bool IsLimitHard { get; set; }
     }
 }
