@@ -6,8 +6,14 @@ namespace ActorBroker.Sessions;
 
 /// <summary>Why a producer's batch is not taken.</summary>
 /// <param name="Message">For the producer's people.</param>
-/// <param name="Record">Place of the record it is about, from 0; null: it is about the batch.</param>
-internal sealed record BatchRefusal(BatchError Error, string Message, int? Record = null);
+internal sealed record BatchRefusal(BatchError Error, string Message)
+{
+    /// <summary>Bounds the response: a small compressed batch can hold millions of invalid records.</summary>
+    public const int RecordsMax = 10_000;
+
+    /// <summary>Indexes of the invalid records, from 0; empty if the batch as a whole is invalid.</summary>
+    public IReadOnlyList<int> Records { get; init; } = [];
+}
 
 /// <summary>Checks a producer's batch, whichever door it came through, by all that will ever be asked of it: what is on the disk is never doubted again.</summary>
 internal static class BatchAdmission
@@ -24,9 +30,13 @@ internal static class BatchAdmission
         TopicPartition partition, TopicSettings topic, ReadOnlySpan<byte> bytes, TimeProvider clock, out BatchView batch, out RecordTimes times)
     {
         var error = BatchCheck.Check(bytes, topic.BatchBytesMax, out batch, out times, topic.IsCompacted);
-        return error != BatchError.None ? new BatchRefusal(error, $"{partition}: {Describe(error, bytes, topic)}")
+        var nowMs = clock.GetUtcNow().ToUnixTimeMilliseconds();
+        var refusal = error != BatchError.None ? new BatchRefusal(error, $"{partition}: {Describe(error, bytes, topic)}")
             : topic.LogAppendTime ? CheckType(partition, batch)
-            : CheckTimes(partition, topic, times, clock.GetUtcNow().ToUnixTimeMilliseconds());
+            : CheckTimes(partition, topic, times, nowMs);
+        return refusal is { Error: BatchError.MissingKey or BatchError.BadTimestamp }
+            ? refusal with { Records = FindInvalid(topic, bytes, nowMs) }
+            : refusal;
     }
 
     /// <summary>Makes the header say what the records do, where the producer left it out. A topic with the broker's time stamps its batches itself.</summary>
@@ -63,17 +73,32 @@ internal static class BatchAdmission
 
     private static BatchRefusal? CheckTimes(TopicPartition partition, TopicSettings topic, in RecordTimes times, long nowMs)
     {
-        return times.Newest - nowMs > topic.TimestampAfterMax.TotalMilliseconds
+        return IsTooNew(topic, times.Newest, nowMs)
                 ? Refuse(times.NewestAt, times.Newest, "after", topic.TimestampAfterMax, "message.timestamp.after.max.ms")
-            : topic.TimestampBeforeMax is { } beforeMax && times.Oldest != -1 && nowMs - (double)times.Oldest > beforeMax.TotalMilliseconds
+            : topic.TimestampBeforeMax is { } beforeMax && IsTooOld(topic, times.Oldest, nowMs)
                 ? Refuse(times.OldestAt, times.Oldest, "before", beforeMax, "message.timestamp.before.max.ms")
             : null;
 
         BatchRefusal Refuse(int record, long timestamp, string side, TimeSpan max, string setting) => new(
             BatchError.BadTimestamp,
-            $"{partition}: record {record} of the batch has timestamp {timestamp}, which may be at most {max.TotalMilliseconds} ms {side} the broker's clock ({setting}); that says {nowMs}",
-            record);
+            $"{partition}: record {record} of the batch has timestamp {timestamp}, which may be at most {max.TotalMilliseconds} ms {side} the broker's clock ({setting}); that says {nowMs}");
     }
+
+    private static IReadOnlyList<int> FindInvalid(TopicSettings topic, ReadOnlySpan<byte> bytes, long nowMs)
+    {
+        return BatchView.Read(bytes, bytes.Length, out var batch) == BatchError.None
+            ? InvalidRecords.Find(batch, IsInvalid, BatchRefusal.RecordsMax)
+            : [];
+
+        bool IsInvalid(long timestamp, bool hasKey) => (topic.IsCompacted && !hasKey)
+            || (!topic.LogAppendTime && (IsTooNew(topic, timestamp, nowMs) || IsTooOld(topic, timestamp, nowMs)));
+    }
+
+    private static bool IsTooNew(TopicSettings topic, long timestamp, long nowMs) =>
+        (double)timestamp - nowMs > topic.TimestampAfterMax.TotalMilliseconds;
+
+    private static bool IsTooOld(TopicSettings topic, long timestamp, long nowMs) =>
+        timestamp != -1 && nowMs - (double)timestamp > topic.TimestampBeforeMax?.TotalMilliseconds;
 
     private static string Describe(BatchError error, ReadOnlySpan<byte> bytes, TopicSettings topic) => error switch
     {

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using ActorBroker.Kafka;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 
@@ -13,6 +14,9 @@ internal sealed class ProducerSequences
 {
     /// <summary>More than a producer writes to; the batches of others are not looked after.</summary>
     private const int PartitionsMax = 10_000;
+
+    /// <summary>An idempotent producer has at most five batches in flight for a partition.</summary>
+    private const int InFlightMax = 5;
 
     private readonly Dictionary<TopicPartition, Progress> _partitions = [];
 
@@ -39,20 +43,47 @@ internal sealed class ProducerSequences
         return false;
     }
 
-    /// <param name="isWritten">False: it was refused, or nobody knows.</param>
-    public void End(in SentBatch batch, bool isWritten)
+    /// <summary>Records the outcome of a batch, and returns the error code for its producer.</summary>
+    /// <remarks>A batch in flight behind one that failed with a retriable error is out of order through no fault of the producer. It gets
+    /// a retriable error too: after a reconnect, librdkafka 2.0 treats OUT_OF_ORDER_SEQUENCE_NUMBER there as fatal.</remarks>
+    public ErrorCode End(in SentBatch batch, ErrorCode error)
     {
         ref var progress = ref CollectionsMarshal.GetValueRefOrNullRef(_partitions, batch.Partition);
-        if (!Unsafe.IsNullRef(ref progress) && progress.IsOf(batch))
+        if (Unsafe.IsNullRef(ref progress) || !progress.IsOf(batch))
         {
-            progress = progress with { Unwritten = isWritten ? null : Math.Min(progress.Unwritten ?? int.MaxValue, batch.Sequence) };
+            return error;
         }
+
+        int? unwritten = error == ErrorCode.None ? null : Math.Min(progress.Unwritten ?? int.MaxValue, batch.Sequence);
+        progress = progress with { Unwritten = unwritten };
+        if (error == ErrorCode.OutOfOrderSequenceNumber && progress.InFlightBehind > 0 && batch.Sequence > progress.Retriable)
+        {
+            progress = progress with { InFlightBehind = progress.InFlightBehind - 1 };
+            return ErrorCode.NotLeaderOrFollower;
+        }
+
+        if (error != ErrorCode.None && error.IsRetriable())
+        {
+            progress = progress with { Retriable = batch.Sequence, InFlightBehind = InFlightMax - 1 };
+        }
+        else if (batch.Sequence >= progress.Retriable)
+        {
+            progress = progress with { InFlightBehind = 0 };
+        }
+
+        return error;
     }
 
     /// <param name="Unwritten">First sequence number of the earliest batch that is not known to be written; null: all are, or the partition knows the producer, and will see
     /// what is missing.</param>
     private readonly record struct Progress(long ProducerId, short ProducerEpoch, int? Unwritten)
     {
+        /// <summary>First sequence number of the last batch that failed with a retriable error.</summary>
+        public int Retriable { get; init; }
+
+        /// <summary>How many more batches may have been sent before the producer saw that error.</summary>
+        public int InFlightBehind { get; init; }
+
         public bool IsOf(in SentBatch batch) => batch.ProducerId == ProducerId && batch.ProducerEpoch == ProducerEpoch;
     }
 }
@@ -61,8 +92,10 @@ internal sealed class ProducerSequences
 /// <param name="ProducerId">−1: of a producer that is not idempotent.</param>
 internal readonly record struct SentBatch(TopicPartition Partition, long ProducerId, short ProducerEpoch, int Sequence)
 {
+    public bool IsTransactional { get; init; }
+
     /// <param name="records">Not checked yet.</param>
     public static SentBatch Of(TopicPartition partition, ReadOnlySpan<byte> records) => BatchView.ReadHeader(records, records.Length, out var batch) == BatchError.None
-        ? new SentBatch(partition, batch.ProducerId, batch.ProducerEpoch, batch.BaseSequence)
+        ? new SentBatch(partition, batch.ProducerId, batch.ProducerEpoch, batch.BaseSequence) { IsTransactional = batch.IsTransactional }
         : new SentBatch(partition, -1, -1, -1);
 }

@@ -115,7 +115,7 @@ public sealed class ProduceFetchTests
         Assert.Equal((ErrorCode.UnknownTopicOrPartition, -1), await SendAsync(producer: 1, sequence: 0));
         await client.CreateTopicAsync("new");
 
-        Assert.Equal((ErrorCode.OutOfOrderSequenceNumber, -1), await SendAsync(producer: 1, sequence: 1));
+        Assert.Equal((ErrorCode.NotLeaderOrFollower, -1), await SendAsync(producer: 1, sequence: 1));
         Assert.Equal((ErrorCode.None, 0), await SendAsync(producer: 1, sequence: 0));
         Assert.Equal((ErrorCode.None, 1), await SendAsync(producer: 1, sequence: 1));
         Assert.Equal((ErrorCode.None, 2), await SendAsync(producer: 2, sequence: 7));    // it may have been forgotten

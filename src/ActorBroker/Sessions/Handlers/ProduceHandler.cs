@@ -48,6 +48,7 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
         private HashSet<int>? _delayed;
         private string? _firstError;
         private string? _refusal;
+        private int _recordErrorsLeft = BatchRefusal.RecordsMax;
 
         protected override IResponse Response => _response;
 
@@ -93,12 +94,11 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
                 answer.BaseOffset = _delayed?.Contains(part) == true ? -1 : appended.BaseOffset.Value;
                 answer.LogAppendTimeMs = appended.LogAppendTime;
                 answer.LogStartOffset = appended.LogStart.Value;
-                Request.Sequences.End(sent, isWritten: true);
+                Request.Sequences.End(sent, ErrorCode.None);
             }
             else if (reply is AppendRefused refused)
             {
-                Refuse(answer, CodeOf(refused.Error).OrElsewhere(Request.Node, sent.Partition), sent.Partition.ToString());
-                Request.Sequences.End(sent, isWritten: false);
+                Refuse(answer, Request.Sequences.End(sent, CodeOf(refused, sent)), sent.Partition.ToString());
                 answer.LogStartOffset = refused.LogStart.Value;
             }
         }
@@ -116,7 +116,7 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
             if (error != ErrorCode.None)
             {
                 Refuse(answer, error.OrElsewhere(Request.Node, partition), partition.ToString(), message);
-                Request.Sequences.End(sent, isWritten: false);
+                Request.Sequences.End(sent, error);
                 return;
             }
 
@@ -141,9 +141,14 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
                 ? new BatchTransaction(id, sent.ProducerId, sent.ProducerEpoch, Request.Header.Version >= FirstVersionThatJoins)
                 : null;
 
-        /// <summary>Clients that know the code abort their transaction, and go on; others end.</summary>
-        private ErrorCode CodeOf(AppendError error) =>
-            error == AppendError.InvalidTransaction && Request.Header.Version >= FirstVersionWithAbortable ? ErrorCode.TransactionAbortable : error.ToErrorCode();
+        /// <summary>Clients that know TRANSACTION_ABORTABLE abort their transaction and continue.</summary>
+        private ErrorCode CodeOf(AppendRefused refused, in SentBatch sent) => refused switch
+        {
+            { IsUnderReplicated: true } => ErrorCode.NotEnoughReplicasAfterAppend,
+            { Error: AppendError.InvalidTransaction } when sent.IsTransactional && Request.Header.Version >= FirstVersionWithAbortable
+                => ErrorCode.TransactionAbortable,
+            _ => refused.Error.ToErrorCode().OrElsewhere(Request.Node, sent.Partition),
+        };
 
         /// <param name="taken">What is to be appended; null: nothing.</param>
         /// <param name="split">Null: no record of it waits.</param>
@@ -253,14 +258,15 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
             return ErrorCode.None;
         }
 
-        private static ErrorCode Refuse(BatchRefusal refusal, ProduceResponse.PartitionProduceResponse answer, out string message)
+        private ErrorCode Refuse(BatchRefusal refusal, ProduceResponse.PartitionProduceResponse answer, out string message)
         {
             message = refusal.Message;
-            if (refusal.Record is { } record)
+            foreach (var record in refusal.Records.Take(_recordErrorsLeft))
             {
-                answer.RecordErrors.Add(new() { BatchIndex = record, BatchIndexErrorMessage = message });
+                answer.RecordErrors.Add(new() { BatchIndex = record });    // clients fall back to the partition's message
             }
 
+            _recordErrorsLeft -= answer.RecordErrors.Count;
             return refusal.Error.ToErrorCode();
         }
 
