@@ -17,7 +17,7 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
 
     /// <summary>Which events this version of the broker knows; rises when there are others, which are written only when all nodes know them. The data folder's
     /// format rises with it (Storage/DataFolder.cs): an older version could not read them.</summary>
-    public const int EventsVersion = DeliverySince;
+    public const int EventsVersion = WiderValuesSince;
 
     /// <summary>The first version that knows <see cref="ReplicasGivenUp"/>.</summary>
     public const int GivenUpSince = 1;
@@ -39,6 +39,9 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
 
     /// <summary>The first version whose nodes keep and release records that wait.</summary>
     public const int DeliverySince = Topics.DeliverySettings.Since;
+
+    /// <summary>The first version that reads the ACLs, quotas and topic setting values that Kafka accepts and 1.0.0 rejected.</summary>
+    internal const int WiderValuesSince = 8;
 
     public static readonly MetadataState Empty = new(ClusterImage.Empty, 0, 1);
 
@@ -109,7 +112,7 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
         {
             Quotas = quota.Limits.Count > 0 ? Image.Quotas.SetItem(quota.Entity, quota.Limits.ToImmutableDictionary()) : Image.Quotas.Remove(quota.Entity),
         }),
-        UserConfigured user => WithImage(Image with { Users = user.Credentials.Length > 0 ? Image.Users.SetItem(user.Name, ImageOf(user)) : Image.Users.Remove(user.Name) }),
+        UserConfigured user => WithImage(Image with { Users = user.Credentials.Length > 0 ? ImageOf(user).PutInto(Image.Users) : Image.Users.Remove(user.Name) }),
         AccessChanged changed => WithImage(Image with { Access = Image.Access.With(changed.Added, changed.Removed) }),
         ProducerIdsReserved reserved => this with { ProducerIdsEnd = Math.Max(ProducerIdsEnd, reserved.End) },
         _ => throw new InvariantException($"metadata event {change.GetType().Name} is known"),

@@ -33,7 +33,7 @@ internal static class StoredCheck
 
     private static string? ProblemOf(UserConfigured user) => user.Credentials.Contains(null!) ? "a credential is null" : user.Credentials.Select(each => each.FindProblem()).FirstOrDefault(IsProblem);
 
-    private static string? ProblemOf(AccessRule[] rules) => rules.Contains(null!) ? "a rule is null" : rules.Select(rule => rule.FindProblem()).FirstOrDefault(IsProblem);
+    private static string? ProblemOf(AccessRule[] rules) => rules.Contains(null!) ? "a rule is null" : rules.Select(Security.Access.AclValidation.WhyInvalid).FirstOrDefault(IsProblem);
 
     private static string? ProblemOf(int[][] replicas) =>
         replicas.Contains(null!) ? "a partition's replicas are null" : Array.Exists(replicas, nodes => nodes.Length == 0) ? "a partition has no replica" : null;

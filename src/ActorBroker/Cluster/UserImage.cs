@@ -10,6 +10,13 @@ public sealed record UserImage(string Name, ImmutableArray<ScramCredential> Cred
 {
     private const int LettersMax = 255;
 
+    /// <summary>Stays the same object across password changes, but not when the user is deleted and created again. Not stored.</summary>
+    internal object Identity { get; private init; } = new();
+
+    /// <summary>Adds this user, or replaces the credentials of the existing one.</summary>
+    internal ImmutableDictionary<string, UserImage> PutInto(ImmutableDictionary<string, UserImage> users) =>
+        users.SetItem(Name, users.TryGetValue(Name, out var existing) ? this with { Identity = existing.Identity } : this);
+
     /// <summary>Why nobody can be called so; null: somebody can.</summary>
     public static string? ProblemOf(string name)
     {
