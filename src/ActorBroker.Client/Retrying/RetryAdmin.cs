@@ -66,13 +66,48 @@ public static class RetryAdmin
             var (partitions, fitting) = await FitAsync(admin, topics ?? [], ct).ConfigureAwait(false);
 
             // A record keeps its timestamp, by which it might be too old to be kept on the day that it is given up.
-            await admin.EnsureTopicAsync(new NewTopic(letters, 1, Configs: new Dictionary<string, string>(fitting) { [Retention] = "-1" }), ct).ConfigureAwait(false);
-            await admin.EnsureTopicAsync(new NewTopic(retries, partitions, Configs: wanted.Concat(fitting).ToDictionary()), ct).ConfigureAwait(false);
+            var deadLetters = new NewTopic(letters, 1, Configs: new Dictionary<string, string>(fitting) { [Retention] = "-1" });
+            await CreateBothAsync(admin, deadLetters, new NewTopic(retries, partitions, Configs: wanted.Concat(fitting).ToDictionary()), ct)
+                .ConfigureAwait(false);
         }
 
         if ((await admin.FindRetriesAsync(groupId, ct).ConfigureAwait(false))?.Settings != settings)
         {
             await admin.AlterConfigsAsync(retries, wanted, ct: ct).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>The dead-letter topic must exist first. It is not left behind when the retry topic is refused.</summary>
+    private static async Task CreateBothAsync(BrokerAdmin admin, NewTopic deadLetters, NewTopic retries, CancellationToken ct)
+    {
+        var areNew = await admin.FindTopicAsync(deadLetters.Name, ct).ConfigureAwait(false) is null
+            && await admin.FindTopicAsync(retries.Name, ct).ConfigureAwait(false) is null
+            && await IsCreatableAsync(admin, retries, ct).ConfigureAwait(false);
+        await admin.EnsureTopicAsync(deadLetters, ct).ConfigureAwait(false);
+        try
+        {
+            await admin.EnsureTopicAsync(retries, ct).ConfigureAwait(false);
+        }
+        catch (BrokerException refused) when (areNew && refused.Error == SessionError.InvalidConfig)
+        {
+            // The broker keeps it if another client has created the retry topic meanwhile. The first refusal is the one to report.
+            await admin.DeleteTopicAsync(deadLetters.Name, ct: ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw;
+        }
+    }
+
+    /// <summary>Throws if the permission is missing or a limit is reached. Retry settings cannot be validated this early.</summary>
+    /// <returns>False: the topic exists.</returns>
+    private static async Task<bool> IsCreatableAsync(BrokerAdmin admin, NewTopic topic, CancellationToken ct)
+    {
+        try
+        {
+            await admin.CreateTopicAsync(topic with { Configs = null }, isValidateOnly: true, ct: ct).ConfigureAwait(false);
+            return true;
+        }
+        catch (TopicExistsException)
+        {
+            return false;
         }
     }
 
