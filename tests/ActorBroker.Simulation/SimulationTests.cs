@@ -67,6 +67,7 @@ public sealed class SimulationTests(ITestOutputHelper output)
     {
         (string Name, int Seeds)[] scenarios =
         [
+            ("stale-markers", 2),
             ("slow-opens", 4),
             ("admin-failover", 3),
         ];
