@@ -34,6 +34,9 @@ public sealed record ClusterImage(
     /// <summary>Who may do what.</summary>
     public AccessBook Access { get; init; } = AccessBook.Empty;
 
+    /// <summary>The groups that have settings of their own.</summary>
+    internal ImmutableDictionary<string, GroupConfigured> GroupConfigs { get; init; } = ImmutableDictionary<string, GroupConfigured>.Empty;
+
     /// <summary>The cluster's id as clients see it: 22 characters.</summary>
     public string ClusterIdText => TextOf(ClusterId);
 

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using ActorBroker.Messages;
 using ActorBroker.Replication;
 using ActorBroker.Security.Login;
@@ -141,7 +142,12 @@ public sealed record ProducerIdsReserved(long End) : IMetadataEvent;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StoredCluster(
     Guid ClusterId, long ProducerIdsEnd, long MoveNumbersEnd, StoredNode[] Nodes, StoredTopic[] Topics, int DeletedEpochsEnd = 1, Guid[]? GivenUpFolders = null,
-    Dictionary<string, string>? TopicDefaults = null, QuotaConfigured[]? Quotas = null, UserConfigured[]? Users = null, AccessRule[]? Access = null) : IStored;
+    Dictionary<string, string>? TopicDefaults = null, QuotaConfigured[]? Quotas = null, UserConfigured[]? Users = null, AccessRule[]? Access = null) : IStored
+{
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal GroupConfigured[]? Groups { get; init; }
+}
 
 /// <summary>A node of a <see cref="StoredCluster"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]

@@ -43,6 +43,9 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
     /// <summary>The first version that reads the ACLs, quotas and topic setting values that Kafka accepts and 1.0.0 rejected.</summary>
     internal const int WiderValuesSince = 8;
 
+    /// <summary>The first version that knows <see cref="GroupConfigured"/>.</summary>
+    internal const int GroupConfigsSince = 8;
+
     public static readonly MetadataState Empty = new(ClusterImage.Empty, 0, 1);
 
     public static MetadataState From(StoredCluster snapshot, long version)
@@ -65,6 +68,7 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
             Quotas = (snapshot.Quotas ?? []).ToImmutableDictionary(quota => quota.Entity, quota => quota.Limits.ToImmutableDictionary()),
             Users = (snapshot.Users ?? []).ToImmutableDictionary(user => user.Name, ImageOf),
             Access = snapshot.Access is { } rules ? new AccessBook([.. rules]) : AccessBook.Empty,
+            GroupConfigs = (snapshot.Groups ?? []).ToImmutableDictionary(config => config.Group),
         };
         return new MetadataState(image, snapshot.ProducerIdsEnd, snapshot.MoveNumbersEnd, snapshot.DeletedEpochsEnd) { GivenUpFolders = [.. snapshot.GivenUpFolders ?? []] };
     }
@@ -75,7 +79,10 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
         Image.TopicDefaults.IsEmpty ? null : Image.TopicDefaults.ToDictionary(),
         Image.Quotas.IsEmpty ? null : [.. Image.Quotas.Select(quota => new QuotaConfigured(quota.Key, quota.Value.ToDictionary()))],
         Image.Users.IsEmpty ? null : [.. Image.Users.Values.Select(user => new UserConfigured(user.Name, [.. user.Credentials]))],
-        Image.Access.Rules.IsEmpty ? null : [.. Image.Access.Rules]);
+        Image.Access.Rules.IsEmpty ? null : [.. Image.Access.Rules])
+    {
+        Groups = Image.GroupConfigs.IsEmpty ? null : [.. Image.GroupConfigs.Values],
+    };
 
     /// <summary>The state after the events of one record.</summary>
     /// <param name="version">Offset behind the record.</param>
@@ -111,6 +118,10 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
         QuotaConfigured quota => WithImage(Image with
         {
             Quotas = quota.Limits.Count > 0 ? Image.Quotas.SetItem(quota.Entity, quota.Limits.ToImmutableDictionary()) : Image.Quotas.Remove(quota.Entity),
+        }),
+        GroupConfigured config => WithImage(Image with
+        {
+            GroupConfigs = config.IsEmpty ? Image.GroupConfigs.Remove(config.Group) : Image.GroupConfigs.SetItem(config.Group, config),
         }),
         UserConfigured user => WithImage(Image with { Users = user.Credentials.Length > 0 ? ImageOf(user).PutInto(Image.Users) : Image.Users.Remove(user.Name) }),
         AccessChanged changed => WithImage(Image with { Access = Image.Access.With(changed.Added, changed.Removed) }),

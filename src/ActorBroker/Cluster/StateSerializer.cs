@@ -33,6 +33,7 @@ public sealed class StateSerializer(ExtendedActorSystem system) : SerializerWith
         ("move-cancelled-1", typeof(MoveCancelled)),
         ("replicas-given-up-1", typeof(ReplicasGivenUp)),
         ("quota-configured-1", typeof(QuotaConfigured)),
+        ("group-configured-1", typeof(GroupConfigured)),
         ("user-configured-1", typeof(UserConfigured)),
         ("access-changed-1", typeof(AccessChanged)),
         ("producer-ids-reserved-1", typeof(ProducerIdsReserved)),
@@ -101,6 +102,7 @@ public sealed class StateSerializer(ExtendedActorSystem system) : SerializerWith
 [JsonSerializable(typeof(MoveCancelled))]
 [JsonSerializable(typeof(ReplicasGivenUp))]
 [JsonSerializable(typeof(QuotaConfigured))]
+[JsonSerializable(typeof(GroupConfigured))]
 [JsonSerializable(typeof(UserConfigured))]
 [JsonSerializable(typeof(AccessChanged))]
 internal sealed partial class StateJson : JsonSerializerContext;

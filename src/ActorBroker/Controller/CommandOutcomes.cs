@@ -37,6 +37,7 @@ internal static class CommandOutcomes
             DrainNode drain => Changed(drain.Node),
             ThrottleNode throttle => Changed(throttle.Node),
             RemoveNode remove => Changed(remove.Node),
+            ConfigureGroup => new GroupConfigChanged(command.Id),
             ChangeQuota => new QuotaChanged(command.Id),
             ChangeUsers or ChangeAccess => new SecurityChanged(command.Id),
             _ => Unknown(command),

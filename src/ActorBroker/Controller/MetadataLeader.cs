@@ -126,6 +126,9 @@ internal sealed class MetadataLeader : IMetadataLeader
             case ChangeQuota change:
                 _quotas.Change(change, sender);
                 break;
+            case ConfigureGroup configure:
+                GroupConfigCommands.Execute(this, configure, sender);
+                break;
             case ChangeUsers change:
                 _access.Change(change, sender);
                 break;

@@ -16,7 +16,7 @@ internal enum GroupState
 }
 
 /// <summary>
-/// The classic rebalance protocol of one group (wire format notes §18), as a state machine without clock, disk or actors:
+/// The classic rebalance protocol of one group, as a state machine without clock, disk or actors:
 /// commands and the time come in, replies go to <see cref="Outbox"/>.
 /// <code>
 /// Empty -> PreparingRebalance -> CompletingRebalance -> Stable

@@ -30,7 +30,8 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
         TopicPartition partition, PartitionRoute leader, GroupSettings settings, IClusterMetadata metadata, PartitionDirectory directory, TimeProvider clock)
         : base(partition, leader, directory, clock)
     {
-        (_settings, _metadata, _store) = (settings, metadata, new GroupTable(settings));
+        (_settings, _metadata) = (settings with { Metadata = metadata }, metadata);
+        _store = new GroupTable(_settings);
         _transitions = new GroupTransitions(Records, Self);
         _consumers = Keeper();
     }

@@ -1,3 +1,4 @@
+using ActorBroker.Cluster;
 using ActorBroker.Groups.Consumers;
 using ActorBroker.History;
 using ActorBroker.Messages.Configuration;
@@ -24,6 +25,11 @@ public sealed record GroupSettings(
 
     /// <summary>Null: no history is kept.</summary>
     internal EventTrail? Events { get; init; }
+
+    /// <summary>Holds the groups' own settings; null: no group has any.</summary>
+    internal IClusterMetadata? Metadata { get; init; }
+
+    internal ConsumerGroupSettings ConsumersOf(string group) => Consumers.With(Metadata?.Current.GroupConfigs.GetValueOrDefault(group));
 
     public static GroupSettings Read(SettingsReader at)
     {

@@ -43,6 +43,7 @@ internal static class MetadataText
             text.Append(quota.Key).Append(": ").AppendJoin(' ', quota.Value).Append('\n');
         }
 
+        text.AppendJoin('\n', image.GroupConfigs.Values.OrderBy(config => config.Group, StringComparer.Ordinal));
         return text.Append(image.TopicsById.Count).Append(" ids").ToString();
     }
 }

@@ -11,7 +11,7 @@ internal sealed class RandomEvents(int seed)
 
     public IMetadataEvent[] Record() => [.. Enumerable.Range(0, _random.Next(1, 4)).Select(_ => Next())];
 
-    public IMetadataEvent Next() => _random.Next(22) switch
+    public IMetadataEvent Next() => _random.Next(23) switch
     {
         0 => new ClusterCreated(Id()),
         1 => new NodeRegistered(Node(), Small(), Id(), $"host-{Small()}", 9092 + Small(), _random.Next(2) == 0 ? null : "rack-a", $"akka.tcp://node@10.0.0.{Small()}:2552"),
@@ -31,6 +31,7 @@ internal sealed class RandomEvents(int seed)
         17 or 18 => new InSyncChanged([.. Enumerable.Range(0, _random.Next(1, 4)).Select(_ => new LaggingReplicas(Id(), Partition(), _random.Next(-1, 6), [Node(), Node()]))]),
         19 => new ReplicasGivenUp([.. Enumerable.Range(0, _random.Next(1, 4)).Select(_ => new RemainingReplica(Id(), Partition(), Node(), _random.Next(-1, 9)))], Coin() ? null : [Id()]),
         20 => new QuotaConfigured(new QuotaEntity(Coin() ? QuotaEntity.ClientId : QuotaEntity.Ip, Coin() ? null : Name()), Coin() ? [] : new() { [QuotaKey.ProducerByteRate] = 1.5 + Small() }),
+        21 => new GroupConfigured(Name(), Coin() ? null : 6000 + Small(), Coin() ? null : 500 + Small()),
         _ => new ProducerIdsReserved(_random.Next(10_000)),
     };
 

@@ -84,12 +84,14 @@ internal static class ControllerSamples
         new ElectRemaining(Request, [new TopicPartition("orders", 1)]),
         new RemoveNode(Request, new NodeId(4), true),
         new ChangeQuota(Request, new QuotaEntity(QuotaEntity.ClientId, null), ImmutableDictionary<string, double?>.Empty.Add(QuotaKey.ProducerByteRate, 0.5).Add(QuotaKey.ConsumerByteRate, null), true),
+        new ConfigureGroup(Request, "g", ImmutableDictionary<string, int?>.Empty.Add(GroupConfigured.SessionTimeout, null), 9, 3, true),
         new ChangeUsers(Request, [new PasswordChange("alice", ScramMechanism.Sha256, ScramCredential.Of(ScramMechanism.Sha256, "x", [1, 2])), new PasswordChange("bob", ScramMechanism.Sha512, null)]),
         new ChangeAccess(Request, [new AccessRule(ResourceKind.Topic, "orders", true, "User:alice", "*", AccessOperation.Read, true)], []),
     ];
 
     private static IReply[] Replies() =>
     [
+        new GroupConfigChanged(Request),
         new QuotaChanged(Request),
         new SecurityChanged(Request),
         new TopicReady(Request, new TopicImage(Id, "orders", true, [new PartitionImage(0, [new NodeId(1), new NodeId(2)], new NodeId(1), new LeaderEpoch(4), new PartitionMove(7, new NodeId(1), new NodeId(3)), OutOfSync: [new NodeId(2)])], Configs)),

@@ -1,3 +1,4 @@
+using ActorBroker.Cluster;
 using ActorBroker.Groups;
 using ActorBroker.Groups.Consumers;
 using ActorBroker.Log;
@@ -20,6 +21,7 @@ public sealed class GroupReplayTests : SessionKit
     {
         Topic("t", 2);
         _node = Node();
+        EventFilter.DeadLetter().Mute();    // timers of coordinators that are stopping
     }
 
     [Theory]
@@ -114,6 +116,20 @@ public sealed class GroupReplayTests : SessionKit
         Assert.Empty(live.Ask<GroupDescribed>(new DescribeGroup(default, "g")).Members);
     }
 
+    [Fact]
+    public void A_groups_own_session_timeout_holds_at_the_next_coordinator_too()
+    {
+        Image = Image with { GroupConfigs = Image.GroupConfigs.Add("g", new GroupConfigured("g", SessionTimeoutMs: 120_000)) };
+        using var live = Load(new ModelLog());
+        live.Ask<ConsumerHeartbeatAnswered>(Heartbeat("m", 0));
+        using var next = Load(live.Log.Copy());
+
+        Clock.Advance(TimeSpan.FromSeconds(119));
+        Assert.All([live, next], rig => Assert.Single(rig.Ask<GroupDescribed>(new DescribeGroup(default, "g")).Members));
+        Clock.Advance(TimeSpan.FromSeconds(2));
+        Assert.All([live, next], rig => Assert.Empty(rig.Ask<GroupDescribed>(new DescribeGroup(default, "g")).Members));
+    }
+
     [Theory]
     [InlineData(0, 6)]
     [InlineData(5, 14)]
@@ -196,11 +212,12 @@ public sealed class GroupReplayTests : SessionKit
                 [new GroupProtocol("range", GroupStaticMemberTests.Subscription(1, "t"))], Session, Session, false),
             8 => new SyncGroup(default, "g", joined.Generation, joined.MemberId, null, null, null, []),
             9 => new LeaveGroup(default, "g", [new LeavingMember(joined.MemberId, null)]),
-            _ => new ConsumerHeartbeat(
-                default, "g", member, kind switch { 10 => 0, 11 => epoch, _ => -1 }, null, null, "c", "h", Session, ["t"], null, null,
-                PartitionSet.Empty),
+            _ => Heartbeat(member, kind switch { 10 => 0, 11 => epoch, _ => -1 }),
         };
     }
+
+    private static ConsumerHeartbeat Heartbeat(string member, int epoch) =>
+        new(default, "g", member, epoch, null, null, "c", "h", Session, ["t"], null, null, PartitionSet.Empty);
 
     private CoordinatorRig Load(ModelLog log)
     {

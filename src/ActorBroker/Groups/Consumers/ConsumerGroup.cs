@@ -6,7 +6,7 @@ using Akka.Actor;
 namespace ActorBroker.Groups.Consumers;
 
 /// <summary>
-/// One group of the new consumer protocol (KIP-848, wire format notes §19), as a state machine without clock, disk or actors: heartbeats, topics and the
+/// One group of the new consumer protocol (KIP-848), as a state machine without clock, disk or actors: heartbeats, topics and the
 /// time come in, replies go to <see cref="Outbox"/>, and what is to be stored before they are sent to <see cref="Unsaved"/>.
 /// </summary>
 /// <remarks>Three epochs: the group's rises with each change of members, subscriptions and topics; the target's is the one that partitions were shared out
@@ -70,6 +70,8 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
     /// <summary>Null: none is kept.</summary>
     public GroupHistory? History => field ??= settings.Events is { } trail ? new GroupHistory(Id, trail, () => Epoch) : null;
 
+    private ConsumerGroupSettings Timing => settings.ConsumersOf(Id);
+
     public ConsumerMember? Find(string memberId) => _members.GetValueOrDefault(memberId);
 
     public ConsumerMember? FindStatic(string? instanceId) => instanceId is not null && _staticIds.TryGetValue(instanceId, out var memberId) ? Find(memberId) : null;
@@ -104,8 +106,8 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
         }
 
         var interval = command.MayTimeOutAtInterval
-            ? settings.Consumers.HeartbeatIntervalMax
-            : settings.Consumers.HeartbeatInterval(_members.Count, isBusy: !member.HasReached(Epoch));
+            ? Timing.HeartbeatIntervalMax
+            : Timing.HeartbeatInterval(_members.Count, isBusy: !member.HasReached(Epoch));
         Outbox.Add((client, new ConsumerHeartbeatAnswered(command.Id, GroupError.None, null, member.Id, member.Epoch, interval, assigned)));
     }
 
@@ -296,7 +298,7 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
             KeepAlive(member, now);
             if (member.Profile.EndsWithConnection)
             {
-                member.LostUntil = member.IsAway ? long.MaxValue : now + (2 * (long)settings.Consumers.HeartbeatIntervalMax.TotalMilliseconds);
+                member.LostUntil = member.IsAway ? long.MaxValue : now + (2 * (long)Timing.HeartbeatIntervalMax.TotalMilliseconds);
             }
 
             member.RevokesUntil = member is { State: MemberState.Unrevoked, IsAway: false } ? now + (long)member.Profile.RebalanceTimeout.TotalMilliseconds : long.MaxValue;
@@ -524,7 +526,7 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
         Unsaved.Add(GroupRecord.Assigned, member.Id);
     }
 
-    private TimeSpan SessionOf(ConsumerMember member) => member.Profile.Classic?.SessionTimeout ?? settings.Consumers.SessionTimeout;
+    private TimeSpan SessionOf(ConsumerMember member) => member.Profile.Classic?.SessionTimeout ?? Timing.SessionTimeout;
 
     private void TellProfile(ConsumerMember member, bool isNew)
     {

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.Cluster;
 using ActorBroker.Messages.Configuration;
 
 namespace ActorBroker.Groups.Consumers;
@@ -37,6 +38,14 @@ public sealed record ConsumerGroupSettings(TimeSpan HeartbeatIntervalMin, TimeSp
         var interval = Clamp(TimeSpan.FromSeconds((double)members / HeartbeatsPerSecond), HeartbeatIntervalMin, HeartbeatIntervalMax);
         return isBusy ? Clamp(TimeSpan.FromSeconds((double)members / BusyHeartbeatsPerSecond), BusyIntervalMin, interval) : interval;
     }
+
+    internal ConsumerGroupSettings With(GroupConfigured? own) => own is null ? this : new(
+        Milliseconds(own.HeartbeatIntervalMs) ?? HeartbeatIntervalMin,
+        Milliseconds(own.HeartbeatIntervalMs) ?? HeartbeatIntervalMax,
+        Milliseconds(own.SessionTimeoutMs) ?? SessionTimeout,
+        Assignors);
+
+    private static TimeSpan? Milliseconds(int? value) => value is { } ms ? TimeSpan.FromMilliseconds(ms) : null;
 
     private static TimeSpan Clamp(TimeSpan value, TimeSpan min, TimeSpan max) => value > max ? max : value > min ? value : min < max ? min : max;
 }

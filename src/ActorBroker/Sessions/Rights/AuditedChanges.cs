@@ -56,7 +56,8 @@ internal static class AuditedChanges
     /// <summary>No setting of ours is a secret; one that a client has made up may be, and its value is left out.</summary>
     private static string Setting(string subject, string name, string? value, SettingOperation operation = SettingOperation.Set)
     {
-        var isKnown = TopicSetting.All.ContainsKey(name) || name == NodeConfigs.Drain || NodeConfigs.RateOf(name) is not null || NodeConfigs.DefaultOf(name) is not null;
+        var isKnown = TopicSetting.All.ContainsKey(name) || name == NodeConfigs.Drain || NodeConfigs.RateOf(name) is not null || NodeConfigs.DefaultOf(name) is not null
+            || GroupConfigs.Names.Contains(name);
         var change = !isKnown ? "" : operation switch
         {
             SettingOperation.Delete => " reset",

@@ -1,0 +1,11 @@
+namespace ActorBroker.Cluster;
+
+/// <summary>Event: a group overrides exactly these settings of the nodes. They outlive the group, as in Kafka.</summary>
+/// <param name="SessionTimeoutMs">Null, here and for the interval: the coordinator's setting applies.</param>
+internal sealed record GroupConfigured(string Group, int? SessionTimeoutMs = null, int? HeartbeatIntervalMs = null) : IMetadataEvent
+{
+    public const string SessionTimeout = "consumer.session.timeout.ms";
+    public const string HeartbeatInterval = "consumer.heartbeat.interval.ms";
+
+    internal bool IsEmpty => SessionTimeoutMs is null && HeartbeatIntervalMs is null;
+}
