@@ -11,11 +11,11 @@ internal static class GroupsRetryCommand
     public static Command Create(CliIo io)
     {
         var name = new Argument<string>("GROUP") { Description = "Name of the group; it need not exist yet." };
-        var delays = Opt.Text("--delays", "Before the first retry, the second one, and so on: 1s,30s,5m. Without a unit, milliseconds.", "LIST");
-        var attempts = Opt.Number("--attempts", "How often a record comes again before it is a dead letter; with --delays, once for each of them if nothing is said.", "N", 0, 1000);
-        var backoff = Opt.Text("--backoff", "By which each delay behind the last one of the list grows: 1 to 100.", "FACTOR");
-        var topics = Opt.Many("--topic", "That the group reads: its new topics are made to fit. Else those that it has positions in.", "TOPIC");
-        return new Command("retry", "Show or set when a group sees records again that it hands back.") { name, delays, attempts, backoff, topics }.Does(io, async context =>
+        var delays = Opt.Text("--delays", "Delay before each retry, such as 1s,30s,5m. The default unit is milliseconds.", "LIST");
+        var attempts = Opt.Number("--attempts", "Retries before a record becomes a dead letter. Default: one per delay.", "N", 0, 1000);
+        var backoff = Opt.Text("--backoff", "Multiplier for delays after the last listed one: 1 to 100.", "FACTOR");
+        var topics = Opt.Many("--topic", "Source topic that the new topics are sized for. Default: all with committed offsets.", "TOPIC");
+        return new Command("retry", "Show or configure a group's retry and dead-letter topics.") { name, delays, attempts, backoff, topics }.Does(io, async context =>
         {
             var group = context.Get(name);
             var given = context.Get(delays) is { } list ? DelaysOf(list) : null;
