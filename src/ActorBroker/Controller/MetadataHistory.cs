@@ -68,6 +68,7 @@ internal sealed class MetadataHistory(ClusterImage image, NodeId leader)
 
         yield return OfNode(node, "is offline", status.IsLeaving ? "it was stopped" : $"node {leader}, which leads the metadata, cannot reach it");
         TopicPartition[] stopped = [.. image.Topics.Values.SelectMany(topic => topic.Partitions
+            .Where(partition => !partition.IsLeaderless)    // reported by its former leader
             .Where(partition => partition.HasMajority(image.IsOnline) && !partition.HasMajority(other => other != node.Id && image.IsOnline(other)))
             .Select(partition => new TopicPartition(topic.Name, partition.Number)))];
         if (stopped.Length > 0)
@@ -89,6 +90,11 @@ internal sealed class MetadataHistory(ClusterImage image, NodeId leader)
 
         if (lagging.Nodes.Contains(partition.Leader.Value))
         {
+            if (partition.IsLeaderless || !partition.HasMajority(image.IsOnline))
+            {
+                return [];    // reported already, with the node that went offline
+            }
+
             return [Told(EventKinds.Election, $"nobody leads {Partitions}", $"node {partition.Leader}, which led before, does not hear most replicas, or these have lost what they had", partition.Leader.Value)];
         }
 
