@@ -199,7 +199,10 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
             .Select(offset => image.Partition(offset.Partition) is null ? GroupError.UnknownPartition : error != GroupError.None ? error : CheckMetadata(offset.Offset))
             .ToImmutableArray();
         var accepted = command.Offsets.Where((_, i) => outcomes[i] == GroupError.None)
-            .Select(offset => (offset.Partition, Offset: offset.Offset with { TopicId = image.Topic(offset.Partition.Topic)!.Id })).ToArray();
+            .Select(offset => (
+                offset.Partition,
+                Offset: offset.Offset with { TopicId = image.Topic(offset.Partition.Topic)!.Id, MetadataVersion = image.Version }))
+            .ToArray();
         var client = Sender;
         if (accepted.Length == 0)
         {
@@ -258,7 +261,9 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
         }
 
         var image = _metadata.Current;
-        var known = _store.OffsetsOf(command.GroupId).Where(offset => offset.Value.BelongsTo(image.Topic(offset.Key.Topic))).ToDictionary();
+        var known = _store.OffsetsOf(command.GroupId)
+            .Where(offset => image.Topic(offset.Key.Topic) is { } topic ? offset.Value.BelongsTo(topic) : offset.Value.IsAheadOf(image))
+            .ToDictionary();
         var offsets = command.Partitions is { } wanted
             ? wanted.Select(partition => (partition, known.GetValueOrDefault(partition)))
             : known.Select(offset => (offset.Key, (CommittedOffset?)offset.Value));

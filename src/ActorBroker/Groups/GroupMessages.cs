@@ -172,6 +172,12 @@ public sealed record CommittedOffset(
 {
     /// <param name="topic">The one that has the name now; null: none has.</param>
     public bool BelongsTo(TopicImage? topic) => topic?.Id == TopicId;
+
+    /// <summary>A version of the metadata that had the topic; 0 in records of earlier releases.</summary>
+    internal long MetadataVersion { get; init; }
+
+    /// <summary>The image is too old to tell that the topic was deleted, as on a new coordinator whose metadata lags.</summary>
+    internal bool IsAheadOf(ClusterImage image) => MetadataVersion > image.Version;
 }
 
 /// <summary>Command: keep these positions. Answered by <see cref="OffsetsCommitted"/> once they are stored.</summary>

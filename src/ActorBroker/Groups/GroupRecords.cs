@@ -29,6 +29,7 @@ internal static class GroupRecords
         CommitTimestamp = offset.CommittedAt,
         ExpiresAt = offset.ExpiresAt,
         TopicId = offset.TopicId,
+        MetadataVersion = offset.MetadataVersion,
     }.Write(writer, OffsetValueVersion));
 
     public static byte[] GroupKey(string group) => Encode(
@@ -118,13 +119,14 @@ internal static class GroupRecords
             return false;
         }
 
-        store.Set(key.Group, partition, new CommittedOffset(
+        var committed = new CommittedOffset(
             new Offset(offset.Offset),
             new LeaderEpoch(offset.LeaderEpoch),
             offset.Metadata,
             offset.CommitTimestamp,
             Math.Max(offset.ExpireTimestamp, offset.ExpiresAt),
-            offset.TopicId), transaction);
+            offset.TopicId);
+        store.Set(key.Group, partition, committed with { MetadataVersion = offset.MetadataVersion }, transaction);
         return true;
     }
 

@@ -129,8 +129,8 @@ internal sealed class GroupTable(GroupSettings settings)
         {
             var group = FindGroup(id);
             var offsets = OffsetsOf(id);
-            var old = offsets.Where(offset => !offset.Value.BelongsTo(image.Topic(offset.Key.Topic))).Select(offset => offset.Key)
-                .Union(ExpiredOf(id, group, offsets, now)).ToImmutableArray();
+            var old = offsets.Where(offset => !offset.Value.BelongsTo(image.Topic(offset.Key.Topic)) && !offset.Value.IsAheadOf(image))
+                .Select(offset => offset.Key).Union(ExpiredOf(id, group, offsets, now)).ToImmutableArray();
             var isUnused = old.Length == offsets.Count && group is null or { State: GroupState.Empty, NeedsTicks: false } && Consumers.FindAlive(id) is null;
             if (old.Length > 0 || isUnused)
             {

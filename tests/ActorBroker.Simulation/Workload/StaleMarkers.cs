@@ -32,8 +32,8 @@ internal sealed class StaleMarkers(int seed, int nodeCount, Trace trace) : Clust
 
     private async Task RoundAsync(bool firstCommits)
     {
-        await AskAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { Key = _group }, found => found.ErrorCode);
-        await AskAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { Key = _transactionalId, KeyType = 1 }, found => found.ErrorCode);
+        await AskAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { Key = _group }, it => it.ErrorCode);
+        await AskAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { Key = _transactionalId, KeyType = 1 }, it => it.ErrorCode);
         var (begun, coordinator) = await AskAsync<InitProducerIdResponse>(
             new InitProducerIdRequest { TransactionalId = _transactionalId, TransactionTimeoutMs = 600_000 }, answer => answer.ErrorCode);
         _producer = (begun.ProducerId, begun.ProducerEpoch);

@@ -36,7 +36,8 @@ public sealed class GroupConfigCommandsTests
     public void The_stored_format_stays_readable()
     {
         const string Event = """{"Group":"g","SessionTimeoutMs":60000,"HeartbeatIntervalMs":null}""";
-        var snapshot = $$"""{"ClusterId":"{{Guid.Empty}}","ProducerIdsEnd":0,"MoveNumbersEnd":1,"Nodes":[],"Topics":[],"Groups":[{{Event}}]}""";
+        var snapshot =
+            $$"""{"ClusterId":"{{Guid.Empty}}","ProducerIdsEnd":0,"MoveNumbersEnd":1,"Nodes":[],"Topics":[],"Groups":[{{Event}}]}""";
         var stored = (StoredCluster)StateSerializer.Read(StateSerializer.SnapshotManifest, Encoding.UTF8.GetBytes(snapshot));
 
         Assert.Equal(new GroupConfigured("g", 60_000), StateSerializer.Read("group-configured-1", Encoding.UTF8.GetBytes(Event)));

@@ -109,7 +109,8 @@ public sealed class GroupReplayTests : SessionKit
     public void A_silent_member_is_removed_when_its_session_ends_between_two_ticks()
     {
         using var live = Load(new ModelLog());
-        live.Tell(new JoinGroup(default, "g", "", null, "c", "h", "consumer", [new("range", [])], TimeSpan.FromSeconds(6.1), Session, false));
+        live.Tell(new JoinGroup(
+            default, "g", "", null, "c", "h", "consumer", [new("range", [])], TimeSpan.FromSeconds(6.1), Session, false));
         Clock.Advance(TimeSpan.FromSeconds(6));
         Assert.Single(live.Ask<GroupDescribed>(new DescribeGroup(default, "g")).Members);
         Clock.Advance(TimeSpan.FromSeconds(0.11));
@@ -128,6 +129,22 @@ public sealed class GroupReplayTests : SessionKit
         Assert.All([live, next], rig => Assert.Single(rig.Ask<GroupDescribed>(new DescribeGroup(default, "g")).Members));
         Clock.Advance(TimeSpan.FromSeconds(2));
         Assert.All([live, next], rig => Assert.Empty(rig.Ask<GroupDescribed>(new DescribeGroup(default, "g")).Members));
+    }
+
+    [Fact]
+    public void A_coordinator_with_lagging_metadata_keeps_the_offsets_of_a_topic_that_it_does_not_know_yet()
+    {
+        var withoutTopic = Image.Without(Image.Topic("t")!);
+        Image = Image with { Version = 10 };
+        using var live = Load(new ModelLog());
+        live.Ask<OffsetsCommitted>(Commit(5));
+
+        Image = withoutTopic with { Version = 9 };
+        using var next = Load(live.Log.Copy());
+        Assert.Equal(5, Committed(next));
+
+        Image = withoutTopic with { Version = 11 };    // deleted
+        Assert.Null(Committed(next));
     }
 
     [Theory]
@@ -236,5 +253,6 @@ public sealed class GroupReplayTests : SessionKit
         };
 
     private static EndGroupTransaction Marker(long producer, long number, bool commits) => new(
-        default, 0, producer, commits, ControlRecord.EndMarker(commits ? ControlType.Commit : ControlType.Abort, producer, 0, 1, 0, number));
+        default, 0, producer, commits,
+        ControlRecord.EndMarker(commits ? ControlType.Commit : ControlType.Abort, producer, 0, 1, 0, number));
 }

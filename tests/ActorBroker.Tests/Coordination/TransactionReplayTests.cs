@@ -38,6 +38,15 @@ public sealed class TransactionReplayTests : SessionKit
     }
 
     [Fact]
+    public void The_stored_previous_epoch_stays_readable()
+    {
+        // Version 1, producer 7, epoch 4, no timeout, Empty, no partitions, two times, and one tagged field: 1000, of 2 bytes.
+        var value = Convert.FromHexString("0001" + "0000000000000007" + "0004" + "000000000001" + new string('0', 32) + "01E807020003");
+
+        Assert.Equal(3, TransactionRecords.ReadValue(value)!.FormerEpoch);
+    }
+
+    [Fact]
     public void After_any_history_the_live_state_equals_the_loaded_state_and_every_command_is_answered_once()
     {
         for (var seed = 0; seed < 25; seed++)

@@ -42,7 +42,8 @@ public sealed class GroupProtocolTests(GroupProtocolTests.SharedNode shared) : I
     public async Task A_client_that_may_use_the_heartbeat_interval_as_its_timeout_gets_the_longest(string software, int stable, int busy)
     {
         await using var client = await KafkaClient.ConnectAsync(shared.Node);
-        await client.AskAsync<ApiVersionsResponse>(new ApiVersionsRequest { ClientSoftwareName = software, ClientSoftwareVersion = "1" }, 3);
+        await client.AskAsync<ApiVersionsResponse>(
+            new ApiVersionsRequest { ClientSoftwareName = software, ClientSoftwareVersion = "1" }, 3);
 
         Assert.Equal(stable, (await client.AskAsync<ConsumerGroupHeartbeatResponse>(Join(software), 1)).HeartbeatIntervalMs);
         Assert.Equal(busy, (await client.AskAsync<ConsumerGroupHeartbeatResponse>(Join(software, "second"), 1)).HeartbeatIntervalMs);

@@ -20,6 +20,15 @@ public sealed class GroupRecordsTests
         Assert.Equal(offset, _table.OffsetsOf("g")[Partition]);
     }
 
+    [Fact]
+    public void The_stored_metadata_version_stays_readable()
+    {
+        // Version 4, offset 42, no epoch, no metadata, time 0, and one tagged field: 1001, of 8 bytes.
+        var value = Convert.FromHexString("0004" + "000000000000002A" + "FFFFFFFF01" + "0000000000000000" + "01E907080000000000000007");
+        Assert.True(GroupRecords.Apply(_table, GroupRecords.OffsetKey("g", Partition), value));
+        Assert.Equal(7, _table.OffsetsOf("g")[Partition].MetadataVersion);
+    }
+
     [Theory]
     [InlineData(0, -1, -1)]
     [InlineData(1, -1, 2000)]

@@ -11,3 +11,4 @@ data OffsetCommitValue versions=0-4 flexible=4+
   ExpireTimestamp int64 1 default=-1
   TopicId uuid 4+ tag=0:4+
   ExpiresAt int64 4+ tag=1000:4+ default=-1
+  MetadataVersion int64 4+ tag=1001:4+ default=0

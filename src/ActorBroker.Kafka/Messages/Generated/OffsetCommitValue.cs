@@ -25,6 +25,8 @@ public sealed class OffsetCommitValue
 
     public long ExpiresAt { get; set; } = -1;
 
+    public long MetadataVersion { get; set; }
+
     public static OffsetCommitValue Read(ref WireReader reader, short version)
     {
         if (version < 0 || version > 4)
@@ -64,6 +66,10 @@ public sealed class OffsetCommitValue
                         break;
                     case 1000 when version >= 4:
                         message.ExpiresAt = reader.ReadInt64();
+                        reader.ExpectAt(end);
+                        break;
+                    case 1001 when version >= 4:
+                        message.MetadataVersion = reader.ReadInt64();
                         reader.ExpectAt(end);
                         break;
                     default:
@@ -107,6 +113,11 @@ public sealed class OffsetCommitValue
                 tags++;
             }
 
+            if (version >= 4 && MetadataVersion != 0)
+            {
+                tags++;
+            }
+
             writer.WriteUnsignedVarInt(tags);
             if (version >= 4 && TopicId != Guid.Empty)
             {
@@ -121,6 +132,14 @@ public sealed class OffsetCommitValue
                 writer.WriteTag(1000, (Message: this, Version: version), static (inner, state) =>
                 {
                     inner.WriteInt64(state.Message.ExpiresAt);
+                });
+            }
+
+            if (version >= 4 && MetadataVersion != 0)
+            {
+                writer.WriteTag(1001, (Message: this, Version: version), static (inner, state) =>
+                {
+                    inner.WriteInt64(state.Message.MetadataVersion);
                 });
             }
 

@@ -61,7 +61,7 @@ internal sealed class ConsumerGroupHeartbeatHandler() : RequestHandler<ConsumerG
             < ConsumerHeartbeat.LeaveForAWhile => $"there is no member epoch {body.MemberEpoch}",
             ConsumerHeartbeat.LeaveForAWhile when body.InstanceId is null => "only a member with an instance id can leave for a while (member epoch -2)",
             ConsumerHeartbeat.Join when body.RebalanceTimeoutMs < 0 => "a joining member must send its rebalance timeout",
-            ConsumerHeartbeat.Join when body.TopicPartitions is not { Count: 0 } => "a joining member must send an empty list of partitions",
+            ConsumerHeartbeat.Join when body.TopicPartitions is not { Count: 0 } => "a joining member must send an empty partition list",
             ConsumerHeartbeat.Join when body is { SubscribedTopicNames: null, SubscribedTopicRegex: null } =>
                 "a joining member must send topic names or a pattern; either may be empty",
             _ => null,

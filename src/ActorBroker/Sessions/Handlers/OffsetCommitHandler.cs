@@ -29,7 +29,7 @@ internal sealed class OffsetCommitHandler() : RequestHandler<OffsetCommitRequest
         {
             var (name, epoch) = (new TopicPartition(topic.Name, partition.PartitionIndex), new LeaderEpoch(partition.CommittedLeaderEpoch));
             var kept = isMember || IsCurrentEpoch(request.Node, name, epoch) ? epoch : LeaderEpoch.None;
-            return (name, new CommittedOffset(new Offset(partition.CommittedOffset), kept, partition.CommittedMetadata ?? "", now, expiresAt));
+            return (name, new CommittedOffset(new(partition.CommittedOffset), kept, partition.CommittedMetadata ?? "", now, expiresAt));
         }).ToImmutableArray();
         new GroupCall<OffsetsCommitted>(
             request,
