@@ -33,6 +33,7 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
 
     public void Create(CreateTopic command, CommandSender sender)
     {
+        command = command with { Configs = TopicConfigValues.Normalize(command.Configs) };
         var partitions = command.Assignment.Length > 0 ? command.Assignment.Length
             : command.Partitions == -1 ? Settings.DefaultPartitions : command.Partitions;
         if (CannotCreate(command, partitions) is { } refusal)
@@ -192,7 +193,8 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
 
     /// <summary>The first version of the events whose nodes can read these settings.</summary>
     private static int Since(ImmutableDictionary<string, string> configs) => configs.Select(config =>
-        OnceFixed.TryGetValue(config.Key, out var known) && config.Value != known ? MetadataState.TopicDefaultsSince : TopicSetting.All[config.Key].Since).DefaultIfEmpty().Max();
+        TopicConfigValues.NeedsUpgrade(config.Key, config.Value) ? TopicConfigValues.Since
+        : OnceFixed.TryGetValue(config.Key, out var known) && config.Value != known ? MetadataState.TopicDefaultsSince : TopicSetting.All[config.Key].Since).DefaultIfEmpty().Max();
 
     private string? WhyNotYet(int version) => version > 0 && leadership.Peers.WhoReadsLess(Tip, Settings.Node.Id, version) is { } node
         ? $"Node {node} runs an older version of the broker, which does not know this setting, or has not been met yet: upgrade all nodes first, and try again."
