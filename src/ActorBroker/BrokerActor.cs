@@ -132,7 +132,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         };
         var (doors, table) = (listeners, faults?.Table ?? RequestTable.Default());
         _leaderships = new LostLeaderships(settings.NodeId, directory);
-        (_reconciler, _leaderless) = (new LeadershipReconciler(self, directory), new LeaderlessPartitions(self, _log));
+        (_reconciler, _leaderless) = (new LeadershipReconciler(self, directory), new LeaderlessPartitions(_log));
         _kafka = Context.ActorOf(Props.Create(() => new KafkaListenerActor(doors, services, table)), "kafka");
         _services = services;
         Context.Watch(_controller);
@@ -306,7 +306,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         }
 
         _log.Warning(
-            "No leader yet for {0} of this node's partitions, such as {1}. They may need a replica on a node that is not there: start it. Where most replicas have lost their disks, people have to decide: see config/README.md",
+            "No leader yet for {0} of this node's partitions, such as {1}. They may need a replica on a node that is not there: start it. Where most replicas have lost their disks, see docs/disaster-recovery.md",
             _missingLeaders.Count, _missingLeaders.Keys.First());
         _missingLeaders.Clear();
         AnswerIfReady();
@@ -320,7 +320,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
             _controller.Tell(report);
         }
 
-        _leaderless.Check(image);
+        _leaderless.Check(LeaderlessPartitions.Find(_image, _views.Directory, _settings.NodeId));
     }
 
     /// <summary>Whether everybody knows that this node leads a partition, or that it does not: others lead it, or too few of them are there to elect anybody.</summary>

@@ -73,7 +73,7 @@ public sealed class BrokerNode : IAsyncDisposable
     /// <summary>What a Kafka client takes as <c>bootstrap.servers</c>.</summary>
     public string Bootstrap => HostAddress.Text(KafkaHost, KafkaPort);
 
-    /// <summary>What clients are told to dial, by listener; first the one without a name.</summary>
+    /// <summary>The advertised address of each listener, starting with the default one.</summary>
     public IReadOnlyList<ListenerAddress> Advertised { get; }
 
     /// <summary>What an Akka application takes as contact point: <c>akka.tcp://ActorBroker@host:port</c>.</summary>
@@ -84,10 +84,10 @@ public sealed class BrokerNode : IAsyncDisposable
     /// <summary>Ends when the node has stopped, also when it was not asked to: <see cref="WasExpelled"/>.</summary>
     public Task Ended => System.WhenTerminated;
 
-    /// <summary>The others have gone on without this node, which could not be reached for too long. Started again it is one of them again.</summary>
+    /// <summary>Whether the cluster downed this node because it was unreachable. It rejoins when restarted.</summary>
     public bool WasExpelled => Volatile.Read(ref _isStopping) == 0 && CoordinatedShutdown.Get(System).ShutdownReason is CoordinatedShutdown.ClusterDowningReason;
 
-    /// <summary>What is to go wrong between this node and its clients, for tests of these.</summary>
+    /// <summary>Fault injection for client tests.</summary>
     /// <exception cref="InvalidOperationException">The node has a process of its own (<see cref="BrokerNodeOptions.IsEmbedded"/>).</exception>
     public NodeFaults Faults => _views.Faults ?? throw new InvalidOperationException("Faults are for nodes inside a test: this one was started with IsEmbedded = false.");
 
@@ -213,7 +213,7 @@ public sealed class BrokerNode : IAsyncDisposable
     /// <summary>The consumer groups that this node coordinates.</summary>
     public Task<IReadOnlyList<ListedGroup>> GroupsAsync() => _held.GroupsAsync();
 
-    /// <summary>Where a consumer group will go on reading a partition; null: it has committed nothing there.</summary>
+    /// <summary>Returns a group's committed offset in a partition, or null.</summary>
     public Task<long?> CommittedAsync(string group, string topic, int partition = 0) => _held.CommittedAsync(group, new TopicPartition(topic, partition));
 
     /// <summary>Ends when there is such a topic.</summary>
@@ -245,7 +245,7 @@ public sealed class BrokerNode : IAsyncDisposable
         var fenced = routes.Where(route => route.Value.Fenced is not null)
             .Select(route => new FencedPartition(route.Key.ToString(), route.Value.Fenced!)).ToArray();
         var shortage = NodeStorage.Of(System).Space.Shortage;
-        var leaderless = LeaderlessPartitions.In(image, new Messages.NodeId(NodeId)).Count();
+        var leaderless = LeaderlessPartitions.Find(_views.Image, _views.Directory, new NodeId(NodeId)).Count;
         return new NodeHealth(
             fenced.Length == 0 && leaderless == 0 && _views.Image.Substitute is null && shortage is null ? "ok" : "degraded",
             NodeId,
@@ -398,5 +398,5 @@ public sealed record NodeHealth(
     public int LeaderlessPartitions { get; init; }
 }
 
-/// <summary>A partition that refuses producers, or everybody, after a storage error.</summary>
+/// <summary>A partition that failed after a storage error.</summary>
 public sealed record FencedPartition(string Partition, string Reason);

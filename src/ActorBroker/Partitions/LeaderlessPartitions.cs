@@ -6,20 +6,36 @@ namespace ActorBroker.Partitions;
 
 /// <summary>Logs when partitions with a replica on this node stay without a leader, and when they have recovered.</summary>
 /// <remarks>Owner: <see cref="BrokerActor"/>, which calls <see cref="Check"/> every 3 seconds.</remarks>
-internal sealed class LeaderlessPartitions(NodeId node, ILoggingAdapter log)
+internal sealed class LeaderlessPartitions(ILoggingAdapter log)
 {
     /// <summary>An ordinary failover ends sooner.</summary>
     private const int ChecksBeforeWarning = 4;
     private const int ChecksBetweenWarnings = 20;
     private int _checks;
 
-    public static IEnumerable<TopicPartition> In(ClusterImage image, NodeId node) => image.Topics.Values.SelectMany(
-        topic => topic.Partitions.Where(partition => partition.IsWith(node) && image.LeaderOf(partition) == NodeId.None),
-        (topic, partition) => new TopicPartition(topic.Name, partition.Number));
-
-    public void Check(ClusterImage image)
+    public static List<TopicPartition> Find(PublishedImage metadata, PartitionDirectory directory, NodeId node)
     {
-        var leaderless = In(image, node).ToList();
+        // Without a metadata leader the image is frozen, and only this node's replicas know that their leaders are gone.
+        var (image, isFrozen) = (metadata.Current, metadata.Leader == NodeId.None);
+        List<TopicPartition> leaderless = [];
+        foreach (var topic in image.Topics.Values)
+        {
+            foreach (var partition in topic.Partitions)
+            {
+                var name = new TopicPartition(topic.Name, partition.Number);
+                if (partition.IsWith(node)
+                    && (image.LeaderOf(partition) == NodeId.None || (isFrozen && LostLeaderships.IsLost(directory.Find(name)))))
+                {
+                    leaderless.Add(name);
+                }
+            }
+        }
+
+        return leaderless;
+    }
+
+    public void Check(IReadOnlyList<TopicPartition> leaderless)
+    {
         if (leaderless.Count == 0)
         {
             if (_checks >= ChecksBeforeWarning)

@@ -4,8 +4,8 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Partitions;
 
-/// <summary>Finds partitions that everybody takes this node for the leader of, while its replica does not lead and knows of nobody who does: most of the replicas are silent, or
-/// have lost what they had.</summary>
+/// <summary>Finds partitions whose leader in the metadata is this node, while its replica is not open or knows no leader.
+/// <see cref="LeadershipReconciler"/> retracts the report if the replica leads after all.</summary>
 /// <remarks>Owner: <see cref="BrokerActor"/>. An election takes less time than there is between two looks.</remarks>
 internal sealed class LostLeaderships(NodeId node, PartitionDirectory directory)
 {
@@ -36,5 +36,6 @@ internal sealed class LostLeaderships(NodeId node, PartitionDirectory directory)
         return lasting;
     }
 
-    private static bool IsLost(PartitionRoute? route) => route is null || (route.Role == PartitionRole.Follower && route.Followed == NodeId.None);
+    /// <summary>Whether the replica is not open, or knows no leader.</summary>
+    public static bool IsLost(PartitionRoute? route) => route is null || (route.Role == PartitionRole.Follower && route.Followed == NodeId.None);
 }

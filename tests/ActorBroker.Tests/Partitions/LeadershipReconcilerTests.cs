@@ -49,7 +49,7 @@ public sealed class LeadershipReconcilerTests : TestKit
     [Fact]
     public void Leaderless_partitions_are_logged_once_they_outlast_a_failover_and_so_is_the_recovery()
     {
-        var leaderless = new LeaderlessPartitions(Node, Sys.Log);
+        var leaderless = new LeaderlessPartitions(Sys.Log);
         Sys.EventStream.Subscribe(TestActor, typeof(Warning));
         Sys.EventStream.Subscribe(TestActor, typeof(Info));
         foreach (var checks in new[] { 3, 20 })
@@ -57,16 +57,31 @@ public sealed class LeadershipReconcilerTests : TestKit
             OutOfSync(1, 2, 3);
             for (var check = 0; check < checks; check++)
             {
-                leaderless.Check(_metadata.Committed);
+                leaderless.Check(Leaderless(Node));
             }
 
             OutOfSync();
-            leaderless.Check(_metadata.Committed);
+            leaderless.Check(Leaderless(Node));
         }
 
         Assert.Contains("1 of this node's partitions, such as orders-0", $"{ExpectMsg<Warning>().Message}", StringComparison.Ordinal);
         Assert.Contains("have a leader again", $"{ExpectMsg<Info>().Message}", StringComparison.Ordinal);
         Assert.False(HasMessages);
+    }
+
+    [Fact]
+    public void Without_a_metadata_leader_the_local_replica_decides_what_is_leaderless()
+    {
+        Assert.Equal([Orders], Leaderless(NodeId.None));
+        Lead(1);
+        Assert.Empty(Leaderless(NodeId.None));
+    }
+
+    private List<TopicPartition> Leaderless(NodeId metadataLeader)
+    {
+        var published = new PublishedImage { Leader = metadataLeader };
+        published.Publish(_metadata.Committed);
+        return LeaderlessPartitions.Find(published, _directory, Node);
     }
 
     private List<object> Corrections() => _reconciler.Corrections(_metadata.Committed);
