@@ -70,6 +70,7 @@ public sealed class SimulationTests(ITestOutputHelper output)
             ("stale-markers", 2),
             ("slow-opens", 4),
             ("admin-failover", 3),
+            ("delete-records", 3),
         ];
 
         var (exitCode, lines) = await RunAsync([.. scenarios.Select(each => $"--scenario {each.Name} --lives {each.Seeds}")]);

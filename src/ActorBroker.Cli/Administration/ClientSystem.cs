@@ -19,6 +19,7 @@ internal static class ClientSystem
             {{ClientSettings.Path}} {
               contact-points = [{{string.Join(", ", options.ContactPoints.Select(address => $"\"{address}\""))}}]
               request-timeout = {{options.RequestTimeout.TotalSeconds}}s
+              first-contact-timeout = {{options.ConnectTimeout.TotalSeconds}}s
               connect-timeout = {{options.ConnectTimeout.TotalSeconds}}s
             }
             """);

@@ -15,11 +15,15 @@ internal static class ErrorText
         BrokerUnavailableException when failure.Message.Contains(TlsSocket.NoTls, StringComparison.Ordinal) =>
             $"{Begin(failure.Message)}: see security.protocol in --client-config, and ssl.ca.location, which names the authority of the broker's certificate",
         BrokerUnavailableException when failure.Message.Contains(KafkaConnection.Wordless, StringComparison.Ordinal) => $"{Begin(failure.Message)}: for TLS, see --client-config",
+        BrokerUnavailableException when failure.Message.Contains(KafkaConnection.HandshakeTimedOut, StringComparison.Ordinal) =>
+            $"{Begin(failure.Message)}: if the broker is busy, raise --timeout; for TLS, see --client-config",
         BrokerUnavailableException => $"{Begin(failure.Message)}: start one with `dotnet run -c Release --project src/ActorBroker.Node`, or give --bootstrap HOST:PORT",
         BrokerTimeoutException { InnerException: BrokerException { Reason: KafkaConnection.Starting } } =>
             $"{Begin(failure.Message)}. To log in, see --client-config. Or it waits for the other nodes of its cluster: start them; if most are gone for good, see `actorbroker-node go-on-without`",
         BrokerTimeoutException { InnerException: BrokerException last } when Refusal.Parse(last.Reason)?.Code == ErrorCode.NotController =>
             $"{Begin(failure.Message)}. No node leads the metadata, for which most nodes have to be there: start them; if they are gone for good, see `actorbroker-node go-on-without`",
+        BrokerTimeoutException when failure.Message.Contains("no metadata leader", StringComparison.Ordinal) =>
+            $"{Begin(failure.Message)}. Start the missing nodes; if they are gone for good, see `actorbroker-node go-on-without`",
         BrokerTimeoutException { InnerException: BrokerUnavailableException } => $"{Begin(failure.Message)}. Start the nodes",
         BrokerTimeoutException => $"{Begin(failure.Message)}: raise --timeout, or look at the broker's log",
         BrokerException { Reason.Length: > 0 } refused => Begin(refused.Message.Replace(refused.Reason, OfReason(refused.Reason), StringComparison.Ordinal)),

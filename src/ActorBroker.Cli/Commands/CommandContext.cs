@@ -26,6 +26,9 @@ internal sealed class CommandContext : IDisposable
             ClientId = CommandLine.Name,
             Security = security,
             RequestTimeout = TimeSpan.FromSeconds(parsed.GetValue(SharedOptions.Timeout)),
+
+            // Only a part of the timeout, so that the other bootstrap addresses get their turn.
+            ConnectTimeout = TimeSpan.FromSeconds(Math.Max(5, parsed.GetValue(SharedOptions.Timeout) / 6)),
             WaitsForBrokers = false,
             Clock = io.Clock,
         });

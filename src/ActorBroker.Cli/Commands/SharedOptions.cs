@@ -7,7 +7,7 @@ internal static class SharedOptions
 {
     public static readonly Option<string> Bootstrap = new("--bootstrap", "-b")
     {
-        Description = "Where brokers listen; several separated by commas, [::1]:9092 for IPv6. Else what --client-config says.",
+        Description = "Comma-separated bootstrap servers; [::1]:9092 for IPv6. Overrides --client-config.",
         HelpName = "HOST:PORT",
         Recursive = true,
         DefaultValueFactory = _ => "127.0.0.1:9092",
@@ -15,14 +15,15 @@ internal static class SharedOptions
 
     public static readonly Option<string?> ClientConfig = new("--client-config", "-F")
     {
-        Description = "File with the settings of librdkafka and kcat by which brokers let you in: security.protocol=…, sasl.username=… (else that of ACTORBROKER_CLIENT_CONFIG).",
+        Description = "File with librdkafka properties, such as security.protocol and sasl.username. Default: ACTORBROKER_CLIENT_CONFIG.",
         HelpName = "FILE",
         Recursive = true,
     };
 
-    public static readonly Option<bool> Json = new("--json") { Description = "Print JSON, one object a line.", Recursive = true };
+    public static readonly Option<bool> Json = new("--json") { Description = "Print JSON, one object per line.", Recursive = true };
 
-    public static readonly Option<long> Timeout = Recursive(Opt.Number("--timeout", "How long an answer may take.", "SECONDS", 1, 3600, 30));
+    public static readonly Option<long> Timeout = Recursive(
+        Opt.Number("--timeout", "How long a request may take; connecting gets a sixth, at least 5 s.", "SECONDS", 1, 3600, 30));
 
     public static Argument<string> Topic(string help = "Name of the topic.") => new("TOPIC") { Description = help };
 

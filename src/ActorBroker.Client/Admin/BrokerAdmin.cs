@@ -6,14 +6,11 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Client;
 
-/// <summary>
-/// Administration of a cluster: topics, settings, records, groups, moves of partitions. An application with a <see cref="BrokerClient"/> has one in it;
-/// others make one, and need no actor system. Each method takes a timeout for all that it does (null: that of the options); what a broker cannot do
-/// for the moment is tried again until then.
-/// </summary>
+/// <summary>Administers topics, settings, offsets, groups and reassignments. Get it from a <see cref="BrokerClient"/>, or create one
+/// without an actor system. Each method retries transient errors until its timeout, which defaults to that of the options.</summary>
 /// <remarks>Safe from any thread. All methods fail with <see cref="BrokerException"/>: <see cref="BrokerUnavailableException"/> when no broker
 /// answers, <see cref="BrokerTimeoutException"/> when the outcome is unknown, or the broker's refusal.</remarks>
-/// <param name="options">Where brokers are, and how long to wait for them.</param>
+/// <param name="options">Bootstrap servers and timeouts.</param>
 /// <exception cref="ArgumentException">No contact point, or one that is no address.</exception>
 public sealed class BrokerAdmin(AdminOptions options) : IDisposable
 {
@@ -27,12 +24,10 @@ public sealed class BrokerAdmin(AdminOptions options) : IDisposable
 
     internal BrokerQuestions Brokers { get; } = new(options);
 
-    internal FreshTopics FreshTopics { get; } = new(options.Clock);
-
-    /// <summary>Closes the connections. What is under way fails with <see cref="ClientClosedException"/>.</summary>
+    /// <summary>Closes the connections. Pending calls fail with <see cref="ClientClosedException"/>.</summary>
     public void Dispose() => Brokers.Dispose();
 
-    /// <summary>Where partitions begin, end, or have the first record of a time.</summary>
+    /// <summary>Lists the earliest or latest offsets of partitions, or those at a timestamp.</summary>
     /// <exception cref="UnknownTopicOrPartitionException">One of them does not exist.</exception>
     public Task<IReadOnlyDictionary<TopicPartition, FoundOffset>> OffsetsAsync(
         IReadOnlyCollection<TopicPartition> partitions, OffsetSpec spec, TimeSpan? timeout = null, CancellationToken ct = default) =>
@@ -55,10 +50,10 @@ public sealed class BrokerAdmin(AdminOptions options) : IDisposable
             });
         }, timeout, ct);
 
-    /// <summary>Forgets the records of a partition before an offset.</summary>
-    /// <param name="before"><see cref="Offset.None"/>: all that there are.</param>
-    /// <returns>Where the partition begins now.</returns>
-    /// <exception cref="OffsetOutOfRangeException">The partition is shorter.</exception>
+    /// <summary>Deletes a partition's records before an offset.</summary>
+    /// <param name="before"><see cref="Offset.None"/> deletes all records.</param>
+    /// <returns>The new log start offset.</returns>
+    /// <exception cref="OffsetOutOfRangeException">The offset is beyond the partition's end.</exception>
     public async Task<Offset> DeleteRecordsAsync(TopicPartition partition, Offset before, TimeSpan? timeout = null, CancellationToken ct = default)
     {
         var starts = await AskLeadersAsync("Records are not deleted", [partition], async (leader, _, end) =>
@@ -74,7 +69,7 @@ public sealed class BrokerAdmin(AdminOptions options) : IDisposable
         return starts[partition];
     }
 
-    /// <summary>An identity that no other producer of the cluster has or will have.</summary>
+    /// <summary>Allocates a producer ID that is unique in the cluster.</summary>
     public Task<ProducerIdentity> NewProducerAsync(TimeSpan? timeout = null, CancellationToken ct = default) =>
         Brokers.TryAsync("There is no producer id", async end =>
         {
@@ -99,7 +94,6 @@ public sealed class BrokerAdmin(AdminOptions options) : IDisposable
             var metadata = await Brokers.MetadataAsync(open.Select(partition => partition.Topic).Distinct(StringComparer.Ordinal), end).ConfigureAwait(false);
             var known = metadata.Topics.ByPartition(topic => topic.Name ?? "", topic => topic.Partitions, partition => partition.PartitionIndex);
             var leaders = open.ToLookup(partition => known.TryGetValue(partition, out var there) ? there.LeaderId
-                : FreshTopics.Contains(partition.Topic) && !known.ContainsKey(partition with { Partition = 0 }) ? NodeId.None.Value
                 : throw new UnknownTopicOrPartitionException($"{failure}: there is no partition {partition}."));
             var answers = await Task.WhenAll(leaders.Where(leader => leader.Key >= 0).Select(async leader =>
                 await ask(await Brokers.ToNodeAsync(new NodeId(leader.Key), end).ConfigureAwait(false), [.. leader], end).ConfigureAwait(false))).ConfigureAwait(false);
@@ -132,6 +126,12 @@ public sealed class BrokerAdmin(AdminOptions options) : IDisposable
     /// <param name="isDone">What it answers where that is so already: no refusal when nobody could say what became of an attempt before.</param>
     internal Task<T> ChangeAsync<T>(
         string failure, IRequest request, Func<T, (short Error, string? Message)> refusalOf, TimeSpan? timeout, CancellationToken ct, ErrorCode? isDone = null)
+        where T : IResponse => AskControllerAsync(failure, request, refusalOf, timeout, ct, isChange: true, isDone);
+
+    /// <summary>Sends a request to the controller, and retries retriable errors. See <see cref="ChangeAsync"/>.</summary>
+    internal Task<T> AskControllerAsync<T>(
+        string failure, IRequest request, Func<T, (short Error, string? Message)> refusalOf, TimeSpan? timeout, CancellationToken ct,
+        bool isChange = false, ErrorCode? isDone = null)
         where T : IResponse
     {
         var isOpen = false;
@@ -145,23 +145,13 @@ public sealed class BrokerAdmin(AdminOptions options) : IDisposable
             isOpen = wasOpen || (ErrorCode)error == ErrorCode.NotController;    // one that was replaced does not know what became of it
             if (!wasOpen || (ErrorCode)error != isDone)
             {
-                Refusal.ThrowIf(error, failure, message);
+                var mayBeOwnChange = wasOpen && (ErrorCode)error is ErrorCode.TopicAlreadyExists or ErrorCode.InvalidPartitions;
+                Refusal.ThrowIf(error, mayBeOwnChange ? $"{failure}, unless by an earlier attempt whose outcome is unknown" : failure, message);
             }
 
             return response;
-        }, timeout, ct, isChange: true);
+        }, timeout, ct, isChange);
     }
-
-    /// <summary>Has the controller tell what only it knows.</summary>
-    /// <param name="failure">What has not happened if it refuses, as a sentence begins.</param>
-    internal Task<T> AskControllerAsync<T>(string failure, IRequest request, Func<T, (short Error, string? Message)> refusalOf, TimeSpan? timeout, CancellationToken ct)
-        where T : IResponse => Brokers.TryAsync(failure, async end =>
-        {
-            var response = await Brokers.AskAsync<T>(await Brokers.ToControllerAsync(end).ConfigureAwait(false), request, end, mayTakeLong: true).ConfigureAwait(false);
-            var (error, message) = refusalOf(response);
-            Refusal.ThrowIf(error, failure, message);
-            return response;
-        }, timeout, ct);
 
     /// <summary>Somewhat less than the client waits, so that the broker's own word about it still comes.</summary>
     internal int BrokersTimeoutMs(TimeSpan? timeout) => (int)Math.Clamp((timeout ?? Options.RequestTimeout).TotalMilliseconds * 0.9, 1, int.MaxValue);

@@ -27,6 +27,7 @@ internal sealed class BrokerQuestions : IDisposable
     public BrokerQuestions(AdminOptions options)
     {
         Options = options;
+        FreshTopics = new FreshTopics(options.Clock);
         _firstContact = options.FirstContact ?? new FirstContact(options.FirstContactTimeout);
         Func<string, BrokerAddress?> parse = options.Network is AkkaContactNetwork ? BrokerAddress.ParseContactPoint : BrokerAddress.Parse;
         _contacts = [.. options.ContactPoints.Select(point => parse(point)
@@ -38,6 +39,8 @@ internal sealed class BrokerQuestions : IDisposable
     }
 
     public AdminOptions Options { get; }
+
+    public FreshTopics FreshTopics { get; }
 
     /// <summary>Carries out the steps of a call, again while what stands in their way may pass, until its time is over.</summary>
     /// <param name="failure">What has not happened then, as a sentence begins.</param>
@@ -95,16 +98,37 @@ internal sealed class BrokerQuestions : IDisposable
         bool WasHeard() => Volatile.Read(ref _asked) != askedBefore;
     }
 
-    /// <summary>Topics and nodes as a broker knows them now. A topic that it does not know may just have been created: then the one that decides on topics is asked.</summary>
+    /// <summary>The metadata of any broker. For an unknown topic it asks the controller, and waits if the topic is fresh.</summary>
     /// <param name="topics">Null: all topics.</param>
     /// <param name="mayCreate">Brokers that create topics by themselves create those that are missing.</param>
     public async Task<MetadataResponse> MetadataAsync(IEnumerable<string>? topics, CancellationToken end, bool mayCreate = false)
     {
         string[]? names = topics is null ? null : [.. topics];
-        var response = await MetadataOfAsync(await ToAnyAsync(end).ConfigureAwait(false), names, mayCreate, end).ConfigureAwait(false);
-        return !mayCreate && response.Topics.Exists(topic => topic.ErrorCode == (short)Kafka.ErrorCode.UnknownTopicOrPartition) && response.Brokers.Exists(node => node.NodeId == response.ControllerId)
-            ? await MetadataOfAsync(await ToNodeAsync(new NodeId(response.ControllerId), end).ConfigureAwait(false), names, mayCreate, end).ConfigureAwait(false)
-            : response;
+        for (var pause = Options.Backoff.Min; ; pause = Options.Backoff.After(pause))
+        {
+            var response = await MetadataOfAsync(await ToAnyAsync(end).ConfigureAwait(false), names, mayCreate, end).ConfigureAwait(false);
+            if (mayCreate || !response.Topics.Exists(IsUnknown))
+            {
+                return response;
+            }
+
+            var hasController = response.Brokers.Exists(node => node.NodeId == response.ControllerId);
+            if (hasController)
+            {
+                var controller = await ToNodeAsync(new NodeId(response.ControllerId), end).ConfigureAwait(false);
+                response = await MetadataOfAsync(controller, names, mayCreate, end).ConfigureAwait(false);
+            }
+
+            if (!response.Topics.Exists(topic => IsUnknown(topic) && FreshTopics.MayBeUnknown(topic.Name ?? "", hasController)))
+            {
+                return response;
+            }
+
+            await Task.Delay(pause, Options.Clock, end).ConfigureAwait(false);
+        }
+
+        static bool IsUnknown(MetadataResponse.MetadataResponseTopic topic) =>
+            topic.ErrorCode == (short)Kafka.ErrorCode.UnknownTopicOrPartition;
     }
 
     private async Task<MetadataResponse> MetadataOfAsync(KafkaConnection broker, string[]? topics, bool mayCreate, CancellationToken end)

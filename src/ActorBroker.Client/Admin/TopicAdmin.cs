@@ -7,10 +7,10 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Client;
 
-/// <summary>What <see cref="BrokerAdmin"/> does about topics.</summary>
+/// <summary>Topic operations of <see cref="BrokerAdmin"/>.</summary>
 public static class TopicAdmin
 {
-    /// <summary>Creates a topic unless there is one of that name, and says how it is.</summary>
+    /// <summary>Creates a topic if it is missing, and describes it.</summary>
     public static async Task<TopicDescription> EnsureTopicAsync(this BrokerAdmin admin, NewTopic topic, CancellationToken ct = default)
     {
         var (clock, began) = (admin.Options.Clock, admin.Options.Clock.GetTimestamp());
@@ -18,7 +18,7 @@ public static class TopicAdmin
         {
             if (await admin.FindTopicAsync(topic.Name, ct).ConfigureAwait(false) is { } found)
             {
-                admin.FreshTopics.Add(topic.Name);
+                admin.Brokers.FreshTopics.Add(topic.Name);
                 return found;
             }
 
@@ -47,7 +47,7 @@ public static class TopicAdmin
     }
 
     /// <summary>Creates a topic, and waits until its partitions have leaders.</summary>
-    /// <param name="isValidateOnly">Only say whether it could be done.</param>
+    /// <param name="isValidateOnly">Validates the request without applying it.</param>
     /// <exception cref="TopicExistsException">There is one of that name.</exception>
     public static Task CreateTopicAsync(
         this BrokerAdmin admin, NewTopic topic, bool isValidateOnly = false, TimeSpan? timeout = null, CancellationToken ct = default)
@@ -72,24 +72,38 @@ public static class TopicAdmin
                 },
             ],
         };
-        return admin.ChangeAsync<CreateTopicsResponse>(
-            $"Topic '{topic.Name}' was not created", request, answer => (answer.Topics[0].ErrorCode, answer.Topics[0].ErrorMessage), timeout, ct);
+        return CreateAsync();
+
+        async Task CreateAsync()
+        {
+            await admin.ChangeAsync<CreateTopicsResponse>(
+                $"Topic '{topic.Name}' was not created", request, answer => (answer.Topics[0].ErrorCode, answer.Topics[0].ErrorMessage),
+                timeout, ct).ConfigureAwait(false);
+            if (!isValidateOnly)
+            {
+                admin.Brokers.FreshTopics.Add(topic.Name);
+            }
+        }
     }
 
     /// <summary>Deletes a topic and its records.</summary>
     /// <exception cref="UnknownTopicOrPartitionException">There is none of that name.</exception>
     public static Task DeleteTopicAsync(
-        this BrokerAdmin admin, string topic, TimeSpan? timeout = null, CancellationToken ct = default) => admin.ChangeAsync<DeleteTopicsResponse>(
-        $"Topic '{topic}' was not deleted",
-        new DeleteTopicsRequest { TopicNames = [topic], TimeoutMs = admin.BrokersTimeoutMs(timeout) },
-        answer => (answer.Responses[0].ErrorCode, answer.Responses[0].ErrorMessage),
-        timeout,
-        ct,
-        isDone: ErrorCode.UnknownTopicOrPartition);
+        this BrokerAdmin admin, string topic, TimeSpan? timeout = null, CancellationToken ct = default)
+    {
+        admin.Brokers.FreshTopics.Remove(topic);
+        return admin.ChangeAsync<DeleteTopicsResponse>(
+            $"Topic '{topic}' was not deleted",
+            new DeleteTopicsRequest { TopicNames = [topic], TimeoutMs = admin.BrokersTimeoutMs(timeout) },
+            answer => (answer.Responses[0].ErrorCode, answer.Responses[0].ErrorMessage),
+            timeout,
+            ct,
+            isDone: ErrorCode.UnknownTopicOrPartition);
+    }
 
     /// <summary>Gives a topic more partitions. Keys go to other partitions from then on.</summary>
     /// <param name="partitionsTotal">More than it has.</param>
-    /// <param name="isValidateOnly">Only say whether it could be done.</param>
+    /// <param name="isValidateOnly">Validates the request without applying it.</param>
     public static Task AddPartitionsAsync(
         this BrokerAdmin admin, string topic, int partitionsTotal, bool isValidateOnly = false, TimeSpan? timeout = null, CancellationToken ct = default)
     {
@@ -129,7 +143,8 @@ public static class TopicAdmin
     {
         if (topic.Partitions.Count == 0)
         {
-            Refusal.ThrowIf(topic.ErrorCode, $"Topic '{topic.Name}'", Refusal.OfTopic(topic.ErrorCode.ToSessionError(), "Describe on it, or a right to read or write it"));
+            const string Needed = "Describe on it; to produce, Write; to consume, Read (both include Describe)";
+            Refusal.ThrowIf(topic.ErrorCode, $"Topic '{topic.Name}'", Refusal.OfTopic(topic.ErrorCode.ToSessionError(), Needed));
         }
 
         return Description(topic);

@@ -7,7 +7,7 @@ namespace ActorBroker.Client.Producing;
 /// <remarks>Safe from any thread. While a send waits, all later ones of the topic wait behind it.</remarks>
 internal sealed class TopicLine<TKey, TValue>(string topic, RecordSender<TKey, TValue> sender)
 {
-    /// <summary>A topic just created is known everywhere within seconds.</summary>
+    /// <summary>How long brokers must keep saying that a topic does not exist. Retriable errors are retried until max-block.</summary>
     private static readonly TimeSpan UnknownTimeMax = TimeSpan.FromSeconds(5);
 
     private readonly Lock _gate = new();
@@ -134,6 +134,8 @@ internal sealed class TopicLine<TKey, TValue>(string topic, RecordSender<TKey, T
         {
             waiting.Outcome.Fail(waiting.Cancelled.IsCancellationRequested ? new OperationCanceledException(waiting.Cancelled)
                 : _shared.Aborted.IsCancellationRequested ? ProducerShared.Closed()
+                : waiting.TopicError is { } last ? new BrokerTimeoutException(
+                    $"Topic {topic} did not become available within {_shared.Settings.MaxBlock} (max-block): {last}.", last)
                 : new BrokerTimeoutException(
                     $"A record for topic {topic} found no room within {_shared.Settings.MaxBlock} (max-block): {_shared.Accumulator.Budget.Taken} of {_shared.Settings.BufferBytes} bytes are taken, "
                     + $"and the topic {(Buffers.Length == 0 ? "is not known" : $"has {Words.Count(Buffers.Length, "partition")}")}."));
@@ -170,25 +172,34 @@ internal sealed class TopicLine<TKey, TValue>(string topic, RecordSender<TKey, T
                 continue;
             }
 
-            unknownSince ??= _shared.Accumulator.Now();
-            await Renew(waiting.Record.Partition, unknownSince.Value, ct).ConfigureAwait(false);
+            unknownSince = await Renew(waiting, unknownSince, ct).ConfigureAwait(false);
         }
     }
 
-    private async Task Renew(int? partition, TimeSpan unknownSince, CancellationToken ct)
+    /// <returns>Since when the topic or partition is reported not to exist; null after a retriable error.</returns>
+    private async Task<TimeSpan?> Renew(Waiting waiting, TimeSpan? unknownSince, CancellationToken ct)
     {
+        var partition = waiting.Record.Partition;
         var olderThan = _shared.Cluster.View.Topics.ContainsKey(topic) ? Volatile.Read(ref _known).ViewNumber : -1;
         var view = await _shared.Cluster.RefreshAsync([topic], createMissing: true, olderThan, ct).ConfigureAwait(false);
         var error = view.Topics.TryGetValue(topic, out var found) ? found.Error : SessionError.UnknownTopicOrPartition;
         var isHere = error == SessionError.None && found!.Partitions.Length > (partition ?? 0);
-        var isHopeless = error is not (SessionError.None or SessionError.UnknownTopicOrPartition) && !SessionErrors.IsRetriable(error);
-        if (isHopeless || (!isHere && _shared.Accumulator.Now() - unknownSince > UnknownTimeMax))
+        var isFailure = error is not (SessionError.None or SessionError.UnknownTopicOrPartition);
+        waiting.TopicError = isFailure ? error : null;
+        if (isFailure && SessionErrors.IsRetriable(error))
+        {
+            return null;
+        }
+
+        if (isFailure || (!isHere && _shared.Accumulator.Now() - unknownSince > UnknownTimeMax))
         {
             var why = Wire.Refusal.OfTopic(error, "Write on it, and Create if it does not exist yet");
             throw error is SessionError.None or SessionError.UnknownTopicOrPartition
                 ? new UnknownTopicOrPartitionException($"There is no {(partition is { } number && error == SessionError.None ? $"partition {number} of topic" : "topic")} {topic}.")
                 : SessionErrors.ToException(error, $"Topic {topic} cannot be written to: {error}{(why is null ? "" : $", {why}")}.");
         }
+
+        return unknownSince ?? _shared.Accumulator.Now();
     }
 
     /// <summary>What the view says now.</summary>
@@ -228,6 +239,9 @@ internal sealed class TopicLine<TKey, TValue>(string topic, RecordSender<TKey, T
         public TimeSpan Deadline { get; } = deadline;
 
         public CancellationToken Cancelled { get; } = cancelled;
+
+        /// <summary>The error in the topic's latest metadata.</summary>
+        public SessionError? TopicError { get; set; }
 
         public TaskCompletionSource Served { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 

@@ -13,6 +13,7 @@ internal sealed class BrokerVersions
     // of its own), which is of no use here.
     private static readonly Dictionary<ApiKey, short> OurMax = new()
     {
+        [ApiKey.Metadata] = 12,    // version 13 adds a top-level error, for a rebootstrap that this client does not implement
         [ApiKey.Fetch] = 12,
         [ApiKey.ListOffsets] = 3,
         [ApiKey.DeleteTopics] = 5,

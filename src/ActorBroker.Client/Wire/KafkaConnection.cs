@@ -22,6 +22,9 @@ internal sealed class KafkaConnection : IDisposable
     /// <summary>Why there was no answer, where the broker had given others.</summary>
     public const string Closed = "it has closed the connection";
 
+    /// <summary>The TCP connection was accepted, but TLS, version negotiation or authentication exceeded the connect timeout.</summary>
+    public const string HandshakeTimedOut = "the handshake timed out";
+
     private const int FrameBytesMax = ByteSizes.GiB;
     private const int FirstFrameBytesMax = ByteSizes.MiB;    // what speaks another protocol claims more
     private const int SentAtOnceMax = ByteSizes.MiB;
@@ -86,7 +89,7 @@ internal sealed class KafkaConnection : IDisposable
 
                 // A wait may be ended by disposing of its socket.
                 _ when cause is OperationCanceledException || cancellationToken.IsCancellationRequested =>
-                    new ConnectionLostException(socket is null ? "nobody answers" : $"it says nothing: {AskOfSilence(security)}", cause: cause),
+                    new ConnectionLostException(socket is null ? "nobody answers" : $"{HandshakeTimedOut}: {AskOfSilence(security)}", cause: cause),
                 _ => new ConnectionLostException(cause.Message, cause: cause),
             };
         }

@@ -14,6 +14,12 @@ public sealed class ErrorTextTests
     public void A_code_has_its_protocol_name(ErrorCode error, string name) => Assert.Equal(name, ErrorText.NameOf(error));
 
     [Fact]
+    public void Slow_handshake_is_not_reported_as_a_missing_broker() => Assert.Contains(
+        "raise --timeout",
+        ErrorText.Of(new BrokerUnavailableException($"No broker answers at n:1 ({KafkaConnection.HandshakeTimedOut})")),
+        StringComparison.Ordinal);
+
+    [Fact]
     public void The_brokers_own_words_come_first() =>
         Assert.Equal("no such thing (INVALID_CONFIG)", ErrorText.Of(ErrorCode.InvalidConfig, "no such thing."));
 

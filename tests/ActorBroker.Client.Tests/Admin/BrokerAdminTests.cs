@@ -25,6 +25,28 @@ public sealed class BrokerAdminTests : IDisposable
     public void Dispose() => _admin.Dispose();
 
     [Fact]
+    public async Task Describing_a_topic_just_created_outlasts_stale_metadata()
+    {
+        Answer<CreateTopicsRequest>((_, _) => Created(ErrorCode.None));
+        await _admin.CreateTopicAsync(new NewTopic("orders"));
+        var asked = 0;
+        _brokers.Answer = (_, request) => ++asked <= 4 ? StaleMetadata() : Metadata(request);
+
+        Assert.NotNull(await _admin.FindTopicAsync("orders"));
+    }
+
+    [Fact]
+    public async Task Topic_that_exists_after_an_attempt_with_unknown_outcome_may_be_the_callers_own()
+    {
+        var errors = new Queue<ErrorCode>([ErrorCode.NotController, ErrorCode.TopicAlreadyExists]);
+        Answer<CreateTopicsRequest>((_, _) => Created(errors.Dequeue()));
+
+        var exists = await Assert.ThrowsAsync<TopicExistsException>(() => _admin.CreateTopicAsync(new NewTopic("orders")));
+
+        Assert.Contains("unless by an earlier attempt", exists.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_new_topic_is_asked_of_the_controller_with_its_settings_and_most_of_the_time()
     {
         Answer<CreateTopicsRequest>((_, _) => Created(ErrorCode.None));
@@ -147,7 +169,7 @@ public sealed class BrokerAdminTests : IDisposable
         await _admin.EnsureTopicAsync(new NewTopic("orders"));
         var asked = 0;
         _brokers.Answer = (_, request) => request is ListOffsetsRequest offsets ? Offsets(offsets, ErrorCode.None)
-            : Metadata(++asked <= 4 ? new MetadataRequest { Topics = [new() { Name = "gone" }] } : request);
+            : ++asked <= 4 ? StaleMetadata() : Metadata(request);
 
         Assert.Equal(new Offset(42), (await _admin.OffsetsAsync([Orders], OffsetSpec.Latest))[Orders].Offset);
         await Assert.ThrowsAsync<UnknownTopicOrPartitionException>(() => _admin.OffsetsAsync([new TopicPartition("gone", 0)], OffsetSpec.Latest));
@@ -420,6 +442,9 @@ public sealed class BrokerAdminTests : IDisposable
                 : new MetadataResponse.MetadataResponseTopic { Name = name, IsInternal = name == "__x", Partitions = [new() { LeaderId = _leader, ReplicaNodes = [2], IsrNodes = [2] }] })],
         };
     }
+
+    private static MetadataResponse StaleMetadata() =>
+        new() { Topics = [new() { Name = "orders", ErrorCode = (short)ErrorCode.UnknownTopicOrPartition }] };
 
     private static CreateTopicsResponse Created(ErrorCode error, string? message = null) =>
         new() { Topics = [new() { Name = "orders", ErrorCode = (short)error, ErrorMessage = message }] };

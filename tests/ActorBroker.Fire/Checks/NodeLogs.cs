@@ -39,7 +39,7 @@ internal static partial class NodeLogs
         | its\ TLS\ handshake\ took\ longer    # cut off, or frozen, in the middle of it
         | Consumer's\ session\ with\ node\ .*\ is\ over:\ (the\ connection\ ended|a\ fetch\ was\ not\ answered|[0-9.:]+\ )    # connectors are clients, and lose nodes as all do,
         | WARN\ +(client|actorbroker-client|connect)\ .*(within\ [0-9:]+|for\ [0-9]+\ s\ now|[Ff]enced|NotAvailable)    # wait in vain while most are away, and are replaced meanwhile
-        | connectors\ cannot\ be\ read,\ which\ is\ tried\ again:.*it\ says\ nothing    # their own node, which was frozen with them
+        | connectors\ cannot\ be\ read,\ which\ is\ tried\ again:.*the\ handshake\ timed\ out    # their own node, which was frozen with them
         | :\ stopped\ after\ a\ failure,    # which the line before it names
         | \ (confluent-kafka|kafka-python|kafka-java)-[0-9]+-[0-9]+:\ its\ log\ is\ not\ here    # killed while the topic of a round was made, between its state and its folder
         | :\ cut\ [0-9]+\ bytes\ after\ offset

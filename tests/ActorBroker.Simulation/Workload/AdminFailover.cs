@@ -1,3 +1,4 @@
+using ActorBroker.Client;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Simulation.World;
@@ -36,6 +37,21 @@ internal sealed class AdminFailover(int seed, int nodeCount, Trace trace) : Clus
                 response => response.Responses[0].ErrorCode,
                 partitionsAfter: 0);
         }
+
+        await CreateWithoutMajorityAsync();
+    }
+
+    /// <summary>The .NET client outlasts a long loss of the majority, when it creates a topic and when it first writes to one.</summary>
+    private async Task CreateWithoutMajorityAsync()
+    {
+        var restore = Array.ConvertAll(Nodes[1..], node => Isolate(node));
+        await using var producer = Client.CreateProducer<string, string>();
+        var created = Client.Admin.CreateTopicAsync(new NewTopic("created", 1, 1), timeout: TimeSpan.FromMilliseconds(TimeoutMs));
+        var sent = producer.SendAsync(new ProducerRecord<string, string>("auto-created", null, "first"));
+        await World.Pause(TimeSpan.FromSeconds(13));    // after 15 s the nodes would restart, and close their connections
+        Array.ForEach(restore, action => action());
+        await created;
+        await sent;
     }
 
     private async Task SendAsync<T>(IRequest request, Func<T, short> errorOf, int partitionsAfter)

@@ -21,7 +21,7 @@ internal sealed class RecordDeletions(int seed, int nodeCount, Trace trace)
         await Client.Admin.CreateTopicAsync(new NewTopic(Partition.Topic, 1, 3));
         for (var round = 0; round < Rounds; round++)
         {
-            await DeleteAndFailOverAsync();
+            await DeleteAndFailOverAsync(mayIsolate: round > 0);
         }
 
         if (_acknowledged == 0)
@@ -30,7 +30,7 @@ internal sealed class RecordDeletions(int seed, int nodeCount, Trace trace)
         }
     }
 
-    private async Task DeleteAndFailOverAsync()
+    private async Task DeleteAndFailOverAsync(bool mayIsolate)
     {
         await using var producer = Client.CreateProducer<string, string>();
         await producer.SendAsync(new ProducerRecord<string, string>(Partition.Topic, null, "deleted"));
@@ -39,8 +39,8 @@ internal sealed class RecordDeletions(int seed, int nodeCount, Trace trace)
 
         var restore = World.Random.Next(3) switch
         {
-            0 => Isolate(Leader()),
-            1 => Isolate(AnyNode),
+            0 when mayIsolate => Isolate(Leader()),
+            1 when mayIsolate => Isolate(AnyNode),
             _ => null,
         };
         try
