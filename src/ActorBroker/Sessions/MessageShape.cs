@@ -25,6 +25,10 @@ internal static class MessageShape
         {
             fetch.ErrorCode = (short)ErrorCode.None;    // that one is about the fetch session, and hides those of the partitions
         }
+        else if (response is MetadataResponse metadata)
+        {
+            metadata.ErrorCode = (short)ErrorCode.None;    // clients discard the whole response if it is set
+        }
 
         return (IResponse)response;
     }

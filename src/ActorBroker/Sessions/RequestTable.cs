@@ -8,11 +8,6 @@ namespace ActorBroker.Sessions;
 /// <remarks>Immutable; any thread. Their versions: <see cref="ApiVersions.Served"/>.</remarks>
 internal sealed class RequestTable
 {
-    /// <summary>Clients raise a producer's epoch with each transaction where it is there (KIP-890).</summary>
-    public const string TransactionFeature = "transaction.version";
-
-    public const short TransactionLevel = 2;
-
     private readonly RequestHandler?[] _byKey;
     private readonly Dictionary<ApiKey, RequestHandler> _forPeers;
 
@@ -111,10 +106,17 @@ internal sealed class RequestTable
         var response = new ApiVersionsResponse
         {
             ErrorCode = (short)error,
-            SupportedFeatures = hasOldFeatures ? [new() { Name = TransactionFeature, MinVersion = 0, MaxVersion = TransactionLevel }] : [],
             FinalizedFeaturesEpoch = 0,
-            FinalizedFeatures = [new() { Name = TransactionFeature, MinVersionLevel = TransactionLevel, MaxVersionLevel = TransactionLevel }],
         };
+        foreach (var (name, min, level) in Features.All)
+        {
+            response.FinalizedFeatures.Add(new() { Name = name, MinVersionLevel = level, MaxVersionLevel = level });
+            if (min > 0 || hasOldFeatures)
+            {
+                response.SupportedFeatures.Add(new() { Name = name, MinVersion = min, MaxVersion = level });
+            }
+        }
+
         foreach (var handler in _byKey)
         {
             if (handler is not null)

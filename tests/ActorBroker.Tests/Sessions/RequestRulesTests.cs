@@ -94,6 +94,31 @@ public sealed class RequestRulesTests : KafkaKit
 
     public static TheoryData<int> All => [.. Enumerable.Range(0, Rows.Length)];
 
+    [Fact]
+    public async Task Metadata_v13_refuses_a_topic_without_a_top_level_error()
+    {
+        using var client = Connect([(Describe, ResourceKind.Topic, "mine")], handler => handler);
+
+        var metadata = await client.AskAsync<MetadataResponse>(new MetadataRequest { Topics = [new() { Name = "a" }] }, 13);
+
+        Assert.Equal((0, ErrorCode.TopicAuthorizationFailed), (metadata.ErrorCode, Error(metadata.Topics[0].ErrorCode)));
+    }
+
+    [Fact]
+    public async Task CreateTopics_returns_no_settings_without_DescribeConfigs()
+    {
+        Topic("t");
+        using var client = Connect([(Create, ResourceKind.Topic, "t")], handler => handler);
+
+        var asked = client.AskAsync<CreateTopicsResponse>(new CreateTopicsRequest { Topics = [new() { Name = "t" }] }, 7);
+        var command = Controller.ExpectMsg<ActorBroker.Controller.CreateTopic>();
+        Controller.Reply(new ActorBroker.Controller.TopicReady(command.Id, Image.Topic("t")!));
+
+        var topic = (await asked).Topics[0];
+        Assert.Equal((0, ErrorCode.TopicAuthorizationFailed), (topic.ErrorCode, Error(topic.TopicConfigErrorCode)));
+        Assert.Empty(topic.Configs ?? []);
+    }
+
     /// <summary>A new kind of request has to say here, too, who may ask it.</summary>
     [Fact]
     public void No_kind_of_request_is_missing() => Assert.Equal(

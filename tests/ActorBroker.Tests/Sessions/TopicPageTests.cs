@@ -71,19 +71,19 @@ public sealed class TopicPageTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public async Task There_are_no_features_to_raise_and_none_to_remove(short version)
+    public async Task Only_the_announced_feature_levels_are_accepted(short version)
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
-        var request = new UpdateFeaturesRequest { FeatureUpdates = [new() { Feature = "group.version", MaxVersionLevel = 0 }] };
+        var request = new UpdateFeaturesRequest { FeatureUpdates = [new() { Feature = "group.version", MaxVersionLevel = 1 }] };
         var removed = await client.AskAsync<UpdateFeaturesResponse>(request, version);
         Assert.Equal((0, null), (removed.ErrorCode, removed.ErrorMessage));
 
-        request.FeatureUpdates.Add(new() { Feature = "metadata.version", MaxVersionLevel = 25 });
+        request.FeatureUpdates.Add(new() { Feature = "share.version", MaxVersionLevel = 1 });
         var refused = await client.AskAsync<UpdateFeaturesResponse>(request, version);
 
         var (error, message) = version < 2 ? (refused.Results[1].ErrorCode, refused.Results[1].ErrorMessage) : (refused.ErrorCode, refused.ErrorMessage);
         Assert.Equal(ErrorCode.InvalidUpdateVersion, (ErrorCode)error);
-        Assert.Contains("no feature metadata.version", message, StringComparison.Ordinal);
+        Assert.Contains("no feature share.version", message, StringComparison.Ordinal);
     }
 }

@@ -1,4 +1,4 @@
-request MetadataRequest key=3 versions=0-12 flexible=9+
+request MetadataRequest key=3 versions=0-13 flexible=9+
   Topics []MetadataRequestTopic 0+ null=1+
     TopicId uuid 10+
     Name string 0+ null=10+
@@ -6,7 +6,7 @@ request MetadataRequest key=3 versions=0-12 flexible=9+
   IncludeClusterAuthorizedOperations bool 8-10
   IncludeTopicAuthorizedOperations bool 8+
 
-response MetadataResponse key=3 versions=0-12 flexible=9+
+response MetadataResponse key=3 versions=0-13 flexible=9+
   ThrottleTimeMs int32 3+
   Brokers []MetadataResponseBroker 0+
     NodeId int32 0+
@@ -30,3 +30,4 @@ response MetadataResponse key=3 versions=0-12 flexible=9+
       OfflineReplicas []int32 5+
     TopicAuthorizedOperations int32 8+ default=-2147483648
   ClusterAuthorizedOperations int32 8-10 default=-2147483648
+  ErrorCode int16 13+

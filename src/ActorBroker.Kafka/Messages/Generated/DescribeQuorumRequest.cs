@@ -8,7 +8,7 @@ using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
 
-/// <summary>DescribeQuorumRequest, versions 0 to 1.</summary>
+/// <summary>DescribeQuorumRequest, versions 0 to 2.</summary>
 public sealed class DescribeQuorumRequest : IRequest
 {
     public ApiKey Api => ApiKey.DescribeQuorum;
@@ -17,7 +17,7 @@ public sealed class DescribeQuorumRequest : IRequest
 
     public static DescribeQuorumRequest Read(ref WireReader reader, short version)
     {
-        if (version < 0 || version > 1)
+        if (version < 0 || version > 2)
         {
             reader.Fail(WireError.UnknownVersion);
         }

@@ -8,24 +8,33 @@ using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
 
-/// <summary>DescribeQuorumResponse, versions 0 to 1.</summary>
+/// <summary>DescribeQuorumResponse, versions 0 to 2.</summary>
 public sealed class DescribeQuorumResponse : IResponse
 {
     public ApiKey Api => ApiKey.DescribeQuorum;
 
     public short ErrorCode { get; set; }
 
+    public string? ErrorMessage { get; set; }
+
     public List<QuorumTopicResponse> Topics { get; set; } = [];
+
+    public List<QuorumNode> Nodes { get; set; } = [];
 
     public static DescribeQuorumResponse Read(ref WireReader reader, short version)
     {
-        if (version < 0 || version > 1)
+        if (version < 0 || version > 2)
         {
             reader.Fail(WireError.UnknownVersion);
         }
 
         var message = new DescribeQuorumResponse();
         message.ErrorCode = reader.ReadInt16();
+
+        if (version >= 2)
+        {
+            message.ErrorMessage = version >= 2 ? reader.ReadNullableString(true) : reader.ReadString(true);
+        }
 
         {
             var count = reader.ReadArrayCount(true, 3);
@@ -45,6 +54,27 @@ public sealed class DescribeQuorumResponse : IResponse
             }
         }
 
+        if (version >= 2)
+        {
+            {
+                var count = reader.ReadArrayCount(true, 1);
+                if (count < 0)
+                {
+                    reader.NotNull();
+                }
+                else
+                {
+                    var list = new List<QuorumNode>(Math.Min(count, 1024));
+                    for (var n = 0; n < count && reader.Error == WireError.None; n++)
+                    {
+                        list.Add(QuorumNode.Read(ref reader, version));
+                    }
+
+                    message.Nodes = list;
+                }
+            }
+        }
+
         reader.SkipTags();
 
         return message;
@@ -54,10 +84,31 @@ public sealed class DescribeQuorumResponse : IResponse
     {
         writer.WriteInt16(ErrorCode);
 
+        if (version >= 2)
+        {
+            if (version >= 2)
+            {
+                writer.WriteNullableString(ErrorMessage, true);
+            }
+            else
+            {
+                writer.WriteString(ErrorMessage ?? "", true);
+            }
+        }
+
         writer.WriteArrayCount(Topics.Count, true);
         foreach (var element in Topics)
         {
             element.Write(writer, version);
+        }
+
+        if (version >= 2)
+        {
+            writer.WriteArrayCount(Nodes.Count, true);
+            foreach (var element in Nodes)
+            {
+                element.Write(writer, version);
+            }
         }
 
         writer.WriteUnsignedVarInt(0);
@@ -119,6 +170,8 @@ public sealed class DescribeQuorumResponse : IResponse
 
         public short ErrorCode { get; set; }
 
+        public string? ErrorMessage { get; set; }
+
         public int LeaderId { get; set; }
 
         public int LeaderEpoch { get; set; }
@@ -135,6 +188,11 @@ public sealed class DescribeQuorumResponse : IResponse
             message.PartitionIndex = reader.ReadInt32();
 
             message.ErrorCode = reader.ReadInt16();
+
+            if (version >= 2)
+            {
+                message.ErrorMessage = version >= 2 ? reader.ReadNullableString(true) : reader.ReadString(true);
+            }
 
             message.LeaderId = reader.ReadInt32();
 
@@ -189,6 +247,18 @@ public sealed class DescribeQuorumResponse : IResponse
 
             writer.WriteInt16(ErrorCode);
 
+            if (version >= 2)
+            {
+                if (version >= 2)
+                {
+                    writer.WriteNullableString(ErrorMessage, true);
+                }
+                else
+                {
+                    writer.WriteString(ErrorMessage ?? "", true);
+                }
+            }
+
             writer.WriteInt32(LeaderId);
 
             writer.WriteInt32(LeaderEpoch);
@@ -216,6 +286,8 @@ public sealed class DescribeQuorumResponse : IResponse
     {
         public int ReplicaId { get; set; }
 
+        public Guid ReplicaDirectoryId { get; set; }
+
         public long LogEndOffset { get; set; }
 
         public long LastFetchTimestamp { get; set; } = -1;
@@ -226,6 +298,11 @@ public sealed class DescribeQuorumResponse : IResponse
         {
             var message = new QuorumReplicaState();
             message.ReplicaId = reader.ReadInt32();
+
+            if (version >= 2)
+            {
+                message.ReplicaDirectoryId = reader.ReadUuid();
+            }
 
             message.LogEndOffset = reader.ReadInt64();
 
@@ -248,6 +325,11 @@ public sealed class DescribeQuorumResponse : IResponse
         {
             writer.WriteInt32(ReplicaId);
 
+            if (version >= 2)
+            {
+                writer.WriteUuid(ReplicaDirectoryId);
+            }
+
             writer.WriteInt64(LogEndOffset);
 
             if (version >= 1)
@@ -258,6 +340,120 @@ public sealed class DescribeQuorumResponse : IResponse
             if (version >= 1)
             {
                 writer.WriteInt64(LastCaughtUpTimestamp);
+            }
+
+            writer.WriteUnsignedVarInt(0);
+
+        }
+    }
+
+    public sealed class QuorumNode
+    {
+        public int NodeId { get; set; }
+
+        public List<QuorumListener> Listeners { get; set; } = [];
+
+        public static QuorumNode Read(ref WireReader reader, short version)
+        {
+            var message = new QuorumNode();
+            if (version >= 2)
+            {
+                message.NodeId = reader.ReadInt32();
+            }
+
+            if (version >= 2)
+            {
+                {
+                    var count = reader.ReadArrayCount(true, 1);
+                    if (count < 0)
+                    {
+                        reader.NotNull();
+                    }
+                    else
+                    {
+                        var list = new List<QuorumListener>(Math.Min(count, 1024));
+                        for (var n = 0; n < count && reader.Error == WireError.None; n++)
+                        {
+                            list.Add(QuorumListener.Read(ref reader, version));
+                        }
+
+                        message.Listeners = list;
+                    }
+                }
+            }
+
+            reader.SkipTags();
+
+            return message;
+        }
+
+        public void Write(WireWriter writer, short version)
+        {
+            if (version >= 2)
+            {
+                writer.WriteInt32(NodeId);
+            }
+
+            if (version >= 2)
+            {
+                writer.WriteArrayCount(Listeners.Count, true);
+                foreach (var element in Listeners)
+                {
+                    element.Write(writer, version);
+                }
+            }
+
+            writer.WriteUnsignedVarInt(0);
+
+        }
+    }
+
+    public sealed class QuorumListener
+    {
+        public string Name { get; set; } = "";
+
+        public string Host { get; set; } = "";
+
+        public ushort Port { get; set; }
+
+        public static QuorumListener Read(ref WireReader reader, short version)
+        {
+            var message = new QuorumListener();
+            if (version >= 2)
+            {
+                message.Name = reader.ReadString(true);
+            }
+
+            if (version >= 2)
+            {
+                message.Host = reader.ReadString(true);
+            }
+
+            if (version >= 2)
+            {
+                message.Port = reader.ReadUInt16();
+            }
+
+            reader.SkipTags();
+
+            return message;
+        }
+
+        public void Write(WireWriter writer, short version)
+        {
+            if (version >= 2)
+            {
+                writer.WriteString(Name, true);
+            }
+
+            if (version >= 2)
+            {
+                writer.WriteString(Host, true);
+            }
+
+            if (version >= 2)
+            {
+                writer.WriteUInt16(Port);
             }
 
             writer.WriteUnsignedVarInt(0);

@@ -8,7 +8,7 @@ using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
 
-/// <summary>MetadataRequest, versions 0 to 12.</summary>
+/// <summary>MetadataRequest, versions 0 to 13.</summary>
 public sealed class MetadataRequest : IRequest
 {
     public ApiKey Api => ApiKey.Metadata;
@@ -23,7 +23,7 @@ public sealed class MetadataRequest : IRequest
 
     public static MetadataRequest Read(ref WireReader reader, short version)
     {
-        if (version < 0 || version > 12)
+        if (version < 0 || version > 13)
         {
             reader.Fail(WireError.UnknownVersion);
         }

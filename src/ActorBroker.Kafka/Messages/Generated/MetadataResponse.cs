@@ -8,7 +8,7 @@ using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
 
-/// <summary>MetadataResponse, versions 0 to 12.</summary>
+/// <summary>MetadataResponse, versions 0 to 13.</summary>
 public sealed class MetadataResponse : IResponse
 {
     public ApiKey Api => ApiKey.Metadata;
@@ -25,9 +25,11 @@ public sealed class MetadataResponse : IResponse
 
     public int ClusterAuthorizedOperations { get; set; } = -2147483648;
 
+    public short ErrorCode { get; set; }
+
     public static MetadataResponse Read(ref WireReader reader, short version)
     {
-        if (version < 0 || version > 12)
+        if (version < 0 || version > 13)
         {
             reader.Fail(WireError.UnknownVersion);
         }
@@ -89,6 +91,11 @@ public sealed class MetadataResponse : IResponse
             message.ClusterAuthorizedOperations = reader.ReadInt32();
         }
 
+        if (version >= 13)
+        {
+            message.ErrorCode = reader.ReadInt16();
+        }
+
         if (version >= 9)
         {
             reader.SkipTags();
@@ -136,6 +143,11 @@ public sealed class MetadataResponse : IResponse
         if (version >= 8 && version <= 10)
         {
             writer.WriteInt32(ClusterAuthorizedOperations);
+        }
+
+        if (version >= 13)
+        {
+            writer.WriteInt16(ErrorCode);
         }
 
         if (version >= 9)

@@ -11,7 +11,7 @@ internal sealed class CreatePartitionsHandler() : RequestHandler<CreatePartition
 {
     protected override void Handle(PendingRequest request, CreatePartitionsRequest body) => new Call(request).Start(body);
 
-    private sealed class Call(PendingRequest request) : GatherCall(request)
+    private sealed class Call(PendingRequest request) : ControllerCall(request)
     {
         private readonly CreatePartitionsResponse _response = new();
 
@@ -20,10 +20,17 @@ internal sealed class CreatePartitionsHandler() : RequestHandler<CreatePartition
         public void Start(CreatePartitionsRequest body)
         {
             UseTimeout(body.TimeoutMs);
-            foreach (var topic in body.Topics)
+            foreach (var entries in body.Topics.GroupBy(topic => topic.Name, StringComparer.Ordinal))
             {
+                var topic = entries.First();
                 var part = _response.Results.Count;
                 _response.Results.Add(new CreatePartitionsResponse.CreatePartitionsTopicResult { Name = topic.Name });
+                if (entries.Count() > 1)
+                {
+                    Refuse(part, ErrorCode.InvalidRequest, "the request names this topic more than once");
+                    continue;
+                }
+
                 ImmutableArray<ImmutableArray<NodeId>> assignment =
                     [.. (topic.Assignments ?? []).Select(replicas => replicas.BrokerIds.Select(id => new NodeId(id)).ToImmutableArray())];
                 Ask(part, Request.Node.Metadata.Controller, new CreatePartitions(Request.Part(part), topic.Name, topic.Count, assignment, body.ValidateOnly));
@@ -32,15 +39,7 @@ internal sealed class CreatePartitionsHandler() : RequestHandler<CreatePartition
             AnswerWhenAllReplied();
         }
 
-        protected override void Take(int part, IReply reply)
-        {
-            if (reply is ControllerRefused refused)
-            {
-                _response.Results[part].ErrorCode = (short)refused.Error.ToErrorCode();
-                _response.Results[part].ErrorMessage = refused.Message;
-            }
-        }
-
-        protected override void TimedOut(int part) => _response.Results[part].ErrorCode = (short)ErrorCode.RequestTimedOut;
+        protected override void Refuse(int part, ErrorCode error, string message) =>
+            (_response.Results[part].ErrorCode, _response.Results[part].ErrorMessage) = ((short)error, message);
     }
 }

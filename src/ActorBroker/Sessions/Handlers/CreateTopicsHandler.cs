@@ -52,6 +52,12 @@ internal sealed class CreateTopicsHandler() : RequestHandler<CreateTopicsRequest
                 answer.TopicId = ready.Topic.Id;
                 answer.NumPartitions = ready.Topic.Partitions.Length;
                 answer.ReplicationFactor = (short)(ready.Topic.Partition(0)?.Replicas.Length ?? -1);
+                if (!Request.Login.Rights.Allows(AccessOperation.DescribeConfigs, ResourceKind.Topic, answer.Name))
+                {
+                    answer.TopicConfigErrorCode = (short)ErrorCode.TopicAuthorizationFailed;    // KIP-525
+                    return;
+                }
+
                 var sources = SettingSources.Of(Request.Node, ready.Topic);
                 answer.Configs = [.. TopicSetting.All.Values.OrderBy(setting => setting.Name, StringComparer.Ordinal).Select(setting =>
                 {

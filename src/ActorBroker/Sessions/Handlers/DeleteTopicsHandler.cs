@@ -23,14 +23,14 @@ internal sealed class DeleteTopicsHandler() : RequestHandler<DeleteTopicsRequest
             UseTimeout(body.TimeoutMs);
             if (Request.Header.Version >= FirstVersionWithTopicIds)
             {
-                foreach (var topic in body.Topics)
+                foreach (var topic in body.Topics.DistinctBy(topic => (topic.Name, topic.TopicId)))
                 {
                     Delete(topic.Name, topic.TopicId);
                 }
             }
             else
             {
-                foreach (var name in body.TopicNames)
+                foreach (var name in body.TopicNames.Distinct(StringComparer.Ordinal))
                 {
                     Delete(name, Guid.Empty);
                 }

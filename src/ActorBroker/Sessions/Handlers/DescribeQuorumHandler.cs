@@ -15,6 +15,7 @@ internal sealed class DescribeQuorumHandler() : RequestHandler<DescribeQuorumReq
     {
         private readonly DescribeQuorumResponse _response = new();
         private readonly List<PartitionAnswer> _asked = [];
+        private DateTimeOffset _now;
 
         protected override IResponse Response => _response;
 
@@ -51,17 +52,28 @@ internal sealed class DescribeQuorumHandler() : RequestHandler<DescribeQuorumReq
         {
             if (reply is QuorumDescribed quorum)
             {
+                _now = Request.Node.Clock.GetUtcNow();
                 _asked.ForEach(answer => Describe(quorum, answer));
+                var nodes = Request.Node.Metadata.Current.Nodes;
+                foreach (var node in quorum.Voters.Select(voter => voter.Node).Distinct().Where(nodes.ContainsKey).Select(id => nodes[id]))
+                {
+                    // Nodes replicate the metadata through their Kafka listeners: there is no controller listener.
+                    _response.Nodes.Add(new()
+                    {
+                        NodeId = node.Id.Value,
+                        Listeners = [new() { Name = "BROKER", Host = node.Host, Port = (ushort)node.Port }],
+                    });
+                }
             }
             else if (reply is ControllerRefused refused)
             {
-                Refuse(refused.Error.ToErrorCode());
+                Refuse(refused.Error.ToErrorCode(), refused.Message);
             }
         }
 
-        protected override void TimedOut(int part) => Refuse(ErrorCode.RequestTimedOut);
+        protected override void TimedOut(int part) => Refuse(ErrorCode.RequestTimedOut, ControllerCall.NoAnswer);
 
-        private static void Describe(QuorumDescribed quorum, PartitionAnswer answer)
+        private void Describe(QuorumDescribed quorum, PartitionAnswer answer)
         {
             answer.LeaderId = quorum.Leader.Value;
             answer.LeaderEpoch = quorum.Epoch;
@@ -70,9 +82,19 @@ internal sealed class DescribeQuorumHandler() : RequestHandler<DescribeQuorumReq
             answer.Observers = Replicas(quorum.Observers);
         }
 
-        private static List<DescribeQuorumResponse.QuorumReplicaState> Replicas(ImmutableArray<QuorumReplica> replicas) =>
-            [.. replicas.Select(replica => new DescribeQuorumResponse.QuorumReplicaState { ReplicaId = replica.Node.Value, LogEndOffset = replica.LogEnd })];
+        private List<DescribeQuorumResponse.QuorumReplicaState> Replicas(ImmutableArray<QuorumReplica> replicas) =>
+        [
+            .. replicas.Select(replica => new DescribeQuorumResponse.QuorumReplicaState
+            {
+                ReplicaId = replica.Node.Value,
+                ReplicaDirectoryId = Request.Node.Metadata.Current.Nodes.GetValueOrDefault(replica.Node)?.FolderId ?? Guid.Empty,
+                LogEndOffset = replica.LogEnd,
+                LastFetchTimestamp = (_now - replica.SinceResponse)?.ToUnixTimeMilliseconds() ?? -1,
+                LastCaughtUpTimestamp = (_now - replica.SinceCaughtUp)?.ToUnixTimeMilliseconds() ?? -1,
+            }),
+        ];
 
-        private void Refuse(ErrorCode error) => _asked.ForEach(answer => answer.ErrorCode = (short)error);
+        private void Refuse(ErrorCode error, string message) =>
+            _asked.ForEach(answer => (answer.ErrorCode, answer.ErrorMessage) = ((short)error, message));
     }
 }

@@ -69,7 +69,9 @@ internal sealed class DescribeTopicPartitionsHandler() : RequestHandler<Describe
             PartitionIndex = partition.Number,
             LeaderId = leader.Value,
             LeaderEpoch = epoch.Value,
-            ReplicaNodes = lists.All,
+            ReplicaNodes = Reassignment.Of(image, partition) is { } reassignment
+                ? [.. lists.All.Union(reassignment.Adding.Select(adding => adding.Value))]
+                : lists.All,
             IsrNodes = lists.InSync,
             OfflineReplicas = lists.Offline,
             EligibleLeaderReplicas = [],    // any replica that has what is committed can lead, and nobody keeps a list

@@ -3,7 +3,7 @@ using ActorBroker.Kafka.Messages;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>Raises and lowers the levels of the cluster's features (KIP-584). There is one, always at its highest level: nodes find out among themselves what all of them know.</summary>
+/// <summary>Accepts feature updates (KIP-584) that ask for the fixed levels of <see cref="Features"/>, and refuses others.</summary>
 internal sealed class UpdateFeaturesHandler() : RequestHandler<UpdateFeaturesRequest>(ApiKey.UpdateFeatures)
 {
     private const short FirstVersionWithOneError = 2;
@@ -15,15 +15,15 @@ internal sealed class UpdateFeaturesHandler() : RequestHandler<UpdateFeaturesReq
         {
             var result = new UpdateFeaturesResponse.UpdatableFeatureResult { Feature = update.Feature, ErrorMessage = null };
             response.Results.Add(result);
-            var isTransactions = update.Feature == RequestTable.TransactionFeature;
-            if (isTransactions ? update.MaxVersionLevel == RequestTable.TransactionLevel : update.MaxVersionLevel < 1)
+            var level = Features.LevelOf(update.Feature);
+            if (Math.Max(update.MaxVersionLevel, (short)0) == level)
             {
-                continue;    // so it is
+                continue;
             }
 
             result.ErrorCode = (short)ErrorCode.InvalidUpdateVersion;
-            result.ErrorMessage = isTransactions
-                ? $"{update.Feature} is {RequestTable.TransactionLevel}, and stays so: clients that know less go on as they are"
+            result.ErrorMessage = level > 0
+                ? $"{update.Feature} is fixed at level {level}: older clients work without a downgrade"
                 : $"this broker has no feature {update.Feature}: it needs none to be upgraded";
             request.TellRefusal(result.ErrorMessage);
             if (request.Header.Version >= FirstVersionWithOneError)
