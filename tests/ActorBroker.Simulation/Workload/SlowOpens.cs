@@ -4,7 +4,7 @@ using ActorBroker.Simulation.World;
 
 namespace ActorBroker.Simulation.Workload;
 
-/// <summary>Hundreds of partitions queue to be opened on slow disks, while nodes restart or partitions are reassigned.
+/// <summary>Hundreds of partitions queue to be opened on slow disks, while nodes restart or stall, or partitions are reassigned.
 /// Afterwards <see cref="LeaderInvariant"/> must hold within a bounded time.</summary>
 internal sealed class SlowOpens(int seed, int nodeCount, Trace trace)
     : ClusterScenario(seed, nodeCount, trace, "broker.partition.opening-max = 2")
@@ -13,8 +13,9 @@ internal sealed class SlowOpens(int seed, int nodeCount, Trace trace)
     private const int Partitions = 200;
     private static readonly TimeSpan RecoveryMax = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan SlowFor = TimeSpan.FromSeconds(8);
-    private readonly int _variant = seed % 4;
+    private readonly int _variant = seed % 5;
     private TimeSpan _recovery;
+    private Task _load = Task.CompletedTask;
 
     protected override string Summary => $"{Partitions} partitions, recovery took {_recovery.TotalSeconds:0.0} s";
 
@@ -29,7 +30,8 @@ internal sealed class SlowOpens(int seed, int nodeCount, Trace trace)
             1 => Task.CompletedTask,
             2 => RestartAsync([AnyNode]),
             3 => RestartAsync(Nodes),
-            _ => ReassignAsync(),
+            4 => ReassignAsync(),
+            _ => StallUnderLoadAsync(),
         });
 
         Array.ForEach(Nodes, node => node.Machine?.FlushTimeMax = Machine.FlushTimeUsual);
@@ -42,6 +44,25 @@ internal sealed class SlowOpens(int seed, int nodeCount, Trace trace)
             return;
         }
 
+        await Task.WhenAll(_load, WriteToAllAsync());
+    }
+
+    /// <summary>An overloaded machine: stalls longer than the election timeout cause one election after another.</summary>
+    private async Task StallUnderLoadAsync()
+    {
+        _load = WriteToAllAsync();
+        for (var stall = 0; stall < 10; stall++)
+        {
+            var machine = AnyNode.Machine;
+            machine?.Pause();
+            await World.Pause(World.UpTo(TimeSpan.FromSeconds(3)));
+            machine?.Resume();
+            await World.Pause(World.UpTo(TimeSpan.FromSeconds(1)));
+        }
+    }
+
+    private async Task WriteToAllAsync()
+    {
         await using var producer = Client.CreateProducer<string, string>();
         await Task.WhenAll(Enumerable.Range(0, Partitions).Select(
             async partition => await producer.SendAsync(new ProducerRecord<string, string>(Topic, null, "x") { Partition = partition })));
