@@ -7,10 +7,10 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Client;
 
-/// <summary>What <see cref="BrokerAdmin"/> does about consumer groups.</summary>
+/// <summary>Consumer group operations of <see cref="BrokerAdmin"/>.</summary>
 public static class GroupAdmin
 {
-    /// <summary>All groups, by name. Each node knows those that it keeps: one that does not answer fails it, as part of a list is no list.</summary>
+    /// <summary>Lists all groups by name. Fails if any broker does not respond, because the list would be incomplete.</summary>
     public static Task<IReadOnlyList<GroupSummary>> ListGroupsAsync(
         this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default) =>
         admin.Brokers.TryAsync<IReadOnlyList<GroupSummary>>("Groups are not listed", async end =>
@@ -50,7 +50,7 @@ public static class GroupAdmin
         timeout,
         ct);
 
-    /// <summary>How far a group has come. Partitions without an offset are not in the answer.</summary>
+    /// <summary>Returns a group's committed offsets, omitting partitions without one.</summary>
     /// <param name="partitions">Null: all it has offsets of.</param>
     public static Task<IReadOnlyDictionary<TopicPartition, CommittedOffset>> GroupOffsetsAsync(
         this BrokerAdmin admin, string groupId, IReadOnlyCollection<TopicPartition>? partitions = null, TimeSpan? timeout = null, CancellationToken ct = default) =>
@@ -82,13 +82,13 @@ public static class GroupAdmin
             ct);
     }
 
-    /// <summary>Says where a group goes on reading. Creates the group when there is none.</summary>
+    /// <summary>Sets a group's committed offsets, creating the group if necessary.</summary>
     /// <exception cref="GroupException">It has members.</exception>
     public static Task AlterGroupOffsetsAsync(
         this BrokerAdmin admin, string groupId, IReadOnlyDictionary<TopicPartition, Offset> offsets, TimeSpan? timeout = null, CancellationToken ct = default) =>
         admin.AlterGroupOffsetsAsync(groupId, offsets.ToDictionary(pair => pair.Key, pair => new CommittedOffset(pair.Value, LeaderEpoch.None, "")), timeout, ct);
 
-    /// <summary>As the other, with what consumers have kept beside their offsets.</summary>
+    /// <summary>Sets a group's committed offsets with their metadata.</summary>
     /// <inheritdoc cref="AlterGroupOffsetsAsync(BrokerAdmin, string, IReadOnlyDictionary{TopicPartition, Offset}, TimeSpan?, CancellationToken)"/>
     public static Task AlterGroupOffsetsAsync(
         this BrokerAdmin admin, string groupId, IReadOnlyDictionary<TopicPartition, CommittedOffset> offsets, TimeSpan? timeout = null, CancellationToken ct = default)
@@ -104,7 +104,7 @@ public static class GroupAdmin
             ct);
     }
 
-    /// <summary>Forgets how far a group has come in partitions.</summary>
+    /// <summary>Deletes a group's committed offsets for these partitions.</summary>
     /// <exception cref="GroupException">A member reads that topic (SubscribedToTopic), or there is no such group (GroupNotFound).</exception>
     public static Task DeleteGroupOffsetsAsync(
         this BrokerAdmin admin, string groupId, IReadOnlyCollection<TopicPartition> partitions, TimeSpan? timeout = null, CancellationToken ct = default)

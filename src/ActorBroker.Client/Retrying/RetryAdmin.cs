@@ -9,7 +9,7 @@ namespace ActorBroker.Client;
 /// <param name="DelayMax">No record waits longer.</param>
 public sealed record GroupRetries(RetrySettings Settings, string RetryTopic, string DeadLetterTopic, TimeSpan DelayMax);
 
-/// <summary>What <see cref="BrokerAdmin"/> does about the retries of groups.</summary>
+/// <summary>Retry topic operations of <see cref="BrokerAdmin"/>.</summary>
 public static class RetryAdmin
 {
     private const string Retention = "retention.ms";
@@ -43,8 +43,7 @@ public static class RetryAdmin
         }
     }
 
-    /// <summary>Gives a group these retries: creates its dead-letter topic and its retry topic where they are missing, and changes settings that differ. Where all
-    /// is so already it only asks. Records that wait keep their time.</summary>
+    /// <summary>Creates or updates a group's retry and dead-letter topics. Pending records keep their due times.</summary>
     /// <param name="topics">That the group reads. New topics are made to fit them: they take records as large and as old, and the retry topic has as many
     /// partitions as the largest. Dead letters are kept until somebody deletes them.</param>
     /// <exception cref="ArgumentException">The settings are <see cref="RetrySettings.OfGroup"/>.</exception>
