@@ -12,6 +12,7 @@ namespace ActorBroker.Node;
 internal sealed class DataRoutes(BrokerNode node, OwnClient client) : IAsyncDisposable
 {
     private const int BodyBytesMax = ByteSizes.MiB;
+    private const int RequestsMax = 64, UploadsPerAddressMax = 48;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan EndPatience = TimeSpan.FromSeconds(2);
 
@@ -21,7 +22,10 @@ internal sealed class DataRoutes(BrokerNode node, OwnClient client) : IAsyncDisp
     private readonly Lazy<RegistryRoute> _registry = new(() => new RegistryRoute(client));
     private readonly CancellationTokenSource _end = new();
     private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly Turns _requests = new("requests", max: 64, userMax: 16);
+    private readonly Turns _requests = new("requests", RequestsMax, userMax: 16);
+
+    /// <summary>Bodies being received, by address: an unsecured node has no users to limit, and one stalled client must not take all.</summary>
+    private readonly Turns _uploads = new("uploads", RequestsMax, UploadsPerAddressMax);
     private bool _isEnding;
 
     /// <summary>Made at the first call.</summary>
@@ -66,7 +70,7 @@ internal sealed class DataRoutes(BrokerNode node, OwnClient client) : IAsyncDisp
         [.. (context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget is ['/', ..] target ? target : context.Request.Path.ToUriComponent())
             .Split('?')[0].Trim('/').Split('/').Select(Uri.UnescapeDataString)];
 
-    private static async Task<byte[]> ReadBodyAsync(HttpContext context, CancellationToken ct)
+    private async Task<byte[]> ReadBodyAsync(HttpContext context, CancellationToken ct)
     {
         if (context.Request.Headers.ContentEncoding is [not "identity" and var encoding, ..])
         {
@@ -74,6 +78,8 @@ internal sealed class DataRoutes(BrokerNode node, OwnClient client) : IAsyncDisp
         }
 
         context.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = BodyBytesMax;
+        using var upload = _uploads.TryTake(HealthEndpoint.AddressOf(context)) ?? throw new HttpRefusal(
+            StatusCodes.Status429TooManyRequests, $"This address is sending {UploadsPerAddressMax} request bodies, the limit. Finish those first.");
         using var body = new MemoryStream();
         await context.Request.Body.CopyToAsync(body, ct);
         return body.ToArray();

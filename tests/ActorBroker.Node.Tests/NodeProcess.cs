@@ -46,7 +46,9 @@ internal sealed class NodeProcess : IDisposable
     /// <summary>Starts the program; the arguments may say {folder} for a new empty folder.</summary>
     public static NodeProcess Start(params string[] arguments) => StartIn(Directory.CreateTempSubdirectory("actorbroker-node-").FullName, arguments);
 
-    public static NodeProcess StartIn(string folder, params string[] arguments)
+    public static NodeProcess StartIn(string folder, params string[] arguments) => StartIn(folder, [], arguments);
+
+    public static NodeProcess StartIn(string folder, (string Name, string Value)[] environment, string[] arguments)
     {
         var start = new ProcessStartInfo(IsInterruptIgnored() ? "env" : "dotnet")
         {
@@ -64,6 +66,11 @@ internal sealed class NodeProcess : IDisposable
         foreach (var argument in arguments)
         {
             start.ArgumentList.Add(argument.Replace("{folder}", folder, StringComparison.Ordinal));
+        }
+
+        foreach (var (name, value) in environment)
+        {
+            start.Environment[name] = value;
         }
 
         // A process that is killed would leave its files for debuggers behind.

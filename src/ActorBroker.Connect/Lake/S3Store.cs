@@ -9,6 +9,7 @@ namespace ActorBroker.Connect.Lake;
 internal sealed class S3Store : ILakeStore, IDisposable
 {
     public const string Scheme = "s3://";
+    private readonly BufferingHttpClientFactory _http = new(TimeSpan.FromMinutes(5));
     private readonly Lazy<AmazonS3Client> _client;
     private readonly string _bucket;
     private readonly string _prefix;
@@ -31,7 +32,7 @@ internal sealed class S3Store : ILakeStore, IDisposable
                 ForcePathStyle = true,
                 RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED,
             };
-            (config.Timeout, config.MaxErrorRetry) = (TimeSpan.FromMinutes(5), 1);
+            (config.HttpClientFactory, config.MaxErrorRetry) = (_http, 1);
             return keys is null ? new AmazonS3Client(config) : new AmazonS3Client(keys, config);
         });
     }
@@ -44,5 +45,6 @@ internal sealed class S3Store : ILakeStore, IDisposable
     public void Dispose()
     {
         if (_client.IsValueCreated) _client.Value.Dispose();
+        _http.Dispose();
     }
 }

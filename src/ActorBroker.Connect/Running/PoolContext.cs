@@ -1,6 +1,6 @@
 namespace ActorBroker.Connect.Running;
 
-/// <summary>Brings what follows an <c>await</c> to the pool of threads. In a node it would go on on the thread that waits for all sockets, and hold up clients.</summary>
+/// <summary>Resumes a connector's own code on the thread pool, whichever thread of its host completes what it awaits.</summary>
 internal sealed class PoolContext : SynchronizationContext
 {
     public static readonly PoolContext Instance = new();

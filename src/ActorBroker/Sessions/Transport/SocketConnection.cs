@@ -26,6 +26,7 @@ internal sealed class SocketConnection : IClientConnection
         _socket = socket;
         socket.NoDelay = true;
         socket.Blocking = false;
+        InlineCompletions.ApplyIfEnabled(socket);
         (Address, Client) = SocketFacts.NamesOf(socket);
     }
 

@@ -1,0 +1,46 @@
+using System.Net.Sockets;
+using System.Runtime.CompilerServices;
+
+namespace ActorBroker.Sessions.Transport;
+
+/// <summary>Decides which sockets complete their operations on the runtime's socket threads instead of the thread pool.</summary>
+/// <remarks>Completing inline saves a thread switch per request, and is safe for <see cref="SocketConnection"/>, whose continuations never
+/// block. The runtime's public switch covers every socket of the process, so one library that blocks would hang the node. Its switch for
+/// a single socket is internal: on a runtime without it, all sockets use the thread pool.</remarks>
+internal static class InlineCompletions
+{
+    private const string ProcessWideVariable = "DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS";
+    private const string Switch = "ActorBroker.InlineSocketCompletions";
+
+    /// <summary>Call before the process creates its first socket. With the variable set to 0, no socket completes inline.</summary>
+    public static void EnableForBrokerSocketsOnly()
+    {
+        AppContext.SetSwitch(Switch, Environment.GetEnvironmentVariable(ProcessWideVariable) != "0");
+        Environment.SetEnvironmentVariable(ProcessWideVariable, "0");
+    }
+
+    public static void ApplyIfEnabled(Socket socket)
+    {
+        if (AppContext.TryGetSwitch(Switch, out var isEnabled) && isEnabled && !TryApply(socket))
+        {
+            AppContext.SetSwitch(Switch, false);
+        }
+    }
+
+    /// <returns>False: this runtime has no switch for a single socket.</returns>
+    public static bool TryApply(Socket socket)
+    {
+        try
+        {
+            PreferInline(socket, true);
+            return true;
+        }
+        catch (MissingMethodException)
+        {
+            return false;
+        }
+    }
+
+    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "set_PreferInlineCompletions")]
+    private static extern void PreferInline(Socket socket, bool value);
+}
