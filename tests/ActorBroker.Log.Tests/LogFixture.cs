@@ -1,5 +1,6 @@
 using System.Text;
 using ActorBroker.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace ActorBroker.Log.Tests;
 
@@ -15,7 +16,7 @@ public sealed class LogFixture
 
     public MemoryDisk Disk { get; set; }
 
-    public ManualClock Clock { get; } = new();
+    public FakeTimeProvider Clock { get; } = new(DateTimeOffset.FromUnixTimeMilliseconds(1_700_000_000_000));
 
     public LogSettings Settings { get; set; } = Small;
 

@@ -37,7 +37,11 @@ public sealed class TlsSocketTests : IDisposable
 
         socket.Dispose();
 
-        await Assert.ThrowsAsync<IOException>(() => socket.SendAsync([new byte[1]]));
-        await Assert.ThrowsAsync<IOException>(() => socket.ReceiveAsync(new byte[1]).AsTask());
+        foreach (var closed in new[] { socket, inner })
+        {
+            var send = await Assert.ThrowsAsync<IOException>(() => closed.SendAsync([new byte[1]]));
+            var receive = await Assert.ThrowsAsync<IOException>(() => closed.ReceiveAsync(new byte[1]).AsTask());
+            Assert.All([send, receive], failure => Assert.Equal("the connection is closed", failure.Message));
+        }
     }
 }

@@ -3,6 +3,7 @@ using System.Text;
 using ActorBroker.Fuzz.Running;
 using ActorBroker.Log;
 using ActorBroker.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace ActorBroker.Fuzz.Targets;
 
@@ -76,7 +77,7 @@ internal sealed class LogFilesTarget : FuzzTarget
         PartitionLog log;
         try
         {
-            log = PartitionLog.Open(disk, Folder, Settings, new FixedClock());
+            log = PartitionLog.Open(disk, Folder, Settings, new FakeTimeProvider(Now));
         }
         catch (LogCorruptException refused)
         {
@@ -232,7 +233,7 @@ internal sealed class LogFilesTarget : FuzzTarget
             }
 
             log.Close();
-            using var again = PartitionLog.Open(disk, Folder, Settings, new FixedClock());
+            using var again = PartitionLog.Open(disk, Folder, Settings, new FakeTimeProvider(Now));
             if (again.Offsets.End != end + 1)
             {
                 throw new FuzzFailure($"opened again: {again.Offsets.End}, was {end + 1}");
@@ -255,7 +256,7 @@ internal sealed class LogFilesTarget : FuzzTarget
     private static Life Written(string name, bool flush, bool close)
     {
         var disk = new MemoryDisk();
-        var log = PartitionLog.Open(disk, Folder, Settings, new FixedClock());
+        var log = PartitionLog.Open(disk, Folder, Settings, new FakeTimeProvider(Now));
         for (var i = 0; i < 30; i++)
         {
             log.Append(Batch(i), new LeaderEpoch(1 + (i / 10)));
@@ -307,9 +308,4 @@ internal sealed class LogFilesTarget : FuzzTarget
     /// <param name="Flushed">All of it.</param>
     /// <param name="Batches">By base offset.</param>
     private sealed record Life(string Name, MemoryDisk Disk, Offset Start, Offset End, bool Flushed, Dictionary<long, byte[]> Batches);
-
-    private sealed class FixedClock : TimeProvider
-    {
-        public override DateTimeOffset GetUtcNow() => Now;
-    }
 }

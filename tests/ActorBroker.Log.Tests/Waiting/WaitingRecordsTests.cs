@@ -82,7 +82,7 @@ public sealed class WaitingRecordsTests : IDisposable
     {
         Write(Held(isFollowed: false, Due("a")));
         var release = _log.Waiting!.Take(Destination.Partition, _fixture.Clock.NowMs, 1000, null, isStamped: false);
-        _fixture.Clock.Advance(TimeSpan.FromSeconds(-10));
+        _fixture.Clock.AdjustTime(_fixture.Clock.GetUtcNow().AddSeconds(-10));
         Write(Held(isFollowed: false, Due("earlier")));
         Write(release.Records!, release.Note);
 
