@@ -38,7 +38,7 @@ internal static class DataCallers
     /// <inheritdoc cref="HttpCaller.TurnAway" path="/summary"/>
     /// <param name="node">Null: it starts, or ends.</param>
     public static HttpRefusal TurnAway(BrokerNode? node, HttpContext context, int status, string why) =>
-        new(status, HttpCaller.TurnAway(node, ClientId, HealthEndpoint.AddressOf(context), $"{context.Request.Method} {context.Request.Path}", why));
+        new(status, HttpCaller.TurnAway(node, ClientId, HealthEndpoint.AddressOf(context), context.Request.Method, context.Request.Path, why));
 
     /// <param name="topic">Null: the cluster.</param>
     public static bool Allows(this HttpCaller caller, AccessOperation operation, string? topic) =>
@@ -47,8 +47,12 @@ internal static class DataCallers
     /// <exception cref="HttpRefusal">The caller lacks it.</exception>
     public static void Demand(this HttpCaller caller, string action, Need need)
     {
-        if (!caller.Has(need)) throw new HttpRefusal(StatusCodes.Status403Forbidden, caller.Refuse(need, action, need.ToString()));
+        if (!caller.Has(need)) throw caller.Forbid(action, need);
     }
+
+    /// <summary>Writes the denial to the audit log, and builds its response.</summary>
+    public static HttpRefusal Forbid(this HttpCaller caller, string action, Need need) =>
+        new(StatusCodes.Status403Forbidden, caller.Refuse(need, action, need.ToString()));
 
     /// <summary>Counts records against the quota of the caller's user, which it shares with its Kafka clients at this node.</summary>
     /// <exception cref="HttpRefusal">It has had more than that.</exception>

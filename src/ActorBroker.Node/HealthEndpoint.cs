@@ -170,10 +170,9 @@ internal sealed class HealthEndpoint : IAsyncDisposable
         if (Node is not { } node) return RefuseAsync(context, StatusCodes.Status401Unauthorized);
         if (DataCallers.Observer(node, context) is not { } caller) return HttpRefusal.WrongLogin().SendAsync(context);
         if (caller.SeesCluster) return TellMetricsAsync(context);
-        var need = Need.OnCluster(AccessOperation.Describe);
         var refusal = caller.User == ClientRights.Anonymous
             ? DataCallers.TurnAway(node, context, StatusCodes.Status401Unauthorized, "Metrics are for who may describe the cluster. Send user and password.")
-            : new HttpRefusal(StatusCodes.Status403Forbidden, caller.Refuse(need, "Metrics", need.ToString()));
+            : caller.Forbid("Metrics", Need.OnCluster(AccessOperation.Describe));
         return refusal.SendAsync(context);
     }
 

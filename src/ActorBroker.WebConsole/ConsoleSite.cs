@@ -19,6 +19,7 @@ internal sealed class ConsoleSite(ConsoleHost host) : IAsyncDisposable
     private static readonly TimeSpan WrongPasswordDelay = TimeSpan.FromMilliseconds(100);
     private readonly StaticPages _pages = new();
     private readonly Turns _requests = new("requests", max: 64, userMax: 16);
+    private readonly FailedChanges _failures = new(host.Clock);
     private readonly ConsoleServices _services = new(host);
 
     /// <summary>Pages hold no data, and are for everybody.</summary>
@@ -64,17 +65,28 @@ internal sealed class ConsoleSite(ConsoleHost host) : IAsyncDisposable
     /// <summary>The caller's name is taken down first: the node's own client does the work, and the node may end during it.</summary>
     private async Task ChangeAsync(Route route, Call call)
     {
+        if (host.Node.Clients.Audit is not null && call.Caller.BoundUser is { } user && _failures.AreTooMany(user))
+        {
+            call.Caller.Audit(route.Name, call.Context.Request.Path, FailedChanges.Refusal);
+            throw new Refusal(StatusCodes.Status429TooManyRequests, FailedChanges.Refusal);
+        }
+
         try
         {
             call.Audit();
             await route.AnswerAsync(call);
             call.Audit("done");
         }
-        catch (Exception cause) when (cause is not Refusal { Status: StatusCodes.Status403Forbidden })
+        catch (Exception cause)
         {
-            call.Audit(cause is Refusal or BrokerException { IsRetriable: false } and not (BrokerTimeoutException or ClientClosedException)
-                ? $"failed: {cause.Message}"
-                : "it is not known whether it was done");
+            _failures.Add(call.Caller.User);
+            if (cause is not Refusal { Status: StatusCodes.Status403Forbidden })
+            {
+                call.Audit(cause is Refusal or BrokerException { IsRetriable: false } and not (BrokerTimeoutException or ClientClosedException)
+                    ? $"failed: {cause.Message}"
+                    : "it is not known whether it was done");
+            }
+
             throw;
         }
         finally

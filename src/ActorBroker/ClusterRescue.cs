@@ -40,6 +40,7 @@ public sealed class ClusterRescue : IDisposable
         _self = state.Image.Nodes.GetValueOrDefault(self) ?? throw new NodeStartException($"node {self} has not been part of the cluster yet: its metadata does not name it");
         _lost = [.. lost.Distinct().Select(node => state.Image.Nodes.GetValueOrDefault(new NodeId(node))
             ?? throw new NodeStartException($"there is no node {node}: node {self} knows nodes {Names(state.Image.Nodes.Values)}"))];
+        RequireNeed(StateOf(last), lost);    // after the ids are checked: a mistyped one is no reason to say that there is no need
         if (_lost.Contains(_self))
         {
             throw new NodeStartException($"node {self} cannot go on without itself: name the nodes that are lost");
@@ -105,7 +106,11 @@ public sealed class ClusterRescue : IDisposable
                 throw new NodeStartException($"node {settings.NodeId} has not been part of a cluster yet: {data.Path} has no metadata");
             }
 
-            RequireNeed(StateOf(last), lost);
+            if (StateOf(last).StartingOver is not null)
+            {
+                throw new NodeStartException("this node was about to get the metadata anew, and has none that is whole: go on with another node");
+            }
+
             store = MetadataStore.Open(storage);
             return new ClusterRescue(data, storage, states, store, last, settings.NodeId, lost);
         }
@@ -173,11 +178,6 @@ public sealed class ClusterRescue : IDisposable
     {
         var voters = state.Memberships[^1].Voters;
         var left = voters.Where(voter => !lost.Contains(voter.Node)).ToArray();
-        if (state.StartingOver is not null)
-        {
-            throw new NodeStartException("this node was about to get the metadata anew, and has none that is whole: go on with another node");
-        }
-
         if (voters.Length > 1 && left.Length > voters.Length / 2)
         {
             throw new NodeStartException(

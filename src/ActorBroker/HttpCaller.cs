@@ -39,11 +39,10 @@ internal sealed class HttpCaller(BrokerNode node, string clientId, ClientRights 
     }
 
     /// <summary>Takes down that somebody of whom nothing is known is not served.</summary>
-    /// <param name="request">Method and path.</param>
     /// <returns><paramref name="why"/>, to tell them.</returns>
-    public static string TurnAway(BrokerNode? node, string clientId, string address, string request, string why)
+    public static string TurnAway(BrokerNode? node, string clientId, string address, string method, string path, string why)
     {
-        node?.Clients.Audit?.Add(ClientRights.Anonymous, address, clientId, AuditTrail.Connect, request, why);
+        node?.Clients.Audit?.Add(ClientRights.Anonymous, address, clientId, AuditTrail.Connect, $"{method} {path}", why);
         return why;
     }
 

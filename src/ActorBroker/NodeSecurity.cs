@@ -23,6 +23,8 @@ internal sealed class NodeSecurity
     private static readonly TimeSpan KeysTimeout = TimeSpan.FromSeconds(10);
     private readonly SecuritySettings _settings;
     private readonly LogGate _wrongPasswords;
+    private readonly LogGate _warnings;
+    private AccessSettings _access;
     private ActorSystem? _system;
     private PublishedImage? _image;
     private LoginDesk? _desk;
@@ -30,7 +32,8 @@ internal sealed class NodeSecurity
     /// <exception cref="NodeStartException">A certificate cannot be used; the message names the file.</exception>
     public NodeSecurity(SecuritySettings settings, TimeProvider clock)
     {
-        _settings = settings;
+        (_settings, _access) = (settings, settings.Access);
+        _warnings = new LogGate(clock, TimeSpan.FromMinutes(1), linesMax: 20);
         _wrongPasswords = new LogGate(clock, TimeSpan.FromSeconds(5), linesMax: 5, sourceLinesMax: 1);
         try
         {
@@ -50,9 +53,17 @@ internal sealed class NodeSecurity
     {
         // Given a setup, Akka reads the program's App.config in any case, and loads a reader of XML for that.
         var tcp = config.GetConfig("akka.remote.dot-netty.tcp");
-        return _system = Certificates is { } certificates && tcp.GetBoolean("enable-ssl") && tcp.GetString("ssl.certificate.path", "").Length == 0
-            ? ActorSystem.Create(NodeConfig.SystemName, WithTls(config, certificates))
-            : ActorSystem.Create(NodeConfig.SystemName, config);
+        var certificates = tcp.GetBoolean("enable-ssl") && tcp.GetString("ssl.certificate.path", "").Length == 0 ? Certificates : null;
+        if (certificates?.WhyOutOfDate() is { } why)
+        {
+            throw new NodeStartException(why);
+        }
+
+        _system = certificates is null
+            ? ActorSystem.Create(NodeConfig.SystemName, config)
+            : ActorSystem.Create(NodeConfig.SystemName, WithTls(config, certificates));
+        Certificates?.WarnAtStart();
+        return _system;
     }
 
     private static ActorSystemSetup WithTls(Config config, NodeCertificates certificates) => ActorSystemSetup.Create(
@@ -70,7 +81,17 @@ internal sealed class NodeSecurity
 #pragma warning disable RS0030 // a secret must not be predictable
         _desk = new LoginDesk(_settings.Logins, user => image.Current.Users.GetValueOrDefault(user)?.Credentials ?? [], RandomNumberGenerator.GetBytes, ReadKeysAsync, clock);
 #pragma warning restore RS0030
-        return new ClientSecurity(_settings.Access, _settings.CertificateUser, _desk) { CertificateRules = _settings.CertificateRules };
+        if (_settings is { IsAudited: true, IsAuditTopicAuto: true })
+        {
+            _access = _access with { FindAuditTopic = () => AuditTopic.In(image.Current) };
+        }
+
+        return new ClientSecurity(_access, _settings.CertificateUser, _desk)
+        {
+            CertificateRules = _settings.CertificateRules,
+            DisconnectsOnPasswordChange = _settings.DisconnectsOnPasswordChange,
+            Warn = Warn,
+        };
     }
 
     /// <summary>The rights of a caller of the HTTP port.</summary>
@@ -78,7 +99,7 @@ internal sealed class NodeSecurity
     /// <returns>Null: user or password are wrong.</returns>
     public ClientRights? LogIn(string? user, string password, string address)
     {
-        var rights = new ClientRights(_settings.Access, () => _image!.Current.Access, address);
+        var rights = new ClientRights(_access, () => _image!.Current.Access, address);
         if (user is not null)
         {
             if (_desk!.Users.Recognize(user, password) is null)
@@ -140,6 +161,14 @@ internal sealed class NodeSecurity
         foreach (var line in Openings(settings, _system!.Settings.Config))
         {
             _system.Log.Warning("{0}", line);
+        }
+    }
+
+    private void Warn(string text)
+    {
+        if (_warnings.TryPass(out var held, subject: text))
+        {
+            _system!.Log.Warning("{0}{1}", string.Concat(text.Select(letter => char.IsControl(letter) ? '?' : letter)), LogGate.More(held));
         }
     }
 

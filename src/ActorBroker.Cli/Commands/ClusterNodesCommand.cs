@@ -9,7 +9,7 @@ namespace ActorBroker.Cli.Commands;
 /// <summary><c>cluster nodes</c></summary>
 internal static class ClusterNodesCommand
 {
-    public static Command Create(CliIo io) => new Command("nodes", "List the nodes: where they are, whether they can be reached, what they lead.").Does(io, async context =>
+    public static Command Create(CliIo io) => new Command("nodes", "List the nodes. LEADS counts the partitions of topics that you may describe.").Does(io, async context =>
     {
         var state = await ClusterState.ReadAsync(context.Admin, isPartEnough: true, context.Cancellation);
         await state.WarnIfPastAsync(context.Io);

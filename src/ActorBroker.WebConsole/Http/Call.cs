@@ -112,7 +112,11 @@ internal sealed class Call(HttpContext context, IReadOnlyDictionary<string, stri
         }
         catch (JsonException cause)
         {
-            throw Refusal.BadRequest($"The body cannot be read: {TopicNames.Shorten(cause.Message)} /api/v1/openapi.json says how it has to be.");
+            // The serializer's own messages name .NET types. It wraps the syntax errors of its reader.
+            var problem = cause.InnerException is JsonException ? $"invalid JSON at line {cause.LineNumber + 1}, column {cause.BytePositionInLine + 1}"
+                : cause.Path is null or "$" ? "it is not an object with all required fields"
+                : $"the field {TopicNames.Shorten(cause.Path)} is unknown, incomplete or of the wrong type";
+            throw Refusal.BadRequest($"The body cannot be read: {problem}. See /api/v1/openapi.json.");
         }
         catch (IOException cause) when (cause is not BadHttpRequestException)
         {

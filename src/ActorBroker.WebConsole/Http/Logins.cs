@@ -55,7 +55,7 @@ internal sealed class Logins(ConsoleHost host)
         var why = isNear || Node.Clients.Access.IsOn
             ? "Log in as a user of the cluster."
             : $"Without a login the console serves its own machine only, and you come from {visitor.Address}. Log in, or set broker.http.console-for-strangers = on.";
-        throw new Refusal(StatusCodes.Status401Unauthorized, HttpCaller.TurnAway(Node, ClientId, visitor.Address, $"{context.Request.Method} {context.Request.Path}", why));
+        throw new Refusal(StatusCodes.Status401Unauthorized, HttpCaller.TurnAway(Node, ClientId, visitor.Address, context.Request.Method, context.Request.Path, why));
     }
 
     /// <summary>For routes that need no login.</summary>

@@ -141,7 +141,11 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
 
     private void Begin()
     {
-        _log.Info("None of {0} is there, or it waits as well: this node founds the cluster, the others may join it", _seeds);
+        if (_seeds.Length > 0)
+        {
+            _log.Info("No running cluster found at {0}; this node goes first, and the others can join it", _seeds);
+        }
+
         _cluster.Join(_cluster.SelfAddress);
     }
 

@@ -25,6 +25,7 @@ public sealed class LostNodesSpec(ITestOutputHelper output)
         await cluster.AwaitAllAsync(node => Task.FromResult(SizeOf(node) > 0 && SizeOf(node) == SizeOf(cluster[3])), "all have all records");
         await Task.WhenAll(cluster.Nodes.Select(node => cluster.Kill9Async(node.Id)));
 
+        Assert.Matches("^there is no node 7", Assert.Throws<NodeStartException>(() => ClusterRescue.Open(cluster[3].Options, [7])).Message);
         using (var rescue = ClusterRescue.Open(cluster[3].Options, [1, 2]))
         {
             Assert.Contains(rescue.Plan, line => line.Contains("orders-0, orders-1, orders-2", StringComparison.Ordinal) && line.Contains("2 partitions begin anew, empty", StringComparison.Ordinal));
