@@ -55,6 +55,13 @@ public sealed record LogSettings(int SegmentBytes, TimeSpan SegmentAge, int Inde
         init => field = AtLeast(value, 2 * TimeIndex.EntryBytes, nameof(IndexBytesMax));
     } = 10 * MiB;
 
+    /// <summary>Rolls segments at this size where it is below <see cref="SegmentBytes"/>. A larger batch gets its own segment.</summary>
+    public int RollBytes
+    {
+        get;
+        init => field = AtLeast(value, 1, nameof(RollBytes));
+    } = int.MaxValue;
+
     /// <summary>Flushed bytes after which the recovery point is written: bounds the scan after a crash to about this much and what was not
     /// flushed. Costs one small write without fsync.</summary>
     public int RecoveryPointBytes

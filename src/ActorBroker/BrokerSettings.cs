@@ -9,6 +9,7 @@ using ActorBroker.Security.Login;
 using ActorBroker.Security.Tls;
 using ActorBroker.Sessions;
 using ActorBroker.Sessions.Door;
+using ActorBroker.Sessions.Handlers;
 using ActorBroker.Storage;
 using ActorBroker.Topics;
 using ActorBroker.Transactions;
@@ -97,7 +98,7 @@ public sealed record BrokerSettings(
             throw new SettingsException("broker.security.authorities", "broker.security.authorities is missing, and akka.remote.dot-netty.tcp.enable-ssl is on: whoever has a certificate of any public authority could be a node.");
         }
 
-        return settings;
+        return settings with { Kafka = settings.Kafka with { Described = [.. StaticNodeConfigs.Of(settings)], Groups = settings.Groups } };
     }
 
     /// <summary>Half of it would look like all of it.</summary>

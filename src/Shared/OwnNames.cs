@@ -11,6 +11,9 @@ internal static class OwnNames
 
     public const string Schemas = Prefix + "schemas";
 
+    /// <summary>The default topic of the audit log.</summary>
+    public const string Audit = Prefix + "audit";
+
     /// <summary>Of the groups, topics and transactional ids of connectors.</summary>
     public const string ConnectPrefix = Prefix + "connect.";
 

@@ -80,9 +80,13 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, CliIo i
     {
         var nodes = await admin.DescribeConfigsAsync([.. cluster.Nodes.Select(node => node.Id)], ct: cancellationToken).OrNothingAsync();
         var name = nodes?.Values.SelectMany(settings => settings).FirstOrDefault(setting => setting.Name == "audit.topic")?.Value;
-        if (chosen.FirstOrDefault(topic => choice.NameOf(topic) == name) is not { } audit) return chosen;
-        Tell($"{audit.Label} is not restored, as this cluster writes its own audit log to {name}: --topics {audit.Label} --prefix old- puts it beside that");
-        return [.. chosen.Where(topic => topic != audit)];
+        var logs = chosen.Where(topic => name is [_, ..] && (choice.NameOf(topic) == name || choice.NameOf(topic) == OwnNames.Audit)).ToArray();
+        foreach (var log in logs)
+        {
+            Tell($"{log.Label} is not restored, as this cluster writes its own audit log to {name}: --topics {log.Label} --prefix old- puts it beside that");
+        }
+
+        return [.. chosen.Except(logs)];
     }
 
     private async Task<RestoreState> NewStateAsync(string cluster, CancellationToken cancellationToken)

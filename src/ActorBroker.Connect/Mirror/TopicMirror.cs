@@ -15,19 +15,23 @@ internal sealed class TopicMirror(BrokerAdmin there, BrokerAdmin here, MirrorSet
     /// <returns>By the partition at the source.</returns>
     public async Task<Dictionary<TopicPartition, MirroredPartition>> AlignAsync(CancellationToken ct)
     {
-        var (source, own) = ((await there.DescribeClusterAsync(ct: ct)).ClusterId, (await here.DescribeClusterAsync(ct: ct)).ClusterId);
+        var cluster = await here.DescribeClusterAsync(ct: ct);
+        var (source, own) = ((await there.DescribeClusterAsync(ct: ct)).ClusterId, cluster.ClusterId);
         if (source == own) throw new ConnectorException($"the setting from leads to this cluster itself, {own}: name brokers of the other one");
         if ((positions["cluster"] ??= source) != source)
         {
             throw new ConnectorException($"the setting from leads to cluster {source}, and the positions are of {positions["cluster"]}: give that cluster a connector of its own");
         }
 
-        var topics = await settings.TopicsAsync(there, ct);
+        var (topics, audit) = (await settings.TopicsAsync(there, ct), await AuditTopicAsync(cluster, ct));
+        var skipped = Array.Find(topics, topic => settings.Route(topic.Name) == audit)?.Name;
+        positions.Alarm("audit log", skipped is null ? null
+            : $"{skipped} is not mirrored, because this cluster writes its audit log to {audit}: route it to another name, or exclude it");
         Dictionary<TopicPartition, MirroredPartition> mirrored = [];
         if (topics.Length == 0) return mirrored;
         var configs = await there.DescribeConfigsAsync([.. topics.Select(topic => topic.Name)], ct: ct);
         var copies = (await here.ListTopicsAsync(ct: ct)).ToDictionary(topic => topic.Name);
-        foreach (var topic in topics.Where(topic => topic.Partitions.Length > 0))
+        foreach (var topic in topics.Where(topic => topic.Partitions.Length > 0 && topic.Name != skipped))
         {
             var name = settings.Route(topic.Name);
             if (OwnNames.HasPrefix(name)) throw new ConnectorException($"{topic.Name} is routed to {name}: names that begin with __ are the cluster's own");
@@ -46,6 +50,12 @@ internal sealed class TopicMirror(BrokerAdmin there, BrokerAdmin here, MirrorSet
 
     private static async Task<bool> IsUnusedAsync(BrokerAdmin admin, TopicDescription topic, CancellationToken ct) =>
         (await admin.OffsetsAsync(Partitions.Of(topic), OffsetSpec.Latest, ct: ct)).Values.All(end => end.Offset == Offset.Zero);
+
+    private async Task<string?> AuditTopicAsync(ClusterDescription cluster, CancellationToken ct)
+    {
+        var nodes = await here.DescribeConfigsAsync([.. cluster.Nodes.Select(node => node.Id)], ct: ct);
+        return nodes.Values.SelectMany(entries => entries).FirstOrDefault(entry => entry.Name == "audit.topic")?.Value;
+    }
 
     /// <returns>The id that the topic had when its copy was begun; brokers before Kafka 2.8 have none.</returns>
     private async Task<string> PairAsync(TopicDescription topic, TopicDescription copy, CancellationToken ct)

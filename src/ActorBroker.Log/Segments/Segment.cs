@@ -118,7 +118,7 @@ internal sealed class Segment : IDisposable
     {
         var size = SizeInBytes + waitingBytes;
         if (size == 0) return false;
-        if (size + batch.Bytes.Length > settings.SegmentBytes) return true;
+        if (size + batch.Bytes.Length > Math.Min(settings.SegmentBytes, settings.RollBytes)) return true;
         if (batch.LastOffset - BaseOffset > int.MaxValue) return true;
         if ((Index.Count + waiting.Length + 1L) * OffsetIndex.EntryBytes > settings.IndexBytesMax) return true;
 

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ActorBroker.Cluster;
 using ActorBroker.Kafka.Sasl;
 using ActorBroker.Messages;
+using ActorBroker.Security.Access;
 using ActorBroker.Security.Login;
 
 namespace ActorBroker.Controller;
@@ -11,6 +12,9 @@ internal sealed class AccessKeeper(IMetadataLeader leadership)
 {
     private const int UsersMax = 10_000;
     private const int RulesMax = 10_000;
+
+    /// <summary>Kafka's limit for a new credential. Stored ones may have more.</summary>
+    private const int IterationsMax = 16_384;
 
     public void Change(ChangeUsers command, CommandSender sender)
     {
@@ -30,13 +34,13 @@ internal sealed class AccessKeeper(IMetadataLeader leadership)
             return;
         }
 
-        Store(sender, command.Id, events);
+        Store(sender, command.Id, events, MetadataState.AccessSince);
     }
 
     public void Change(ChangeAccess command, CommandSender sender)
     {
         var rules = leadership.Tip.Image.Access.Rules;
-        if (command.Added.Select(rule => rule.FindProblem()).FirstOrDefault(wrong => wrong is not null) is { } problem)
+        if (command.Added.Select(AclValidation.WhyInvalid).FirstOrDefault(wrong => wrong is not null) is { } problem)
         {
             Refuse(sender, command.Id, ControllerError.InvalidRule, problem);
             return;
@@ -49,14 +53,18 @@ internal sealed class AccessKeeper(IMetadataLeader leadership)
             return;
         }
 
-        Store(sender, command.Id, changed.Added.Length + changed.Removed.Length > 0 ? [changed] : []);
+        var since = changed.Added.All(rule => rule.FindProblem() is null) ? MetadataState.AccessSince : MetadataState.WiderValuesSince;
+        Store(sender, command.Id, changed.Added.Length + changed.Removed.Length > 0 ? [changed] : [], since);
     }
 
     private static ImmutableArray<ScramCredential> With(ImmutableArray<ScramCredential> known, PasswordChange change) =>
         [.. known.Where(each => each.Mechanism != change.Mechanism), .. change.Credential is { } credential ? [credential] : Array.Empty<ScramCredential>()];
 
     private static (ControllerError Error, string Message)? ProblemOf(ClusterImage image, PasswordChange change) =>
-        change.Credential is null
+        change.User.Length == 0 ? (ControllerError.InvalidUser, "the user name is empty")
+        : change.Credential is { Iterations: (< Scram.IterationsMin or > IterationsMax) and var iterations }
+            ? (ControllerError.InvalidUser, $"{iterations} iterations; use {Scram.IterationsMin} to {IterationsMax}")
+        : change.Credential is null
             ? image.Users.GetValueOrDefault(change.User)?.Credentials.Any(known => known.Mechanism == change.Mechanism) == true
                 ? null
                 : (ControllerError.UnknownUser, $"There is no user {change.User} with a password for {Scram.NameOf(change.Mechanism)}.")
@@ -64,11 +72,11 @@ internal sealed class AccessKeeper(IMetadataLeader leadership)
         : change.Credential.Mechanism != change.Mechanism ? (ControllerError.InvalidUser, "the password is for another mechanism")
         : null;
 
-    private void Store(CommandSender sender, RequestId id, IMetadataEvent[] events)
+    private void Store(CommandSender sender, RequestId id, IMetadataEvent[] events, int since)
     {
-        if (leadership.Peers.WhoReadsLess(leadership.Tip.Image, leadership.Settings.Node.Id, MetadataState.AccessSince) is { } node)
+        if (leadership.Peers.WhoReadsLess(leadership.Tip.Image, leadership.Settings.Node.Id, since) is { } node)
         {
-            Refuse(sender, id, ControllerError.NotAvailable, $"Node {node} runs a version of the broker without users and rules, or has not been met yet: upgrade all nodes first, and try again.");
+            Refuse(sender, id, ControllerError.NotAvailable, $"Node {node} runs a version of the broker without such users or ACLs, or has not been met yet: upgrade all nodes first, and try again.");
         }
         else if (events.Length == 0)
         {

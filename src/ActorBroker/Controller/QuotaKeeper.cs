@@ -19,9 +19,12 @@ internal sealed class QuotaKeeper(IMetadataLeader leadership)
         }
 
         var image = leadership.Tip.Image;
-        if (leadership.Peers.WhoReadsLess(image, leadership.Settings.Node.Id, MetadataState.QuotasSince) is { } node)
+        var isNewKind = command.Entity.Type == QuotaEntity.UserAndClientId
+            || command.Changes.GetValueOrDefault(QuotaKey.ControllerMutationRate) is not null;
+        var since = isNewKind ? MetadataState.WiderValuesSince : MetadataState.QuotasSince;
+        if (leadership.Peers.WhoReadsLess(image, leadership.Settings.Node.Id, since) is { } node)
         {
-            Refuse(ControllerError.NotAvailable, $"Node {node} runs a version of the broker without quotas, or has not been met yet: upgrade all nodes first, and try again.");
+            Refuse(ControllerError.NotAvailable, $"Node {node} runs a version of the broker without such quotas, or has not been met yet: upgrade all nodes first, and try again.");
             return;
         }
 

@@ -29,11 +29,12 @@ internal sealed class RateBudgets(int max)
             }
         }
 
-        return _all.GetOrAdd(Count < max ? name : name with { Client = null }, static added => new RateBudget(added.PerSecond));
+        return _all.GetOrAdd(Count < max ? name : name with { Client = null, ClientId = null }, static added => new RateBudget(added.PerSecond));
     }
 }
 
 /// <summary>Whose budget it is, and for what. A limit that is changed begins with a whole one.</summary>
 /// <param name="Kind">What <paramref name="Client"/> names.</param>
 /// <param name="Client">Null: all for whom there is no room.</param>
-internal readonly record struct BudgetName(string Kind, string? Client, string Limit, double PerSecond);
+/// <param name="ClientId">For the budget of one client id of a user.</param>
+internal readonly record struct BudgetName(string Kind, string? Client, string Limit, double PerSecond, string? ClientId = null);

@@ -5,18 +5,18 @@ using Akka.Actor;
 
 namespace ActorBroker.Partitions;
 
-/// <summary>Has a log flushed that acknowledges what is only written, so that it does not stay so for longer than its topic allows: when a segment is
-/// full, and at intervals where the topic wants them.</summary>
+/// <summary>Flushes a log in the background: when a segment is full, and as the topic's flush.ms and flush.messages demand.</summary>
 /// <remarks>Owner: the partition's actor, which passes on <see cref="FlushTick"/>. It has no timers of Akka's: they take room where none is set, too.</remarks>
 /// <param name="context">The owner's.</param>
 internal sealed class FlushSchedule(ReplicatedLog replica, PartitionLog log, IActorContext context)
 {
     private int _segmentsAtLastFlush = log.SegmentCount;
+    private Offset _endAtLastFlush = log.Offsets.End;
     private ICancelable? _tick;
 
     public void AfterWrite(TopicSettings topic)
     {
-        if (log.SegmentCount != _segmentsAtLastFlush)
+        if (!replica.IsFlushing && (log.SegmentCount != _segmentsAtLastFlush || log.Offsets.End - _endAtLastFlush >= topic.FlushMessages))
         {
             Flush();
         }
@@ -40,6 +40,7 @@ internal sealed class FlushSchedule(ReplicatedLog replica, PartitionLog log, IAc
         if (!replica.IsFlushing)
         {
             _segmentsAtLastFlush = log.SegmentCount;
+            _endAtLastFlush = log.Offsets.End;
             replica.Flush();
         }
     }

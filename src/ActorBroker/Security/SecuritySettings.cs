@@ -15,15 +15,22 @@ public sealed record SecuritySettings(TlsSettings? Tls, CertificateUser Certific
     /// <summary>What becomes of the name that <see cref="CertificateUser"/> has chosen.</summary>
     public NameRules CertificateRules { get; init; } = NameRules.Default;
 
+    /// <summary>A cluster that began its audit log under the former default name keeps that topic.</summary>
+    internal bool IsAuditTopicAuto { get; init; }
+
+    internal bool DisconnectsOnPasswordChange { get; init; }
+
     public static SecuritySettings Read(SettingsReader at)
     {
         ArgumentNullException.ThrowIfNull(at);
         var administrators = at.Texts("administrators").ToImmutableDictionary(each => each.Name, each => ScramCredential.Parse(each.Value)
             ?? throw new SettingsException(
                 $"broker.security.administrators.{each.Name}", $"broker.security.administrators.{each.Name} is no password as it is kept: `actorbroker users hash` makes one."));
-        var superUsers = (at.OptionalText("super-users") ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).Concat(administrators.Keys)
+        var superUsers = ReadSuperUsers(at.OptionalText("super-users") ?? "").Concat(administrators.Keys)
             .Select(user => AccessRule.UserPrefix + user).ToImmutableHashSet();
-        var access = new AccessSettings(at.Flag("authorization"), superUsers) { AuditTopic = at.Flag("audit") ? at.OptionalText("audit-topic") : null };
+        var isAuto = at.OptionalText("audit-topic") == "auto";
+        var auditTopic = isAuto ? OwnNames.Audit : at.OptionalText("audit-topic");
+        var access = new AccessSettings(at.Flag("authorization"), superUsers) { AuditTopic = at.Flag("audit") ? auditTopic : null };
         if (!access.IsOn && at.OptionalText("super-users") is not null)
         {
             throw at.Wrong("super-users", "means nothing while everybody may do everything: set broker.security.authorization = on, or name none.");
@@ -31,10 +38,21 @@ public sealed record SecuritySettings(TlsSettings? Tls, CertificateUser Certific
 
         return access is { IsOn: true, SuperUsers.IsEmpty: true }
             ? throw at.Wrong("authorization", "lets nobody do anything, since nobody could give rights: name super-users or administrators.")
-            : new SecuritySettings(TlsSettings.Read(at), at.Choice<CertificateUser>("certificate-user"), access, new LoginSettings(administrators, TokenSettings.Read(at.At("oauth"))), at.Flag("audit"), at.OptionalText("audit-topic"))
+            : new SecuritySettings(TlsSettings.Read(at), at.Choice<CertificateUser>("certificate-user"), access, new LoginSettings(administrators, TokenSettings.Read(at.At("oauth"))), at.Flag("audit"), auditTopic)
             {
                 CertificateRules = ReadRules(at, "certificate-user-rules"),
+                IsAuditTopicAuto = isAuto,
+                DisconnectsOnPasswordChange = at.Flag("disconnect-on-password-change"),
             };
+    }
+
+    /// <summary><c>alice, bob</c>, or Kafka's <c>User:alice;User:bob</c>, in which a name may contain commas.</summary>
+    private static string[] ReadSuperUsers(string text)
+    {
+        const StringSplitOptions Trimmed = StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries;
+        return text.StartsWith(AccessRule.UserPrefix, StringComparison.Ordinal)
+            ? text[AccessRule.UserPrefix.Length..].TrimEnd(';').Split([";User:", "; User:", ",User:", ", User:"], Trimmed)
+            : text.Split(',', Trimmed);
     }
 
     private static NameRules ReadRules(SettingsReader at, string name)

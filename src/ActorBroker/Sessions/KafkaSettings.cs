@@ -23,6 +23,12 @@ public sealed record KafkaSettings(
     TimeSpan SendTimeout,
     TimeSpan RequestTimeout)
 {
+    /// <summary>The node's startup settings, as DescribeConfigs reports them.</summary>
+    internal IReadOnlyList<Handlers.NodeSetting> Described { get; init; } = [];
+
+    /// <summary>The defaults and bounds of per-group settings; null: groups have none on this node.</summary>
+    internal Groups.GroupSettings? Groups { get; init; }
+
     public static KafkaSettings Read(SettingsReader at)
     {
         ArgumentNullException.ThrowIfNull(at);

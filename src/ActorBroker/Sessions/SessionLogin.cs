@@ -26,6 +26,10 @@ internal sealed class SessionLogin(NodeServices node, IClientConnection connecti
     private string? _certificateRefusal;
     private ScramCredential? _password;
     private bool _isPasswordGone;
+
+    /// <summary>The <see cref="UserImage.Identity"/> of the user that has authenticated.</summary>
+    private object? _identity;
+    private ImmutableDictionary<string, UserImage>? _usersAtHandshake;
     private TimeSpan _until = TimeSpan.MaxValue;
     private ImmutableDictionary<string, UserImage>? _known;
 
@@ -100,6 +104,7 @@ internal sealed class SessionLogin(NodeServices node, IClientConnection connecti
         }
 
         (_underWay, _mechanism, _areTokensRaw) = (desk.Begin(mechanism), mechanism, areTokensRaw);
+        _usersAtHandshake = node.Metadata.Current.Users;
         return ErrorCode.None;
     }
 
@@ -133,12 +138,14 @@ internal sealed class SessionLogin(NodeServices node, IClientConnection connecti
             return NoPassword(step.User!, "token");
         }
 
-        if (step.Password is { } password && !node.Security.Desk!.Users.Has(step.User!, password))
+        var identity = node.Metadata.Current.Users.GetValueOrDefault(step.User!)?.Identity;
+        if (step.Password is { } password && !IsValid(step.User!, password, _usersAtHandshake?.GetValueOrDefault(step.User!)?.Identity))
         {
             return "its password was changed while it logged in";
         }
 
         Rights.User = step.User!;
+        (_identity, _usersAtHandshake) = (identity, null);
         (_isIn, _password, _known, _isPasswordGone) = (true, step.Password, null, false);
         _until = lifetime == TimeSpan.MaxValue ? lifetime : node.Now() + lifetime;
         return null;
@@ -175,12 +182,19 @@ internal sealed class SessionLogin(NodeServices node, IClientConnection connecti
         return _certificateRefusal;
     }
 
-    /// <summary>Whoever has come with a password is out once the user has it no longer: it may have been stolen.</summary>
+    /// <summary>A new password leaves connections open, as in Kafka. Deleting the user closes them, even if it is created again.</summary>
+    private bool IsValid(string user, ScramCredential password, object? identity) => node.Security.Desk!.Users.Has(user, password)
+        || (!node.Security.DisconnectsOnPasswordChange && node.Metadata.Current.Users.TryGetValue(user, out var now) && now.Identity == identity);
+
     private bool IsPasswordGone()
     {
         if (_password is not null && node.Metadata.Current.Users is var users && !ReferenceEquals(users, _known))
         {
-            (_known, _isPasswordGone) = (users, !node.Security.Desk!.Users.Has(Rights.User, _password));
+            (_known, _isPasswordGone) = (users, !IsValid(Rights.User, _password, _identity));
+            if (!_isPasswordGone)
+            {
+                _identity = users.GetValueOrDefault(Rights.User)?.Identity;    // a metadata snapshot renews all identities
+            }
         }
 
         return _isPasswordGone;

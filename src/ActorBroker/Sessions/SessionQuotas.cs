@@ -69,7 +69,7 @@ internal sealed class SessionQuotas(NodeServices node, string address, Action<Ti
         if (!ReferenceEquals(quotas, _known) || (!quotas.IsEmpty && (clientId != _clientId || user != _user)))
         {
             (_known, _clientId, _user) = (quotas, clientId, user);
-            _own = [.. Find(QuotaEntity.User, user), .. Find(QuotaEntity.ClientId, clientId ?? ""), .. Find(QuotaEntity.Ip, address)];
+            _own = QuotaPrecedence.Resolve(quotas, user, clientId ?? "", address);
             _limitsTime = Array.Exists(_own, static quota => quota.Limits.ContainsKey(QuotaKey.RequestPercentage));
         }
     }
@@ -138,10 +138,15 @@ internal sealed class SessionQuotas(NodeServices node, string address, Action<Ti
             return 0;
         }
 
-        var rate = request == ApiKey.Produce ? QuotaKey.ProducerByteRate : QuotaKey.ConsumerByteRate;
-        var bytes = request is ApiKey.Produce or ApiKey.Fetch ? DebtOf(rate) : TimeSpan.Zero;
+        var (rate, debt) = request switch
+        {
+            ApiKey.Produce => (QuotaKey.ProducerByteRate, DebtOf(QuotaKey.ProducerByteRate)),
+            ApiKey.Fetch => (QuotaKey.ConsumerByteRate, DebtOf(QuotaKey.ConsumerByteRate)),
+            _ when MutationQuota.Covers(request) => (QuotaKey.ControllerMutationRate, DebtOf(QuotaKey.ControllerMutationRate) - MutationQuota.Burst),
+            _ => (QuotaKey.RequestPercentage, TimeSpan.Zero),
+        };
         var time = DebtOf(QuotaKey.RequestPercentage);
-        return time > bytes ? Pause(time, QuotaKey.RequestPercentage) : Pause(bytes, rate);
+        return time > debt ? Pause(time, QuotaKey.RequestPercentage) : Pause(debt, rate);
     }
 
     /// <summary>The time that was given to <c>wake</c> is over.</summary>
@@ -200,15 +205,7 @@ internal sealed class SessionQuotas(NodeServices node, string address, Action<Ti
     private void WakeAfter(TimeSpan pause) => wake(pause < LookPause ? pause : LookPause);
 
     private RateBudget BudgetOf(QuotaEntity client, string limit, double perSecond, TimeSpan now) =>
-        node.Limits.Budgets.Of(new BudgetName(client.Type, client.Name, limit, perSecond), now);
-
-    /// <summary>The client's own limits, and those for all that have none of their own.</summary>
-    private IEnumerable<(QuotaEntity Client, LimitsByKey Limits)> Find(string type, string name)
-    {
-        var client = new QuotaEntity(type, name);
-        var limits = _known.GetValueOrDefault(new QuotaEntity(type, null), LimitsByKey.Empty).SetItems(_known.GetValueOrDefault(client, LimitsByKey.Empty));
-        return limits.IsEmpty ? [] : [(client, limits)];
-    }
+        node.Limits.Budgets.Of(new BudgetName(client.Type, client.Name, limit, perSecond, client.ClientName), now);
 }
 
 /// <summary>Told to a session whose client may go on.</summary>

@@ -28,8 +28,8 @@ internal static class IdleTopicSettings
         },
         Any("preallocate", TopicSettingType.Boolean, "false", 0, "Without effect: files grow as they are written."),
         Any("segment.jitter.ms", TopicSettingType.Long, "0", 0, "Without effect: it is the most that a segment may begin before segment.ms, and none does."),
-        Only("remote.log.copy.disable", "false", NoTiers),
-        Only("remote.log.delete.on.disable", "false", NoTiers),
+        Any("remote.log.copy.disable", TopicSettingType.Boolean, "false", 0, $"Without effect. {NoTiers}"),
+        Any("remote.log.delete.on.disable", TopicSettingType.Boolean, "false", 0, $"Without effect. {NoTiers}"),
         Only("remote.storage.enable", "false", NoTiers),
         Any(
             "unclean.leader.election.enable", TopicSettingType.Boolean, "false", 0,

@@ -61,6 +61,7 @@ public sealed record SettingChange(string Name, SettingOperation Operation, stri
             after = after.SetItem(name, string.Join(',', operation == SettingOperation.Append ? items.Union(Items(value)) : items.Except(Items(value))));
         }
 
+        after = TopicConfigValues.Normalize(after);
         return null;
     }
 

@@ -32,7 +32,8 @@ public sealed record TopicSetting(
     public const int BatchBytesMax = 100 * ByteSizes.MiB;
 
     /// <summary>All settings by name.</summary>
-    public static readonly FrozenDictionary<string, TopicSetting> All = Define().Concat(IdleTopicSettings.All()).Concat(DeliverySettings.All())
+    public static readonly FrozenDictionary<string, TopicSetting> All = Sizes().Concat(Flushing()).Concat(Define())
+        .Concat(IdleTopicSettings.All()).Concat(DeliverySettings.All())
         .ToFrozenDictionary(setting => setting.Name, StringComparer.Ordinal);
 
     /// <summary>It has no effect, whatever its value: see <see cref="IdleTopicSettings"/>.</summary>
@@ -68,30 +69,48 @@ public sealed record TopicSetting(
         return configs.TryGetValue(Name, out var given) && Apply(inForce, given) is not null ? given : Show(inForce);    // tools compare what they read with what they gave
     }
 
-    private static IEnumerable<TopicSetting> Define()
+    /// <summary>The ranges are Kafka's. A value beyond what the log supports acts as the nearest one that it does.</summary>
+    private static IEnumerable<TopicSetting> Sizes()
     {
-        yield return Number("segment.bytes", TopicSettingType.Int, SegmentBytesMin, int.MaxValue, "A new segment begins at this size, and at 1 GiB at the latest.",
-            (s, v) => s with { SegmentBytes = (int)Math.Min(v, SegmentBytesMax) }, s => s.SegmentBytes);
-        yield return Milliseconds("segment.ms", 1, "A new segment begins at this age.",
-            (s, v) => s with { SegmentAge = TimeSpan.FromMilliseconds(v) }, s => (long)s.SegmentAge.TotalMilliseconds);
+        yield return Number("segment.bytes", TopicSettingType.Int, 14, int.MaxValue, "A new segment begins at this size, and at 1 GiB at the latest.",
+            (s, v) => s with { SegmentBytes = (int)Math.Clamp(v, SegmentBytesMin, SegmentBytesMax), RollBytes = v < SegmentBytesMin ? (int)v : int.MaxValue },
+            s => Math.Min(s.SegmentBytes, s.RollBytes));
         yield return Number("index.interval.bytes", TopicSettingType.Int, 0, int.MaxValue, "Bytes between two index entries.",
             (s, v) => s with { IndexIntervalBytes = (int)Math.Min(v, ByteSizes.GiB) }, s => s.IndexIntervalBytes);
-        yield return Number("segment.index.bytes", TopicSettingType.Int, 1 * ByteSizes.KiB, int.MaxValue, "A new segment begins when an index of the old one has this size.",
-            (s, v) => s with { IndexBytesMax = (int)Math.Min(v, ByteSizes.GiB) }, s => s.IndexBytesMax);
-        yield return Number("max.message.bytes", TopicSettingType.Int, BatchBytesMin, BatchBytesMax, "Largest record batch that is taken.",
-            (s, v) => s with { BatchBytesMax = (int)v }, s => s.BatchBytesMax);
+        yield return Number("segment.index.bytes", TopicSettingType.Int, 4, int.MaxValue,
+            "A new segment begins when an index reaches this size. Values below 1 KiB act as 1 KiB.",
+            (s, v) => s with { IndexBytesMax = (int)Math.Clamp(v, ByteSizes.KiB, ByteSizes.GiB) }, s => s.IndexBytesMax);
+        yield return Number("max.message.bytes", TopicSettingType.Int, 0, int.MaxValue,
+            "Largest record batch that is accepted. Values above 100 MiB act as 100 MiB.",
+            (s, v) => s with { BatchBytesMax = (int)Math.Clamp(v, Log.BatchView.HeaderBytes, BatchBytesMax) }, s => s.BatchBytesMax);
+        yield return Number("retention.bytes", TopicSettingType.Long, long.MinValue, long.MaxValue,
+            "A partition larger than this loses its oldest records; negative: no limit.",
+            (s, v) => s with { RetentionBytes = v < 0 ? null : v }, s => s.RetentionBytes ?? -1);
+    }
+
+    private static IEnumerable<TopicSetting> Flushing()
+    {
+        yield return Milliseconds("flush.ms", 0,
+            "Data is flushed this long after it was appended; turns flush.policy=os into interval. 0: as flush.policy=before-ack.",
+            (s, v) => v == 0 ? s with { FlushPolicy = FlushPolicy.BeforeAck } : s with
+            {
+                FlushInterval = TimeSpan.FromMilliseconds(v),
+                FlushPolicy = s.FlushPolicy == FlushPolicy.Os ? FlushPolicy.Interval : s.FlushPolicy,
+            },
+            s => s.FlushPolicy == FlushPolicy.Os ? long.MaxValue : (long)s.FlushInterval.TotalMilliseconds);
+        yield return Number("flush.messages", TopicSettingType.Long, 1, long.MaxValue,
+            "A background flush starts after this many records. 1: as flush.policy=before-ack.",
+            (s, v) => v == 1 ? s with { FlushPolicy = FlushPolicy.BeforeAck } : s with { FlushMessages = v },
+            s => s.FlushPolicy == FlushPolicy.BeforeAck ? 1 : s.FlushMessages);
+    }
+
+    private static IEnumerable<TopicSetting> Define()
+    {
+        yield return Milliseconds("segment.ms", 1, "A new segment begins at this age.",
+            (s, v) => s with { SegmentAge = TimeSpan.FromMilliseconds(v) }, s => (long)s.SegmentAge.TotalMilliseconds);
         yield return Milliseconds("retention.ms", -1, "Records older than this are deleted; -1: never.",
             (s, v) => s with { RetentionAge = v < 0 ? null : TimeSpan.FromMilliseconds(v) }, s => s.RetentionAge is { } age ? (long)age.TotalMilliseconds : -1);
-        yield return Number("retention.bytes", TopicSettingType.Long, -1, long.MaxValue, "A partition larger than this loses its oldest records; -1: no limit.",
-            (s, v) => s with { RetentionBytes = v < 0 ? null : v }, s => s.RetentionBytes ?? -1);
-        yield return Milliseconds("flush.ms", 1, "Data is on the disk this long after it was appended; turns flush.policy=os into interval.",
-            (s, v) => s with { FlushInterval = TimeSpan.FromMilliseconds(v), FlushPolicy = s.FlushPolicy == FlushPolicy.Os ? FlushPolicy.Interval : s.FlushPolicy },
-            s => s.FlushPolicy == FlushPolicy.Os ? long.MaxValue : (long)s.FlushInterval.TotalMilliseconds);
-        yield return new TopicSetting(
-            "flush.messages", TopicSettingType.Long, "it must be 1, or 9223372036854775807 for never: records are flushed each time, or by time (flush.ms)",
-            "1: data is on the disk before a producer is answered, as with flush.policy=before-ack.",
-            (s, v) => v == "1" ? s with { FlushPolicy = FlushPolicy.BeforeAck } : v == NeverByNumber ? s : null, s => s.FlushPolicy == FlushPolicy.BeforeAck ? "1" : NeverByNumber);
-        yield return Number("min.insync.replicas", TopicSettingType.Int, 1, short.MaxValue, "Replicas that must have a record before acks=all is answered.",
+        yield return Number("min.insync.replicas", TopicSettingType.Int, 1, int.MaxValue, "Replicas that must have a record before acks=all is answered.",
             (s, v) => s with { InSyncMin = (int)v }, s => s.InSyncMin);
         yield return Choice("flush.policy", "When appended data must be on the disk: os, interval or before-ack.", ["os", "interval", "before-ack"],
             (s, v) => Choices.TryParse<FlushPolicy>(v, out var policy) ? s with { FlushPolicy = policy } : null, s => Choices.Name(s.FlushPolicy));
@@ -104,7 +123,7 @@ public sealed record TopicSetting(
             (s, v) => s with { TimestampAfterMax = TimeSpan.FromMilliseconds(v) }, s => (long)s.TimestampAfterMax.TotalMilliseconds);
         yield return new TopicSetting(
             "cleanup.policy", TopicSettingType.List, "it must be delete, compact, or compact,delete",
-            "What happens to old records: delete those that are too old or too many, compact to the last one of each key, or both.",
+            "What happens to old records: delete those that are too old or too many, compact to the last one of each key, or both. Empty: all are kept.",
             (s, v) => ParsePolicy(v) is { } policy ? s with { CleanupPolicy = policy } : null, s => ShowPolicy(s.CleanupPolicy));
         yield return Milliseconds("delete.retention.ms", 0, "Compacted: how long a deletion (a record without a value) can be read.",
             (s, v) => s with { TombstoneRetention = TimeSpan.FromMilliseconds(v) }, s => (long)s.TombstoneRetention.TotalMilliseconds);
@@ -139,7 +158,7 @@ public sealed record TopicSetting(
     private static CleanupPolicy? ParsePolicy(string text)
     {
         CleanupPolicy policy = 0;
-        foreach (var name in text.Split(',', StringSplitOptions.TrimEntries))
+        foreach (var name in text.Length == 0 ? [] : text.Split(',', StringSplitOptions.TrimEntries))
         {
             if (name is not ("delete" or "compact"))
             {
@@ -154,12 +173,11 @@ public sealed record TopicSetting(
 
     private static string ShowPolicy(CleanupPolicy policy) => policy switch
     {
+        0 => "",
         CleanupPolicy.Delete => "delete",
         CleanupPolicy.Compact => "compact",
         _ => "compact,delete",
     };
-
-    private const string NeverByNumber = "9223372036854775807";
 
     private const long MillisecondsMax = 100L * 365 * 24 * 3600 * 1000;
 

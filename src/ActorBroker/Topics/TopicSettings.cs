@@ -100,6 +100,12 @@ public sealed record TopicSettings(
 
     public DeliverySettings Delivery { get; init; } = DeliverySettings.Default;
 
+    /// <summary>A segment.bytes below the smallest <see cref="SegmentBytes"/>, which also limits the broker's own batches.</summary>
+    internal int RollBytes { get; init; } = int.MaxValue;
+
+    /// <summary>A background flush starts after this many records.</summary>
+    internal long FlushMessages { get; init; } = long.MaxValue;
+
     /// <summary>Reads <c>broker.log</c>.</summary>
     public static TopicSettings ReadDefaults(SettingsReader at)
     {
@@ -165,7 +171,11 @@ public sealed record TopicSettings(
     }
 
     /// <summary>A segment can be compacted when the next one has begun, which therefore does not wait longer than compaction may.</summary>
-    public LogSettings ToLogSettings() => new(SegmentBytes, IsCompacted && CompactionLagMax < SegmentAge ? CompactionLagMax.Value : SegmentAge, IndexIntervalBytes, BatchBytesMax, ProducerExpiry) { IndexBytesMax = IndexBytesMax };
+    public LogSettings ToLogSettings() => new(SegmentBytes, IsCompacted && CompactionLagMax < SegmentAge ? CompactionLagMax.Value : SegmentAge, IndexIntervalBytes, BatchBytesMax, ProducerExpiry)
+    {
+        IndexBytesMax = IndexBytesMax,
+        RollBytes = RollBytes,
+    };
 
     /// <summary>What a topic is given so that it has these settings whatever the defaults of its cluster are.</summary>
     public ImmutableDictionary<string, string> AsConfigs() => TopicSetting.All.Values

@@ -45,7 +45,7 @@ public sealed class ClosedClusterTests : IAsyncLifetime, IDisposable
         if (late.IsFaulted) late = StartAsync(2);
         await late;
         (await RunAsync("", "topics", "alter", "t", "--replication-factor", "3", "--wait")).Ok();
-        (await RunAsync("", "topics", "alter", "audit", "--replication-factor", "3", "--wait")).Ok();
+        (await RunAsync("", "topics", "alter", "__audit", "--replication-factor", "3", "--wait")).Ok();
         await _nodes[0].StopAsync();
         (await RunAsync("after\n", "produce", "t")).Ok();
         Assert.Equal(["before", "after"], (await RunAsync("", "consume", "t")).Ok().Lines);
@@ -53,7 +53,7 @@ public sealed class ClosedClusterTests : IAsyncLifetime, IDisposable
         // Whoever leads that topic: all nodes write to it.
         await Eventually.TrueAsync(async () =>
         {
-            var entries = (await RunAsync("", "consume", "audit")).Ok().Output;
+            var entries = (await RunAsync("", "consume", "__audit")).Ok().Output;
             return entries.Contains("\"node\":2", StringComparison.Ordinal) && entries.Contains("\"node\":3", StringComparison.Ordinal);
         });
 

@@ -84,9 +84,9 @@ public sealed class AuditTests(ClosedNode node)
     [Fact]
     public async Task No_default_of_the_cluster_reaches_its_topic()
     {
-        await Eventually.GetAsync(() => Admin.FindTopicAsync("audit"), topic => topic is not null);
+        await Eventually.GetAsync(() => Admin.FindTopicAsync("__audit"), topic => topic is not null);
 
-        var own = (await Admin.DescribeConfigsAsync("audit")).Where(setting => !setting.IsDefault).Select(setting => setting.Name);
+        var own = (await Admin.DescribeConfigsAsync("__audit")).Where(setting => !setting.IsDefault).Select(setting => setting.Name);
 
         Assert.Empty(((string[])["retention.ms", "retention.bytes", "cleanup.policy", "max.message.bytes", "min.insync.replicas", "message.timestamp.before.max.ms"]).Except(own));
     }

@@ -61,6 +61,25 @@ public sealed class MirrorTests(TwoClusters clusters) : IClassFixture<TwoCluster
     }
 
     [Fact]
+    public async Task Topic_named_like_the_audit_log_is_skipped_with_an_alarm()
+    {
+        await using var audited = await BrokerNode.StartAsync(new BrokerNodeOptions
+        {
+            Set = ["broker.security.audit=on", "broker.security.audit-topic=audit"],
+        });
+        using var here = new BrokerAdmin(new AdminOptions([audited.Bootstrap]));
+        await _there.Client.Admin.EnsureTopicAsync(new NewTopic("audit", 3));
+        await _there.Client.Admin.EnsureTopicAsync(new NewTopic("auditors", 1));
+        var settings = new MirrorSettings(_here.Context("audit", $"from={_there.Node.Bootstrap}", "topics=audit*"));
+        var positions = new MirrorPositions(new Dictionary<string, string>());
+
+        var mirrored = await new TopicMirror(_there.Client.Admin, here, settings, positions).AlignAsync(default);
+
+        Assert.Equal("auditors", Assert.Single(mirrored.Keys).Topic);
+        Assert.StartsWith("audit is not mirrored", Assert.Single(positions.Alarms));
+    }
+
+    [Fact]
     public async Task A_setting_that_is_unknown_here_is_an_alarm_and_one_that_was_set_here_stays()
     {
         await _here.Client.Admin.EnsureTopicAsync(new NewTopic("odd", 1, Configs: ConnectBed.Settings("retention.ms=-1")));

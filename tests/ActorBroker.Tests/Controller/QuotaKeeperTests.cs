@@ -38,7 +38,7 @@ public sealed class QuotaKeeperTests
     [InlineData("group", "g", QuotaKey.ProducerByteRate, 1.0, "'group' has no quotas")]
     [InlineData(QuotaEntity.Ip, "example.org", QuotaKey.ProducerByteRate, 1.0, "'example.org' is not an address")]
     [InlineData(QuotaEntity.ClientId, "etl", QuotaKey.ConnectionCreationRate, 1.0, "is not a quota for client-id")]
-    [InlineData(QuotaEntity.ClientId, "etl", "retention.ms", null, "retention.ms is not a quota")]
+    [InlineData(QuotaEntity.ClientId, "etl", "retention.ms", 1.0, "retention.ms is not a quota")]
     [InlineData(QuotaEntity.ClientId, null, QuotaKey.ProducerByteRate, 0.0, "0 is not a number above 0")]
     [InlineData(QuotaEntity.ClientId, null, QuotaKey.ProducerByteRate, double.NaN, "is not a number above 0")]
     [InlineData(QuotaEntity.ClientId, null, QuotaKey.ProducerByteRate, double.PositiveInfinity, "is not a number above 0")]

@@ -1,10 +1,13 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.Text;
+using ActorBroker.Cluster;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Frames;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Kafka.Sasl;
+using ActorBroker.Log;
+using ActorBroker.Partitions;
 using ActorBroker.Security.Access;
 using ActorBroker.Security.Login;
 using ActorBroker.Security.Tls;
@@ -75,8 +78,44 @@ public sealed class LoginSequenceTests : KafkaKit
         await Assert.ThrowsAsync<EndOfStreamException>(() => client.AskAsync<MetadataResponse>(new MetadataRequest(), 9));
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task Waiting_fetch_is_answered_after_a_password_change_and_disconnected_after_a_removal(bool isRemoved)
+    {
+        var partition = Topic("t", 1);
+        SetCredentials(Known);
+        var client = Open();
+        await LogInAsync(client, "alice", "pencil");
+        var response = client.AskAsync<FetchResponse>(KafkaRequests.Fetch("t", 0, 0), 11);
+        var fetch = partition.ExpectMsg<Fetch>();
+
+        SetCredentials(isRemoved ? [] : Another);
+        partition.Reply(new Fetched(fetch.Id, BatchLease.CopyOf(KafkaRequests.Batch("a")), new Offset(1), new Offset(1), Offset.Zero));
+
+        if (isRemoved)
+        {
+            await Assert.ThrowsAsync<EndOfStreamException>(() => response);
+        }
+        else
+        {
+            Assert.False((await response).Responses[0].Partitions[0].Records!.Value.IsEmpty);
+        }
+    }
+
     [Fact]
-    public void A_login_that_was_begun_with_a_password_does_not_end_when_that_is_replaced()
+    public void Exchange_that_began_before_a_password_change_completes()
+    {
+        SetCredentials(Known);
+        var login = new SessionLogin(Closed(LoginSettings.None), new ProbedConnection());
+        login.Begin("SCRAM-SHA-256", areTokensRaw: false);
+
+        SetCredentials(Another);
+
+        Assert.Null(login.Take(new LoginStep([], "alice") { Password = Known[0] }, TimeSpan.MaxValue));
+        Assert.Null(login.WhyOver());
+    }
+
+    [Fact]
+    public void Exchange_fails_when_the_name_now_belongs_to_another_user()
     {
         var login = new SessionLogin(Closed(LoginSettings.None), new ProbedConnection());
         _users["alice"] = Another;
@@ -155,6 +194,12 @@ public sealed class LoginSequenceTests : KafkaKit
 
     private async Task<SaslAuthenticateResponse> RefusedAsync(ProbedConnection client, string message) =>
         (SaslAuthenticateResponse)(await OutcomeAsync(client.AskAsync<IResponse>(new SaslAuthenticateRequest { AuthBytes = Encoding.UTF8.GetBytes(message) }, 1)))!;
+
+    private void SetCredentials(ImmutableArray<ScramCredential> credentials)
+    {
+        _users["alice"] = credentials;
+        Image = Image with { Users = credentials.IsEmpty ? Image.Users.Clear() : new UserImage("alice", credentials).PutInto(Image.Users) };
+    }
 
     private ProbedConnection Open()
     {

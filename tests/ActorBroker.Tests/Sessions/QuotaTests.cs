@@ -40,7 +40,7 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public async Task Pairs_trials_and_nonsense_change_nothing()
+    public async Task Invalid_and_validate_only_requests_change_nothing()
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -48,7 +48,7 @@ public sealed class QuotaTests
         {
             Entries =
             [
-                new() { Entity = [new() { EntityType = QuotaEntity.User, EntityName = "alice" }, new() { EntityType = QuotaEntity.ClientId }], Ops = [new() { Key = QuotaKey.ProducerByteRate, Value = 1 }] },
+                new() { Entity = [new() { EntityType = QuotaEntity.User, EntityName = "alice" }, new() { EntityType = QuotaEntity.Ip, EntityName = null }], Ops = [new() { Key = QuotaKey.ProducerByteRate, Value = 1 }] },
                 new() { Entity = [], Ops = [new() { Key = QuotaKey.ProducerByteRate, Value = 1 }] },
                 new() { Entity = [new() { EntityType = QuotaEntity.ClientId }], Ops = [new() { Key = QuotaKey.ProducerByteRate, Value = 1 }, new() { Key = QuotaKey.ProducerByteRate, Remove = true }] },
                 new() { Entity = [new() { EntityType = QuotaEntity.ClientId }], Ops = [new() { Key = "speed", Value = 1 }] },
@@ -60,8 +60,8 @@ public sealed class QuotaTests
         var answers = (await client.AskAsync<AlterClientQuotasResponse>(request, 1)).Entries;
 
         Assert.Equal([ErrorCode.InvalidRequest, ErrorCode.InvalidRequest, ErrorCode.InvalidRequest, ErrorCode.InvalidRequest, ErrorCode.None], answers.Select(answer => (ErrorCode)answer.ErrorCode));
-        Assert.Contains("for one user, one client-id or one ip", answers[0].ErrorMessage, StringComparison.Ordinal);
-        Assert.Equal(["user", QuotaEntity.ClientId], answers[0].Entity.Select(entity => entity.EntityType));
+        Assert.Contains("a user, a client-id, both together, or an ip", answers[0].ErrorMessage, StringComparison.Ordinal);
+        Assert.Equal(["user", QuotaEntity.Ip], answers[0].Entity.Select(entity => entity.EntityType));
         Assert.Null(answers[4].ErrorMessage);
         Assert.Empty(node.Metadata.Current.Quotas);
         foreach (var filter in new (string, sbyte, string?)[] { ("ip", 3, null), ("ip", Exact, null), ("ip", Any, "x") })
@@ -90,6 +90,46 @@ public sealed class QuotaTests
         Assert.InRange(full.ThrottleTimeMs, 90_000, 110_000);
         Assert.InRange(empty.ThrottleTimeMs, 1, 110_000);
         Assert.Empty(empty.Responses);
+    }
+
+    [Fact]
+    public async Task Quota_of_a_user_and_client_id_is_found_by_either_part_and_enforced()
+    {
+        await using var node = await BrokerNode.StartAsync();
+        await using var client = await KafkaClient.ConnectAsync(node);
+        await client.CreateTopicAsync("t");
+        await client.ProduceAsync("t", 0, new string('x', 100_000));
+        var entry = new AlterClientQuotasRequest.EntryData
+        {
+            Entity = [new() { EntityType = "client-id", EntityName = "test" }, new() { EntityType = "user", EntityName = null }],
+            Ops = [new() { Key = QuotaKey.ConsumerByteRate, Value = 1000 }, new() { Key = "controller_mutation_rate", Remove = true }],
+        };
+
+        var altered = await client.AskAsync<AlterClientQuotasResponse>(new AlterClientQuotasRequest { Entries = [entry] }, 1);
+
+        Assert.Null(altered.Entries[0].ErrorMessage);
+        var found = Assert.Single((await DescribeAsync(client, strict: true, ("user", Default, null), ("client-id", Any, null))).Entries!);
+        Assert.Equal(["user=", "client-id=test"], found.Entity.Select(part => $"{part.EntityType}={part.EntityName}"));
+        Assert.Single(await ListAsync(client, strict: false, ("client-id", Exact, "test")));
+        Assert.Empty(await ListAsync(client, strict: true, ("client-id", Exact, "test")));
+        Assert.True((await client.AskAsync<FetchResponse>(KafkaRequests.Fetch("t", 0, 0), 11)).ThrottleTimeMs > 0);
+    }
+
+    [Fact]
+    public async Task Mutation_quota_lets_a_burst_pass_and_rejects_the_next_request()
+    {
+        await using var node = await BrokerNode.StartAsync();
+        await using var first = await KafkaClient.ConnectAsync(node);
+        await using var second = await KafkaClient.ConnectAsync(node);
+        Assert.Null(await AlterAsync(first, (QuotaEntity.User, null), ("controller_mutation_rate", 0.01)));
+        var create = new CreateTopicsRequest { Topics = [new() { Name = "t", NumPartitions = 3, ReplicationFactor = 1 }] };
+
+        var created = await first.AskAsync<CreateTopicsResponse>(create, 6);
+        var deleted = await second.AskAsync<DeleteTopicsResponse>(new DeleteTopicsRequest { TopicNames = ["t"] }, 5);
+
+        Assert.Equal(ErrorCode.None, (ErrorCode)created.Topics[0].ErrorCode);
+        Assert.Equal(ErrorCode.ThrottlingQuotaExceeded, (ErrorCode)deleted.Responses[0].ErrorCode);
+        Assert.InRange(deleted.ThrottleTimeMs, 1, 290_000);
     }
 
     private static async Task<string?> AlterAsync(KafkaClient client, Entity entity, params (string Key, double? Limit)[] changes)

@@ -146,6 +146,46 @@ public sealed class SessionQuotaTests : SessionKit
         Assert.Equal((9000, 9000, 0), (first.Pause(ApiKey.Produce), second.Pause(ApiKey.Produce), other.Pause(ApiKey.Produce)));
     }
 
+    [Fact]
+    public void User_quota_overrides_the_client_id_quota_key_by_key()
+    {
+        Limit(new(QuotaEntity.ClientId, null), (QuotaKey.ProducerByteRate, 10_000), (QuotaKey.ConsumerByteRate, 500));
+        Limit(new(QuotaEntity.User, "alice"), (QuotaKey.ProducerByteRate, 100_000_000));
+        var client = Connect("a");
+        client.Meet("a", "alice");
+
+        client.Spend(QuotaKey.ProducerByteRate, 50_000);
+
+        Assert.Equal(0, client.Pause(ApiKey.Produce));
+        Assert.Equal(500, client.BurstOf(QuotaKey.ConsumerByteRate, int.MaxValue));
+    }
+
+    [Fact]
+    public void Most_specific_of_the_eight_levels_applies()
+    {
+        QuotaEntity[] leastSpecificFirst =
+        [
+            new(QuotaEntity.ClientId, null), new(QuotaEntity.ClientId, "a"),
+            new(QuotaEntity.User, null), QuotaEntity.Pair(null, null), QuotaEntity.Pair(null, "a"),
+            new(QuotaEntity.User, "ANONYMOUS"), QuotaEntity.Pair("ANONYMOUS", null), QuotaEntity.Pair("ANONYMOUS", "a"),
+        ];
+        foreach (var (level, entity) in leastSpecificFirst.Index())
+        {
+            Limit(entity, (QuotaKey.ConsumerByteRate, 100 + level));
+            Assert.Equal(100 + level, Connect("a").BurstOf(QuotaKey.ConsumerByteRate, int.MaxValue));
+        }
+    }
+
+    [Fact]
+    public void Each_client_id_of_a_user_has_its_own_budget_under_a_combined_quota()
+    {
+        Limit(QuotaEntity.Pair("ANONYMOUS", null), (QuotaKey.ProducerByteRate, 100));
+
+        Connect("a").Spend(QuotaKey.ProducerByteRate, 1000);
+
+        Assert.Equal((9000, 0), (Connect("a").Pause(ApiKey.Produce), Connect("b").Pause(ApiKey.Produce)));
+    }
+
     private void Limit(QuotaEntity client, params (string Key, double Limit)[] limits) =>
         Image = Image with { Quotas = Image.Quotas.SetItem(client, limits.ToImmutableDictionary(limit => limit.Key, limit => limit.Limit)) };
 

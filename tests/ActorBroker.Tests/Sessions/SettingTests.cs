@@ -208,7 +208,7 @@ public sealed class SettingTests
     [InlineData("delete.retention.ms", "long", "it must be a whole number")]
     [InlineData("compression.gzip.level", "10", "it must be a whole number from 1 to 9, or -1")]
     [InlineData("remote.storage.enable", "true", "it must be false. All data is on the nodes")]
-    [InlineData("flush.messages", "100", "it must be 1, or 9223372036854775807 for never")]
+    [InlineData("flush.messages", "0", "it must be a whole number from 1")]
     public async Task A_setting_of_Kafka_that_asks_for_something_else_is_refused(string name, string value, string rule)
     {
         await using var node = await BrokerNode.StartAsync();

@@ -133,7 +133,7 @@ public sealed class RightsTests(Stage stage)
         using var writer = await UserAsync(cluster, "writer", "Write Topic *");
         await cluster.Admin.AddAccessAsync([Rule("writer", "Write Topic payer.dead-letters") with { IsAllowed = false }]);
 
-        foreach (var topic in new[] { "audit", "__schemas", "__connect.main.descriptions", "payer.retry" })
+        foreach (var topic in new[] { "__audit", "__schemas", "__connect.main.descriptions", "payer.retry" })
         {
             Assert.Equal(HttpStatusCode.Forbidden, (await writer.TryAsync("POST", $"topics/{topic}/records", "{}")).Status);
         }
@@ -167,6 +167,23 @@ public sealed class RightsTests(Stage stage)
         }
     }
 
+    [Fact]
+    public async Task User_whose_changes_keep_failing_is_throttled_before_they_flood_the_audit_log()
+    {
+        var cluster = await stage.ClosedAsync();
+        using var user = await UserAsync(cluster, "clumsy", "Create Topic clumsy");
+        var (status, text) = await user.TryAsync("POST", "topics/clumsy", """{"partitions": "many"}""");
+        Assert.Equal(HttpStatusCode.BadRequest, status);
+        Assert.Contains("$.partitions", text, StringComparison.Ordinal);
+        Assert.DoesNotContain("BytePositionInLine", text, StringComparison.Ordinal);
+
+        using var throttled = await Eventually.GetAsync(
+            () => user.Http.PostAsync(new Uri("topics/clumsy", UriKind.Relative), null),
+            response => response.StatusCode == HttpStatusCode.TooManyRequests);
+
+        Assert.True(throttled.Headers.RetryAfter?.Delta >= TimeSpan.FromSeconds(1));
+    }
+
     /// <param name="rights">Such as <c>Read Topic orders</c>.</param>
     internal static async Task<ConsoleClient> UserAsync(TestCluster cluster, string user, params string[] rights)
     {
@@ -195,7 +212,7 @@ public sealed class RightsTests(Stage stage)
 
     private static async Task<(string Action, bool IsAllowed, string What)[]> AuditOfAsync(TestCluster cluster, string user) =>
     [
-        .. (cluster.Nodes[0].Topics.ContainsKey("audit") ? await cluster.ValuesAsync("audit") : []).Select(line => JsonNode.Parse(line)!)
+        .. (cluster.Nodes[0].Topics.ContainsKey("__audit") ? await cluster.ValuesAsync("__audit") : []).Select(line => JsonNode.Parse(line)!)
             .Where(entry => $"{entry["user"]}" == user && $"{entry["action"]}" != "Login").Select(entry => ($"{entry["action"]}", (bool)entry["allowed"]!, $"{entry["what"]}")),
     ];
 }

@@ -58,7 +58,8 @@ internal sealed class ClientRights(AccessSettings settings, Func<AccessBook> boo
     {
         if (!_isBound)
         {
-            return true;
+            // Mirroring tools often run as super-users, and would mix another cluster's topic of this name into the audit log.
+            return operation != AccessOperation.Write || !ChangesAudit(operation, resource, name);
         }
 
         if (ChangesAudit(operation, resource, name))
@@ -109,5 +110,6 @@ internal sealed class ClientRights(AccessSettings settings, Func<AccessBook> boo
     }
 
     private bool ChangesAudit(AccessOperation operation, ResourceKind resource, string name) =>
-        resource == ResourceKind.Topic && name == settings.AuditTopic && operation is not (AccessOperation.Read or AccessOperation.Describe or AccessOperation.DescribeConfigs);
+        resource == ResourceKind.Topic && (name == settings.AuditTopic || name == settings.CurrentAuditTopic)
+        && operation is not (AccessOperation.Read or AccessOperation.Describe or AccessOperation.DescribeConfigs);
 }

@@ -74,6 +74,39 @@ internal sealed class NodeCertificates
         return chain.Build(certificate);
     }
 
+    /// <summary>Warns about a certificate that expires soon or that other nodes will reject, without waiting for a connection.</summary>
+    public void WarnAtStart()
+    {
+        _toldAt = default;    // an earlier warning had no log to go to
+        WarnIfUntrusted(_files);
+        TellOfAge(_files.Certificate);
+    }
+
+    /// <returns>Null: the certificate is within its validity period.</returns>
+    public string? WhyOutOfDate() => Volatile.Read(ref _files).Certificate is var certificate && IsInDate(certificate) ? null
+        : $"the node's certificate is valid only from {Utc(certificate.NotBefore)} to {Utc(certificate.NotAfter)}: "
+            + $"put a valid one into {_settings.Certificate} (broker.security.certificate), or correct the clock";
+
+    private static string Utc(DateTime time) => time.ToUniversalTime().ToString("u", CultureInfo.InvariantCulture);
+
+    private void WarnIfUntrusted(CertificateFiles files)
+    {
+        if (_settings.Authorities is null || !IsInDate(files.Certificate))
+        {
+            return;
+        }
+
+        using var chain = new X509Chain { ChainPolicy = files.Policy() };
+        chain.ChainPolicy.ExtraStore.AddRange(files.Context.IntermediateCertificates.ToArray());
+        chain.ChainPolicy.VerificationTime = _clock.GetUtcNow().UtcDateTime;
+        if (!chain.Build(files.Certificate))
+        {
+            _warn($"the node's certificate {_settings.Certificate} is not trusted by the CAs in {_settings.Authorities} "
+                + $"({string.Join(", ", chain.ChainStatus.Select(each => each.Status))}), so nodes and clients that use these CAs reject it: "
+                + $"add its issuer, {files.Certificate.Issuer}, to broker.security.authorities, or replace the certificate");
+        }
+    }
+
     private CertificateFiles Latest()
     {
         var lookedAt = Interlocked.Read(ref _lookedAt);
@@ -94,6 +127,7 @@ internal sealed class NodeCertificates
                 }
 
                 Volatile.Write(ref _files, next);
+                WarnIfUntrusted(next);
             }
             catch (CertificateException cause)
             {
@@ -112,10 +146,11 @@ internal sealed class NodeCertificates
     private void TellOfAge(X509Certificate2 certificate)
     {
         var now = _clock.GetUtcNow();
-        if (certificate.NotAfter < now + ToldBefore && now - _toldAt > ToldEvery)
+        if ((certificate.NotAfter < now + ToldBefore || now < certificate.NotBefore) && now - _toldAt > ToldEvery)
         {
             _toldAt = now;
-            _warn(string.Create(CultureInfo.InvariantCulture, $"the node's certificate ends at {certificate.NotAfter:u}: put a new one into {_settings.Certificate}, which is read while the node runs"));
+            _warn(WhyOutOfDate() ?? $"the node's certificate expires at {Utc(certificate.NotAfter)}: "
+                + $"put a new one into {_settings.Certificate}, which is reloaded while the node runs");
         }
     }
 

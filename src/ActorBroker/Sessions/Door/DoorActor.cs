@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.Cluster;
 using ActorBroker.Configuration;
 using ActorBroker.Controller;
 using ActorBroker.Delays;
@@ -44,7 +45,7 @@ internal sealed class DoorActor : ReceiveActor, IWithTimers
         _rights = new ClientRights(node.Security.Access, () => node.Metadata.Current.Access, AccessRule.Everything) { User = settings.User };
         if (isOwn)
         {
-            Receive<OwnProduce>(own => Accept(own.Command, isPassedOn: false));
+            Receive<OwnProduce>(own => Accept(WithCurrentAuditTopic(own.Command), isPassedOn: false));
             Receive<WriteForNode>(letter => Accept(
                 new Produce(letter.Topic, null, letter.Value, letter.Correlation) { Partition = letter.Partition },
                 isPassedOn: true,
@@ -73,6 +74,9 @@ internal sealed class DoorActor : ReceiveActor, IWithTimers
     public ITimerScheduler Timers { get; set; } = null!;
 
     protected override void PreStart() => Timers.StartPeriodicTimer(nameof(CheckTick), new CheckTick(), CheckInterval);
+
+    private Produce WithCurrentAuditTopic(Produce command) =>
+        command.Topic == _node.Security.Access.AuditTopic ? command with { Topic = _node.Security.Access.CurrentAuditTopic! } : command;
 
     private void Accept(IDoorMessage message, bool isPassedOn, NodeId? waiting = null)
     {
@@ -144,6 +148,11 @@ internal sealed class DoorActor : ReceiveActor, IWithTimers
         {
             call.Fail("the node's disk has no room for it", isRetriable: true, Self);
             return;
+        }
+
+        if (_isOwn && AuditTopic.WarningAtCreation(call.Topic, _node.Metadata.Current) is { } warning)
+        {
+            _node.Security.Warn(warning);
         }
 
         var id = Begin(call);

@@ -1,5 +1,6 @@
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Messages;
+using ActorBroker.Security.Access;
 
 namespace ActorBroker.Sessions.Handlers;
 
@@ -32,7 +33,8 @@ internal sealed record AclFilter(sbyte Resource, string? Name, sbyte Pattern, st
 
     /// <summary>What is wrong with it, for people; null: nothing.</summary>
     public string? FindProblem() =>
-        Resource < Any || Operation < Any || Permission is < Any or > Allowed || Pattern is < Any or > Prefixed
+        Resource is < Any or > AclValidation.ResourceMax || Operation is < Any or > AclValidation.OperationMax
+        || Permission is < Any or > Allowed || Pattern is < Any or > Prefixed
             ? $"resource type {Resource}, pattern type {Pattern}, operation {Operation} or permission type {Permission} is unknown"
             : null;
 

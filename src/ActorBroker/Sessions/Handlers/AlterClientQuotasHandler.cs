@@ -36,7 +36,7 @@ internal sealed class AlterClientQuotasHandler() : RequestHandler<AlterClientQuo
 
                 var changes = entry.Ops.ToImmutableDictionary(change => change.Key, change => change.Remove ? (double?)null : change.Value);
                 Ask(part, Request.Node.Metadata.Controller, new ChangeQuota(
-                    Request.Part(part), new QuotaEntity(entry.Entity[0].EntityType, entry.Entity[0].EntityName), changes, body.ValidateOnly));
+                    Request.Part(part), EntityOf(entry)!, changes, body.ValidateOnly));
             }
 
             AnswerWhenAllReplied();
@@ -45,9 +45,18 @@ internal sealed class AlterClientQuotasHandler() : RequestHandler<AlterClientQuo
         protected override void Refuse(int part, ErrorCode error, string message) =>
             (_response.Entries[part].ErrorCode, _response.Entries[part].ErrorMessage) = ((short)error, message);
 
+        private static QuotaEntity? EntityOf(AlterClientQuotasRequest.EntryData entry) =>
+            entry.Entity.OrderBy(part => part.EntityType, StringComparer.Ordinal).ToArray() switch
+            {
+                [{ EntityType: not QuotaEntity.UserAndClientId } only] => new QuotaEntity(only.EntityType, only.EntityName),
+                [{ EntityType: QuotaEntity.ClientId } client, { EntityType: QuotaEntity.User } user] =>
+                    QuotaEntity.Pair(user.EntityName, client.EntityName),
+                _ => null,
+            };
+
         private static string? FindProblem(AlterClientQuotasRequest.EntryData entry) =>
             entry.Entity.Select(entity => new QuotaEntity(entity.EntityType, entity.EntityName).FindProblem()).FirstOrDefault(problem => problem is not null)
-            ?? (entry.Entity.Count != 1 ? "a quota is for one user, one client-id or one ip"
+            ?? (EntityOf(entry) is null ? "a quota is for a user, a client-id, both together, or an ip"
             : entry.Ops.GroupBy(change => change.Key).FirstOrDefault(key => key.Count() > 1) is { Key: var twice } ? $"{twice} stands in the request more than once"
             : null);
     }

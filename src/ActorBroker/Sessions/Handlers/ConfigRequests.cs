@@ -13,7 +13,6 @@ internal static class ConfigRequests
 
     private const sbyte NodeLogResource = 8;
     private const sbyte ClientMetricsResource = 16;
-    private const sbyte GroupResource = 32;
 
     /// <summary>Resources that stand in a request more than once: which of them is meant last, nobody knows.</summary>
     public static HashSet<(sbyte Type, string Name)> Repeated(IEnumerable<(sbyte Type, string Name)> resources) =>
@@ -41,7 +40,7 @@ internal static class ConfigRequests
     {
         NodeLogResource => "log levels are not changed while a node runs: they are in its configuration (akka.loglevel)",
         ClientMetricsResource => "this broker takes no metrics of clients",
-        GroupResource => "groups have no settings of their own: their members bring them",
-        _ => $"resource type {type} has no settings here; topics ({TopicResource}) and nodes ({NodeConfigs.Resource}) have",
+        _ => $"resource type {type} has no settings here; topics ({TopicResource}), nodes ({NodeConfigs.Resource}) "
+            + $"and groups ({GroupConfigs.Resource}) have",
     };
 }

@@ -10,4 +10,5 @@ internal enum ConfigSource : sbyte
     DynamicDefault = 3,
     StaticNode = 4,
     Default = 5,
+    Group = 8,
 }

@@ -2,10 +2,11 @@ using ActorBroker.Controller;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Messages;
+using ActorBroker.Security.Access;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>Adds rules. Those that are right are stored together.</summary>
+/// <summary>Adds ACLs. The valid ones are stored together, also while authorization is off, so that a cluster can be secured live.</summary>
 internal sealed class CreateAclsHandler() : RequestHandler<CreateAclsRequest>(ApiKey.CreateAcls)
 {
     public static AccessRule RuleOf(CreateAclsRequest.AclCreation wanted) => new(
@@ -28,11 +29,12 @@ internal sealed class CreateAclsHandler() : RequestHandler<CreateAclsRequest>(Ap
                 var rule = RuleOf(wanted);
                 var problem = wanted.ResourcePatternType is not (AclFilter.Literal or AclFilter.Prefixed) ? $"a rule is for a name or for a prefix, and not for pattern type {wanted.ResourcePatternType}"
                     : wanted.PermissionType is not (AclFilter.Allowed or AclFilter.Forbidden) ? $"a rule allows or denies; there is no permission type {wanted.PermissionType}"
-                    : rule.FindProblem();
+                    : AclValidation.WhyInvalid(rule);
                 _response.Results.Add(new() { ErrorCode = (short)(problem is null ? ErrorCode.None : ErrorCode.InvalidRequest), ErrorMessage = problem });
                 if (problem is null)
                 {
                     rules.Add(rule);
+                    WarnIfIneffective(rule);
                 }
                 else
                 {
@@ -46,6 +48,14 @@ internal sealed class CreateAclsHandler() : RequestHandler<CreateAclsRequest>(Ap
             }
 
             AnswerWhenAllReplied();
+        }
+
+        private void WarnIfIneffective(AccessRule rule)
+        {
+            if (Request.Node.Security.Access.WhyIneffective(rule) is { } why)
+            {
+                Request.Node.Security.Warn($"The ACL '{rule}' has no effect: {why}");
+            }
         }
 
         protected override void Refuse(int part, ErrorCode error, string message)

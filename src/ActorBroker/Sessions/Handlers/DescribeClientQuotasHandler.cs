@@ -4,7 +4,7 @@ using ActorBroker.Kafka.Messages;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>Lists the quotas that fit a filter (KIP-546). Each is for one thing: none fits a filter that names two.</summary>
+/// <summary>Lists the quotas that fit a filter (KIP-546).</summary>
 internal sealed class DescribeClientQuotasHandler() : RequestHandler<DescribeClientQuotasRequest>(ApiKey.DescribeClientQuotas)
 {
     private const sbyte Exact = 0;
@@ -27,7 +27,7 @@ internal sealed class DescribeClientQuotasHandler() : RequestHandler<DescribeCli
             [
                 .. request.Node.Metadata.Current.Quotas.Where(quota => Fits(quota.Key, body)).Select(quota => new DescribeClientQuotasResponse.EntryData
                 {
-                    Entity = [new() { EntityType = quota.Key.Type, EntityName = quota.Key.Name }],
+                    Entity = [.. quota.Key.Parts().Select(part => new DescribeClientQuotasResponse.EntityData { EntityType = part.Type, EntityName = part.Name })],
                     Values = [.. quota.Value.Select(limit => new DescribeClientQuotasResponse.ValueData { Key = limit.Key, Value = limit.Value })],
                 }),
             ],
@@ -40,11 +40,13 @@ internal sealed class DescribeClientQuotasHandler() : RequestHandler<DescribeCli
         : components.Find(component => (component.MatchType == Exact) == (component.Match is null)) is { } wrong ? $"{wrong.EntityType}: a name goes with match type {Exact}, and with no other"
         : null;
 
-    /// <summary>Each part of the filter has to fit a part of the entity, and each entity here has one. Strictly, it has no other part.</summary>
-    private static bool Fits(QuotaEntity entity, DescribeClientQuotasRequest filter) => filter.Components switch
+    /// <summary>Every component of the filter must match a part of the entity. A strict filter allows no other parts.</summary>
+    private static bool Fits(QuotaEntity entity, DescribeClientQuotasRequest filter)
     {
-        [] => !filter.Strict,
-        [var one] => one.EntityType == entity.Type && (one.MatchType == Any || one.Match == entity.Name),
-        _ => false,
-    };
+        var parts = entity.Parts();
+        return (!filter.Strict || parts.Length == filter.Components.Count) && filter.Components.TrueForAll(component =>
+            component.MatchType == Any
+                ? parts.Any(part => part.Type == component.EntityType)
+                : parts.Contains(new QuotaEntity(component.EntityType, component.Match).Normalized()));
+    }
 }

@@ -4,7 +4,7 @@ using ActorBroker.Topics;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>Tells the settings of topics, and the few of nodes that clients look for. Any node answers for any node.</summary>
+/// <summary>Describes the settings of topics, nodes and groups. Any node answers for any node.</summary>
 internal sealed class DescribeConfigsHandler() : RequestHandler<DescribeConfigsRequest>(ApiKey.DescribeConfigs)
 {
     protected override void Handle(PendingRequest request, DescribeConfigsRequest body)
@@ -16,6 +16,9 @@ internal sealed class DescribeConfigsHandler() : RequestHandler<DescribeConfigsR
             {
                 ConfigRequests.TopicResource => DescribeTopic(request.Node, resource, body),
                 NodeConfigs.Resource => DescribeNode(request.Node, resource, body),
+                GroupConfigs.Resource when resource.ResourceName.Length == 0 => Refusal(resource, ErrorCode.InvalidRequest, GroupConfigs.Nameless),
+                GroupConfigs.Resource when request.Node.Settings.Groups is { } groups =>
+                    Describe(GroupConfigs.Describe(request.Node.Metadata.Current, groups, resource.ResourceName), resource, body),
                 _ => Refusal(resource, ErrorCode.InvalidRequest, ConfigRequests.Unknown(resource.ResourceType)),
             };
             response.Results.Add(result);
@@ -64,9 +67,15 @@ internal sealed class DescribeConfigsHandler() : RequestHandler<DescribeConfigsR
                 return Refusal(resource, ErrorCode.InvalidRequest, NodeConfigs.Unknown(image, resource.ResourceName));
             }
 
-            configs = NodeConfigs.Of(described).Concat(described.Id == node.Node ? NodeConfigs.OfThisNode(node) : []);
+            configs = NodeConfigs.Of(node, described);
         }
 
+        return Describe(configs, resource, body);
+    }
+
+    private static DescribeConfigsResponse.DescribeConfigsResult Describe(
+        IEnumerable<NodeSetting> configs, DescribeConfigsRequest.DescribeConfigsResource resource, DescribeConfigsRequest body)
+    {
         var result = Answer(resource);
         foreach (var config in configs.OrderBy(config => config.Name, StringComparer.Ordinal))
         {

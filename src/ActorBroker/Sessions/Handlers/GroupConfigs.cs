@@ -15,7 +15,6 @@ internal static class GroupConfigs
     public const string Nameless = "a group resource needs a group id; the defaults for all groups are in broker.groups.consumer";
     public static readonly ImmutableArray<string> Names = [GroupConfigured.HeartbeatInterval, GroupConfigured.SessionTimeout];
 
-    private const ConfigSource GroupSource = (ConfigSource)8;
     private const int IdLengthMax = 1000;
 
     public static IEnumerable<NodeSetting> Describe(ClusterImage image, GroupSettings settings, string group)
@@ -79,7 +78,7 @@ internal static class GroupConfigs
     private static NodeSetting Setting(string name, int? own, TimeSpan fallback, string documentation) => new(
         name,
         (own ?? Milliseconds(fallback)).ToString(CultureInfo.InvariantCulture),
-        own is null ? ConfigSource.Default : GroupSource,
+        own is null ? ConfigSource.Default : ConfigSource.Group,
         TopicSettingType.Int,
         documentation,
         IsReadOnly: false);

@@ -23,8 +23,10 @@ internal static class NodeConfigs
 
     /// <summary>What can be changed while nodes run, for people.</summary>
     public static string Changeable =>
-        $"{string.Join(", ", Rates.Select(rate => rate.Name).Prepend(Drain))} can, and for all nodes, the resource without a name (kafka-configs --entity-default), "
+        $"{string.Join(", ", RateNames.Prepend(Drain))} can, and for all nodes, the resource without a name (kafka-configs --entity-default), "
         + string.Join(", ", TopicSetting.All.Values.Where(setting => !setting.IsIdle).Select(setting => setting.BrokerName).OfType<string>().Order(StringComparer.Ordinal));
+
+    public static IEnumerable<string> RateNames => Rates.Select(rate => rate.Name);
 
     public static ThrottledRate? RateOf(string name)
     {
@@ -41,10 +43,15 @@ internal static class NodeConfigs
     public static string Unknown(ClusterImage image, string resourceName) =>
         $"there is no node '{resourceName}'; there are {string.Join(", ", image.Nodes.Keys.Select(id => id.Value).Order())}";
 
-    /// <summary>What any node can tell of a node.</summary>
-    public static IEnumerable<NodeSetting> Of(NodeImage node)
+    /// <summary>All that this node knows of a node's settings.</summary>
+    public static IEnumerable<NodeSetting> Of(NodeServices self, NodeImage node) =>
+        OfAnyNode(node, self.Listener).Concat(node.Id == self.Node ? OfThisNode(self) : []);
+
+    /// <param name="listener">The one that the client uses.</param>
+    public static IEnumerable<NodeSetting> OfAnyNode(NodeImage node, ListenerSettings? listener)
     {
-        yield return Fixed("advertised.listeners", $"PLAINTEXT://{node.Host}:{node.Port}", "Where Kafka clients reach the node.");
+        yield return Fixed("advertised.listeners", StaticNodeConfigs.Endpoint(listener, node.Host, node.Port), "Where clients of this listener reach the node.");
+        yield return StaticNodeConfigs.Int("broker.id", node.Id.Value, "The same as node.id.");
         yield return Fixed("akka.address", node.AkkaAddress, "Where the node's actors are reached.");
         var isDraining = node.Status == NodeStatus.Draining;
         yield return new NodeSetting(
@@ -75,12 +82,16 @@ internal static class NodeConfigs
     /// <summary>What this node was started with, and others need not have been.</summary>
     public static IEnumerable<NodeSetting> OfThisNode(NodeServices node)
     {
-        yield return Fixed("audit.topic", node.Security.Access.AuditTopic ?? "", "Where the node writes its audit log; empty: to no topic.");
+        yield return Fixed("audit.topic", node.Security.Access.CurrentAuditTopic ?? "", "Where the node writes its audit log; empty: to no topic.");
         yield return Started("auto.create.topics.enable", node.AutoCreate ? "true" : "false", TopicSettingType.Boolean, "A topic that a client asks for is created.");
         var replicas = node.DefaultReplicas.In(node.Metadata.Current).ToString(CultureInfo.InvariantCulture);
         yield return Started("default.replication.factor", replicas, TopicSettingType.Int, "Replicas of each partition of a new topic.");
         yield return Started("num.partitions", node.DefaultPartitions.ToString(CultureInfo.InvariantCulture), TopicSettingType.Int, "Partitions of a new topic.");
-        foreach (var setting in TopicDefaults(node))
+        yield return Fixed("log.dirs", node.Storage.DataFolder, "broker.data-dir");
+        var defaults = node.TopicDefaults.With(node.Metadata.Current.TopicDefaults);
+        yield return StaticNodeConfigs.Int("log.retention.hours", defaults.RetentionAge?.TotalHours ?? -1, "log.retention.ms in whole hours.");
+        yield return StaticNodeConfigs.Int("log.roll.hours", defaults.SegmentAge.TotalHours, "log.roll.ms in whole hours.");
+        foreach (var setting in TopicDefaults(node).Concat(node.Settings.Described))
         {
             yield return setting;
         }

@@ -19,7 +19,7 @@ internal sealed class RequestAccess
     public static void Handle(PendingRequest request, RequestHandler handler, IRequest body)
     {
         var rights = request.Login.Rights;
-        if (!rights.IsBound || RequestTable.IsForPeers(handler.Key))
+        if ((!rights.IsBound && !WritesToAuditLog(request.Node, body)) || RequestTable.IsForPeers(handler.Key))
         {
             HandleAllowed(request, handler, body);
             return;
@@ -58,8 +58,29 @@ internal sealed class RequestAccess
         }
     }
 
+    private static bool WritesToAuditLog(NodeServices node, IRequest body)
+    {
+        if (body is ProduceRequest produce && node.Security.Access.CurrentAuditTopic is { } audit)
+        {
+            foreach (var topic in produce.TopicData)
+            {
+                if (topic.Name == audit)
+                {
+                    return true;
+                }
+            }
+        }
+
+        return false;
+    }
+
     private static void HandleAllowed(PendingRequest request, RequestHandler handler, IRequest body)
     {
+        if (!MutationQuota.Admit(request, body))
+        {
+            return;
+        }
+
         if (request.Node.Security.Audit is { } audit && AuditedChanges.Of(body, request.Node.Metadata.Current, request.Node.AutoCreate) is { } changes)
         {
             // What is not taken down is not done.

@@ -26,6 +26,9 @@ internal abstract class RequestRule(ApiKey key)
 internal sealed class RequestRule<TRequest>(ApiKey key) : RequestRule(key)
     where TRequest : class, IRequest
 {
+    /// <summary>So many forbidden items are named in their errors. Building each error by itself is slow.</summary>
+    private const int NamedItemsMax = 100;
+
     private readonly List<Func<NodeServices, ClientRights, TRequest, Need?>> _lacks = [];
     private readonly List<Taking> _parts = [];
     private readonly List<Action<NodeServices, ClientRights, TRequest, IResponse>> _hidden = [];
@@ -54,22 +57,25 @@ internal sealed class RequestRule<TRequest>(ApiKey key) : RequestRule(key)
                 return true;
             }
 
-            var (allowed, forbidden) = (new List<TItem>(), new List<TItem>());
-            Need? first = null;
+            var (allowed, forbidden) = (new List<TItem>(), new List<(TItem Item, Need Lack)>());
             foreach (var item in items)
             {
-                var lack = need(node, body, item) is { } needed && !needed.IsMet(rights) ? needed : (Need?)null;
-                first ??= lack;
-                (lack is null ? allowed : forbidden).Add(item);
+                if (need(node, body, item) is { } needed && !needed.IsMet(rights))
+                {
+                    forbidden.Add((item, needed));
+                }
+                else
+                {
+                    allowed.Add(item);
+                }
             }
 
-            if (first is not { } missing)
+            if (forbidden.Count == 0)
             {
                 return true;
             }
 
-            Replace(items, forbidden);
-            lacks.Add((missing, MessageShape.Refuse(body, missing.Error, missing.Refusal)));
+            lacks.Add((forbidden[0].Lack, Refuse(body, items, forbidden)));
             Replace(items, allowed);
             return allowed.Count > 0;
         });
@@ -114,6 +120,22 @@ internal sealed class RequestRule<TRequest>(ApiKey key) : RequestRule(key)
     }
 
     public override void Hide(NodeServices node, ClientRights rights, IRequest body, IResponse answer) => _hidden.ForEach(hide => hide(node, rights, (TRequest)body, answer));
+
+    /// <summary>The response that gives each forbidden item its own error. Overwrites <paramref name="items"/>, the request's list.</summary>
+    private static IResponse Refuse<TItem>(TRequest body, List<TItem> items, List<(TItem Item, Need Lack)> forbidden)
+    {
+        List<IResponse> responses = [];
+        var groups = forbidden.Index().GroupBy(
+            each => (each.Item.Lack.Error, Message: each.Index < NamedItemsMax ? each.Item.Lack.Refusal : "not allowed"), each => each.Item.Item);
+        foreach (var group in groups)
+        {
+            Replace(items, [.. group]);
+            responses.Add(MessageShape.Refuse(body, group.Key.Error, group.Key.Message));
+        }
+
+        responses[1..].ForEach(other => MessageShape.Add(responses[0], other));
+        return responses[0];
+    }
 
     private static void Replace<T>(List<T> list, List<T> items)
     {

@@ -1,0 +1,134 @@
+using ActorBroker.Kafka;
+using ActorBroker.Kafka.Messages;
+using ActorBroker.Kafka.Sasl;
+using ActorBroker.Tests.Support;
+
+namespace ActorBroker.Tests.Security;
+
+/// <summary>ACL and SCRAM requests as Kafka's tools and operators send them.</summary>
+public sealed class SecurityRequestTests(SecuredNode secured) : IClassFixture<SecuredNode>
+{
+    private const sbyte Topic = 2, Group = 3, Cluster = 4, TransactionalId = 5, User = 7;
+    private const sbyte Any = 1, Read = 3, Write = 4, CreateTokens = 13;
+    private const sbyte Literal = 3, Allow = 3;
+
+    [Theory]
+    [InlineData(Group, "g", Write, "User:a", "*", true)]
+    [InlineData(TransactionalId, "x", Read, "User:a", "*", true)]
+    [InlineData(Cluster, "kafka-cluster", Read, "User:a", "*", true)]
+    [InlineData(Topic, "t", Read, "Group:devs", "*", true)]
+    [InlineData(Topic, "t", Read, "User:a", "app.example", true)]
+    [InlineData(User, "User:b", CreateTokens, "User:a", "*", true)]
+    [InlineData(Topic, "t", Read, "a", "*", false)]
+    [InlineData(Topic, "t", Any, "User:a", "*", false)]
+    [InlineData(Cluster, "other", Read, "User:a", "*", false)]
+    public async Task Acl_is_stored_and_deleted_if_Kafka_accepts_it(
+        sbyte resource, string name, sbyte operation, string principal, string host, bool isAccepted)
+    {
+        var acl = new CreateAclsRequest.AclCreation
+        {
+            ResourceType = resource,
+            ResourceName = name,
+            ResourcePatternType = Literal,
+            Principal = principal,
+            Host = host,
+            Operation = operation,
+            PermissionType = Allow,
+        };
+        var filter = new DeleteAclsRequest.DeleteAclsFilter
+        {
+            ResourceTypeFilter = resource,
+            ResourceNameFilter = name,
+            PatternTypeFilter = Literal,
+            PrincipalFilter = principal,
+            HostFilter = host,
+            Operation = operation,
+            PermissionType = Allow,
+        };
+
+        var created = await secured.Admin.AskAsync<CreateAclsResponse>(new CreateAclsRequest { Creations = [acl] }, 3);
+        var deleted = await secured.Admin.AskAsync<DeleteAclsResponse>(new DeleteAclsRequest { Filters = [filter] }, 3);
+
+        Assert.Equal(isAccepted ? ErrorCode.None : ErrorCode.InvalidRequest, (ErrorCode)created.Results[0].ErrorCode);
+        Assert.Equal(isAccepted ? 1 : 0, deleted.FilterResults[0].MatchingAcls.Count);
+    }
+
+    [Fact]
+    public async Task Each_forbidden_topic_is_named_in_its_own_error()
+    {
+        await SetPasswordAsync(secured.Admin, "guest");
+        await using var guest = await SecuredNode.ConnectAsync(secured.Node, "guest");
+
+        var response = await guest.AskAsync<DeleteTopicsResponse>(new DeleteTopicsRequest { TopicNames = ["a", "b"] }, 5);
+
+        Assert.Equal(["not allowed: Delete Topic a", "not allowed: Delete Topic b"], response.Responses.Select(each => each.ErrorMessage));
+    }
+
+    [Fact]
+    public async Task Too_many_iterations_and_an_empty_user_name_are_unacceptable()
+    {
+        Assert.Equal(ErrorCode.None, await SetPasswordAsync(secured.Admin, "slow", iterations: 16_384));
+        Assert.Equal(ErrorCode.UnacceptableCredential, await SetPasswordAsync(secured.Admin, "slow", iterations: 16_385));
+        Assert.Equal(ErrorCode.UnacceptableCredential, await RemoveAsync(""));
+    }
+
+    [Fact]
+    public async Task Connection_survives_a_password_change_but_not_the_removal_of_its_user()
+    {
+        await SetPasswordAsync(secured.Admin, "shop");
+        await using var shop = await SecuredNode.ConnectAsync(secured.Node, "shop");
+        foreach (var password in new[] { SecuredNode.Password, "crayon" })
+        {
+            Assert.Equal(ErrorCode.None, await SetPasswordAsync(secured.Admin, "shop", password));
+            Assert.NotEmpty((await shop.AskAsync<MetadataResponse>(new MetadataRequest(), 9)).Brokers);
+        }
+
+        await RemoveAsync("shop");
+        await SetPasswordAsync(secured.Admin, "shop");
+
+        await Assert.ThrowsAnyAsync<IOException>(() => shop.AskAsync<MetadataResponse>(new MetadataRequest(), 9));
+    }
+
+    [Fact]
+    public async Task Password_change_closes_connections_if_configured()
+    {
+        await using var node = await SecuredNode.StartAsync(null, "broker.security.disconnect-on-password-change=on");
+        await using var admin = await SecuredNode.ConnectAsync(node);
+        await SetPasswordAsync(admin, "shop");
+        await using var shop = await SecuredNode.ConnectAsync(node, "shop");
+
+        await SetPasswordAsync(admin, "shop", "crayon");
+
+        await Assert.ThrowsAnyAsync<IOException>(() => shop.AskAsync<MetadataResponse>(new MetadataRequest(), 9));
+    }
+
+    [Theory]
+    [InlineData("a, b", "User:a", "User:b")]
+    [InlineData("User:a, User:b", "User:a", "User:b")]
+    [InlineData("User:CN=a,O=Example; User:b", "User:CN=a,O=Example", "User:b")]
+    public void Super_users_may_be_written_as_in_Kafka(string setting, params string[] principals)
+    {
+        var config = $$"""broker { kafka.protocol = sasl_plaintext, security { authorization = on, super-users = "{{setting}}" } }""";
+
+        var access = BrokerSettings.Read(NodeConfig.Build(new BrokerNodeOptions { Config = config })).Security.Access;
+
+        Assert.Equal(principals, access.SuperUsers.Order(StringComparer.Ordinal));
+    }
+
+    private static Task<ErrorCode> SetPasswordAsync(
+        KafkaClient admin, string user, string password = SecuredNode.Password, int iterations = Scram.IterationsMin)
+    {
+        var salt = Guid.NewGuid().ToByteArray();
+        var salted = Scram.SaltedPassword(ScramMechanism.Sha256, password, salt, iterations);
+        return AlterAsync(admin, new()
+        {
+            Upsertions = [new() { Name = user, Mechanism = 1, Iterations = iterations, Salt = salt, SaltedPassword = salted }],
+        });
+    }
+
+    private static async Task<ErrorCode> AlterAsync(KafkaClient admin, AlterUserScramCredentialsRequest request) =>
+        (ErrorCode)(await admin.AskAsync<AlterUserScramCredentialsResponse>(request, 0)).Results[0].ErrorCode;
+
+    private Task<ErrorCode> RemoveAsync(string user) =>
+        AlterAsync(secured.Admin, new() { Deletions = [new() { Name = user, Mechanism = 1 }] });
+}
