@@ -26,6 +26,7 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
 
     /// <summary>Folders of copies that the catalog names until it is saved.</summary>
     private readonly List<string> _replaced = [];
+    private readonly SortedSet<string> _unreadable = new(StringComparer.Ordinal);
     private long _savedAt = io.Clock.GetTimestamp();
 
     private bool IsSaveDue => io.Clock.GetElapsedTime(Volatile.Read(ref _savedAt)) >= SavePause;
@@ -38,6 +39,9 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
 
     /// <summary>Topics of the folder that were left out since the user may not describe them. With any, the backup counts as not finished.</summary>
     public IReadOnlyList<string> Hidden { get; private set; } = [];
+
+    /// <summary>Topics that the user may describe but not read. With any, the backup is not finished, and nothing is pruned.</summary>
+    public IReadOnlyCollection<string> Unreadable => _unreadable;
 
     /// <summary>Comes back when the folder has all that was committed when the backup began, but for what is <see cref="Offline"/> or <see cref="Hidden"/>.</summary>
     /// <param name="mustPrune">What the cluster has no longer is deleted from the folder, of the topics that are chosen.</param>
@@ -53,6 +57,7 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
         }
 
         DropDeleted(catalog);
+        await LeaveOutUnreadableAsync(catalog, topics, cancellationToken);
         folder.DropStrayCopies();
         await TakeInventoryAsync(catalog, cancellationToken);
         var hidden = await HiddenNames.FindAsync(admin, catalog, source, groups, cancellationToken);
@@ -69,18 +74,46 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
         catalog.Unfinished.UnionWith(source.Topics.Select(topic => topic.Name).Concat(source.Offline).Concat(Hidden));
         folder.Save();
         await CopyAsync([.. chosen.SelectMany(topic => topic.Source.Partitions.Select((_, number) => new Part(topic.Entry, number, topic.Source)))], cancellationToken);
+        chosen = [.. chosen.Where(topic => !_unreadable.Contains(topic.Entry.Name))];
         update.Groups(source.Groups, [.. chosen.Select(topic => topic.Entry)], groups);
         Offline = source.Offline;
         foreach (var topic in chosen) topic.Entry.AsOf = catalog.Begun;
-        catalog.Unfinished.ExceptWith(source.Topics.Select(topic => topic.Name));
+        catalog.Unfinished.ExceptWith(chosen.Select(topic => topic.Entry.Name));
         catalog.Unfinished.RemoveWhere(name => !source.Names.Contains(name) && !hidden.Topics.Contains(name));
         catalog.Ended = catalog.Unfinished.Count == 0 ? io.Clock.GetUtcNow() : null;
         folder.Save();
         if (IsPruning()) Pruning.Prune(folder, topics, [.. chosen.Select(topic => (topic.Entry, topic.Source))], io.Error.WriteLine);
         return [.. chosen.Select(topic => topic.Entry)];
 
-        bool IsPruning() => mustPrune && source.Offline.Count == 0;
+        bool IsPruning() => mustPrune && source.Offline.Count == 0 && _unreadable.Count == 0;
     }
+
+    /// <summary>A topic that the user may not read, and now leaves out, no longer keeps the backup unfinished. An earlier complete copy
+    /// stays. A first copy that was interrupted stays unfinished.</summary>
+    private async Task LeaveOutUnreadableAsync(BackupCatalog catalog, NameFilter topics, CancellationToken cancellationToken)
+    {
+        var leftOut = catalog.Topics.Where(topic => topic.Gone is null && catalog.Unfinished.Contains(topic.Name) && !topics.Takes(topic.Name));
+        foreach (var topic in leftOut.ToArray())
+        {
+            var isNew = topic.AsOf is null;
+            if ((isNew && topic.Partitions.Exists(partition => partition.Files.Count > 0)) || !await IsUnreadableAsync(topic, cancellationToken))
+            {
+                continue;
+            }
+
+            Tell($"topic {topic.Name}, which this user may not read, is left out{(isNew ? "" : ": the folder keeps its earlier copy")}");
+            catalog.Unfinished.Remove(topic.Name);
+            if (isNew)
+            {
+                catalog.Topics.Remove(topic);
+            }
+        }
+    }
+
+    private async Task<bool> IsUnreadableAsync(BackedUpTopic topic, CancellationToken cancellationToken) =>
+        await admin.FindTopicAsync(topic.Name, ct: cancellationToken).OrNothingAsync() is { } found
+        && found.Led().ToArray() is [var partition, ..]
+        && await new PartitionBatches(admin, new(topic.Name, partition)).ReadAsync(Offset.Zero, 1, ct: cancellationToken).IsNotAllowedAsync();
 
     /// <summary>Who deletes a topic's folder has no more use for what was in it, or wants it copied anew.</summary>
     private void DropDeleted(BackupCatalog catalog)
@@ -156,7 +189,7 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
         }
     }
 
-    /// <returns>False: the topic is gone.</returns>
+    /// <returns>False: the topic is gone, or may not be read.</returns>
     private async Task<bool> CopyAsync(Part part, CancellationToken cancellationToken)
     {
         using var writer = new PartitionWriter(folder.FolderOf(part.Topic, part.Number, part.Has.Copies), part.Has, fileBytesMax);
@@ -180,8 +213,8 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
         }
         catch (BrokerException refused) when (refused.Error == SessionError.NotAllowed)
         {
-            throw new CliException($"this user may not read {part.Topic.Name}, so the backup ends here, and is NOT finished for other topics either: "
-                + $"`actorbroker access allow USER reader --topic {part.Topic.Name}` gives the right, or leave it out with --topics", refused);
+            lock (_gate) _unreadable.Add(part.Topic.Name);
+            return false;
         }
         catch (UnknownTopicOrPartitionException)
         {

@@ -9,16 +9,16 @@ namespace ActorBroker.Cli.Commands;
 internal sealed class BackupCommand
 {
     private const string GoesOn = "the same command goes on from there";
-    private readonly Argument<string> _folder = new("FOLDER") { Description = "Where the backup is, or is to be; one that is there gets what is new." };
-    private readonly Option<string?> _topics = Opt.Text("--topics", "Only these topics; without it all but internal ones.", "NAME,PREFIX*");
-    private readonly Option<string?> _groups = Opt.Text("--groups", "Positions of these groups only; without it all, '' for none.", "NAME,PREFIX*");
-    private readonly Option<bool> _prune = Opt.Flag("--prune", "Delete from the folder what the cluster has deleted, of the chosen topics; without it nothing that was backed up is deleted.");
-    private readonly Option<bool> _check = Opt.Flag("--check", "Only read the folder and compare all checksums; no cluster is needed.");
+    private readonly Argument<string> _folder = new("FOLDER") { Description = "Backup directory. An existing backup is updated incrementally." };
+    private readonly Option<string?> _topics = Opt.Text("--topics", "Only these topics. Default: all except internal topics.", "NAME,PREFIX*");
+    private readonly Option<string?> _groups = Opt.Text("--groups", "Only the committed offsets of these groups; '' for none. Default: all.", "NAME,PREFIX*");
+    private readonly Option<bool> _prune = Opt.Flag("--prune", "Remove data of the selected topics that the cluster has deleted.");
+    private readonly Option<bool> _check = Opt.Flag("--check", "Verify the backup's checksums, without a cluster.");
 
     public static Command Create(CliIo io)
     {
         var it = new BackupCommand();
-        return new Command("backup", "Copy topics and the positions of groups into a folder, from which `restore` makes them anew.")
+        return new Command("backup", "Back up topics and committed offsets to a directory.")
         {
             it._folder, it._topics, it._groups, it._prune, it._check,
         }.Does(io, it.RunAsync);
@@ -67,7 +67,24 @@ internal sealed class BackupCommand
             throw new CliException($"NOT backed up, as this user may not describe them: {string.Join(", ", run.Hidden)}. `actorbroker access allow` gives the right; to do without them, name another folder. {kept}");
         }
 
-        if (topics.Count == 0 && context.Get(_topics) is null) await context.Io.WarnAsync("no topic is backed up: the cluster has none, or none that this user may describe");
+        if (run.Unreadable.Count > 0)
+        {
+            throw new CliException($"NOT backed up, as this user may not read them: {string.Join(", ", run.Unreadable)}. "
+                + $"Grant Read with `actorbroker access allow USER reader --topic NAME`, or leave them out with --topics. {kept}");
+        }
+
+        if (topics.Count == 0 && context.Get(_topics) is null)
+        {
+            // Describe on the cluster tells the operator of an empty cluster from a user whose ACLs are missing.
+            const string Nothing = "no topic is backed up: the cluster has none, or none that this user may describe";
+            if (await context.Admin.ListMovesAsync(ct: context.Cancellation).IsNotAllowedAsync())
+            {
+                throw new CliException($"{Nothing}. It may not describe the cluster either: see `actorbroker access allow`");
+            }
+
+            await context.Io.WarnAsync(Nothing);
+        }
+
         var missing = await WarnOfWaitingAsync(context, topics, waiting);
         context.Report(
             $"backed up {Words.Count(topics.Count, "topic")}: {run.Progress.Summary} new{(missing > 0 ? $"; without {Words.Count(missing.Value, "waiting record")}" : "")}",

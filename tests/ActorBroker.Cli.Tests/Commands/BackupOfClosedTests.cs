@@ -27,16 +27,16 @@ public sealed class BackupOfClosedTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task A_closed_cluster_is_restored_into_another_one_which_keeps_its_own_audit_log()
     {
-        await Eventually.TrueAsync(() => Task.FromResult(_source.Topics.ContainsKey("audit")));
+        await Eventually.TrueAsync(() => Task.FromResult(_source.Topics.ContainsKey("__audit")));
         (await AsAdminAsync(_source, "backup FOLDER")).Ok();
         await using var target = await StartAsync("target");
 
         var restored = (await AsAdminAsync(target, "restore FOLDER")).Ok();
 
-        Assert.Contains("--topics audit --prefix old-", restored.Error, StringComparison.Ordinal);
+        Assert.Contains("--topics __audit --prefix old-", restored.Error, StringComparison.Ordinal);
         Assert.Equal(["a", "b"], (await AsAdminAsync(target, "consume orders")).Ok().Lines);
-        (await AsAdminAsync(target, "restore FOLDER --topics audit --prefix old-")).Ok();
-        Assert.Contains("night", (await AsAdminAsync(target, "consume old-audit")).Ok().Output, StringComparison.Ordinal);
+        (await AsAdminAsync(target, "restore FOLDER --topics __audit --prefix old-")).Ok();
+        Assert.Contains("night", (await AsAdminAsync(target, "consume old-__audit")).Ok().Output, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -50,21 +50,29 @@ public sealed class BackupOfClosedTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Who_may_not_read_a_topic_is_told_that_the_backup_is_not_finished()
+    public async Task Unreadable_topic_fails_the_backup_after_the_others_are_copied_and_can_be_left_out()
     {
         (await AsAdminAsync(_source, "access allow night describe --topic orders")).Ok();
         (await AsAdminAsync(_source, "access allow night describe-configs --topic orders")).Ok();
+        (await AsAdminAsync(_source, "topics create payments")).Ok();
+        (await AsAdminAsync(_source, "produce payments", "c\n")).Ok();
+        (await AsAdminAsync(_source, "access allow night all --topic payments")).Ok();
 
         var refused = await AsNightAsync("backup FOLDER");
 
         Assert.Equal(1, refused.ExitCode);
-        Assert.Contains("may not read orders, so the backup ends here", refused.Error, StringComparison.Ordinal);
+        Assert.Contains("may not read them: orders.", refused.Error, StringComparison.Ordinal);
+        Assert.Matches(@"left topics out \(orders\)", (await CliRun.OfAsync("backup", Backup, "--check")).FailedWith(1).Error);
+        Assert.Equal(0, (await AsNightAsync("backup FOLDER --topics payments --json")).Ok().Json[^1].GetProperty("records").GetInt32());
+        Assert.Matches("1 topic, 1 record", (await CliRun.OfAsync("backup", Backup, "--check")).Ok().Output);
     }
 
     [Fact]
-    public async Task Who_sees_no_topic_or_cannot_count_what_waits_is_warned()
+    public async Task Backup_fails_without_any_permission_and_warns_if_it_cannot_count_delayed_records()
     {
-        Assert.Contains("warning: no topic is backed up", (await AsNightAsync("backup FOLDER")).Ok().Error, StringComparison.Ordinal);
+        var blind = await AsNightAsync("backup FOLDER");
+        Assert.Equal(1, blind.ExitCode);
+        Assert.Contains("error: no topic is backed up", blind.Error, StringComparison.Ordinal);
         (await AsAdminAsync(_source, "access allow night reader --topic orders")).Ok();
         (await AsAdminAsync(_source, "access allow night describe-configs --topic orders")).Ok();
 
