@@ -7,26 +7,37 @@ namespace ActorBroker.Cli.Commands;
 /// <summary><c>access allow|deny|remove USER WHAT [--topic NAME] [--group NAME] …</c></summary>
 internal static class AccessChangeCommand
 {
-    public static Command Allow(CliIo io) => Create(io, "allow", "Let a user do something.", isAllowed: true, (context, rules) => context.Admin.AddAccessAsync(rules, ct: context.Cancellation));
+    public static Command Allow(CliIo io) => Create(io, "allow", "Add ACLs that allow a role or operation.", isAllowed: true, AddAsync);
 
     public static Command Deny(CliIo io) => Create(
-        io, "deny", "Forbid a user something, whatever else allows it.", isAllowed: false, (context, rules) => context.Admin.AddAccessAsync(rules, ct: context.Cancellation));
+        io, "deny", "Add ACLs that deny a role or operation. Deny overrides allow.", isAllowed: false, AddAsync);
 
-    public static Command Remove(CliIo io) => Create(io, "remove", "Take back what was allowed; with --denied, what was forbidden.", isAllowed: true, async (context, rules) =>
+    public static Command Remove(CliIo io) => Create(io, "remove", "Remove allow ACLs, or deny ACLs with --denied.", isAllowed: true, async (context, rules) =>
     {
         if (await context.Admin.RemoveAccessAsync(rules, ct: context.Cancellation) == 0) throw new CliException("there is no such rule; see: actorbroker access list");
     });
 
+    private static async Task AddAsync(CommandContext context, IReadOnlyList<AccessRule> rules)
+    {
+        if (rules.Select(AclWarnings.WhyUnmatchable).FirstOrDefault(why => why is not null) is { } problem)
+        {
+            throw new UsageException(problem);
+        }
+
+        await context.Admin.AddAccessAsync(rules, ct: context.Cancellation);
+        await AclWarnings.WriteAsync(context, rules, areNew: true);
+    }
+
     private static Command Create(CliIo io, string name, string help, bool isAllowed, Func<CommandContext, IReadOnlyList<AccessRule>, Task> change)
     {
-        var user = new Argument<string>("USER") { Description = "Name of a user; '*' for everybody, ANONYMOUS for those who have not logged in." };
+        var user = new Argument<string>("USER") { Description = "NAME or User:NAME; '*' for all users, ANONYMOUS for unauthenticated clients." };
         var what = new Argument<string>("WHAT") { Description = AccessWords.Help };
-        var topics = Opt.Many("--topic", "Name of a topic; 'orders*' for all that begin so.", "NAME");
-        var groups = Opt.Many("--group", "The same for consumer groups.", "NAME");
-        var ids = Opt.Many("--transactional-id", "The same for transactional ids.", "NAME");
-        var cluster = Opt.Flag("--cluster", "The cluster itself.");
+        var topics = Opt.Many("--topic", "Topic name, or a prefix such as 'orders*'.", "NAME");
+        var groups = Opt.Many("--group", "Consumer group name or prefix.", "NAME");
+        var ids = Opt.Many("--transactional-id", "Transactional ID or prefix.", "NAME");
+        var cluster = Opt.Flag("--cluster", "The cluster resource.");
         var host = Opt.Text("--from", "Only from this address.", "ADDRESS");
-        var denied = Opt.Flag("--denied", "It was forbidden, not allowed.");
+        var denied = Opt.Flag("--denied", "Remove deny ACLs instead of allow ACLs.");
         var command = new Command(name, help) { user, what, topics, groups, ids, cluster, host };
         if (name == "remove") command.Add(denied);
         return command.Does(io, async context =>

@@ -10,21 +10,22 @@ internal static class AccessListCommand
 {
     public static Command Create(CliIo io)
     {
-        var user = Opt.Text("--user", "Only rules that are about this user, also those for everybody.", "USER");
-        return new Command("list", "List who may do what, and who must not.") { user }.Does(io, async context =>
+        var user = Opt.Text("--user", "Only ACLs that apply to this user, including wildcards.", "USER");
+        return new Command("list", "List the ACLs.") { user }.Does(io, async context =>
         {
-            var principal = context.Get(user) is { } name ? AccessRule.UserPrefix + name : null;
+            var principal = context.Get(user) is { } name ? Principals.Parse(name) : null;
             var rules = (await context.Admin.ListAccessAsync(ct: context.Cancellation)).Where(rule => principal is null || rule.Principal == principal || rule.Principal == AccessRule.Everybody)
                 .OrderBy(rule => rule.Principal, StringComparer.Ordinal).ThenBy(rule => rule.Resource).ThenBy(rule => rule.Name, StringComparer.Ordinal).ThenBy(rule => rule.Operation).ToArray();
             var table = new TextTable("USER", "MAY", "WHAT", "FROM");
             foreach (var rule in rules)
             {
-                table.Add(rule.Principal[AccessRule.UserPrefix.Length..], (rule.IsAllowed ? "" : "not ") + AccessWords.NameOf(rule.Operation), $"{AccessWords.NameOf(rule.Resource)} {Pattern(rule)}", rule.Host);
+                table.Add(Principals.Show(rule.Principal), (rule.IsAllowed ? "" : "DENY ") + AccessWords.NameOf(rule.Operation), $"{AccessWords.NameOf(rule.Resource)} {Pattern(rule)}", rule.Host);
             }
 
+            await AclWarnings.WriteAsync(context, rules, areNew: false);
             context.List(table, rules, rule => new()
             {
-                ["user"] = rule.Principal[AccessRule.UserPrefix.Length..],
+                ["user"] = Principals.Show(rule.Principal),
                 ["isAllowed"] = rule.IsAllowed,
                 ["operation"] = AccessWords.NameOf(rule.Operation),
                 ["resource"] = AccessWords.NameOf(rule.Resource),

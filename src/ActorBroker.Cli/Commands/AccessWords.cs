@@ -51,12 +51,11 @@ internal static class AccessWords
             throw new UsageException($"{word} does not go with {NameOf(wrong.Kind)} {name}");
         }
 
-        AccessRule[] rules =
+        return
         [
             .. resources.SelectMany(resource => operations[resource.Kind], (resource, operation) => new AccessRule(
-                resource.Kind, IsPrefix(resource.Name) ? resource.Name[..^1] : resource.Name, IsPrefix(resource.Name), AccessRule.UserPrefix + user, host, operation, isAllowed)),
+                resource.Kind, IsPrefix(resource.Name) ? resource.Name[..^1] : resource.Name, IsPrefix(resource.Name), Principals.Parse(user), host, operation, isAllowed)),
         ];
-        return rules.Select(rule => rule.FindProblem()).FirstOrDefault(problem => problem is not null) is { } problem ? throw new UsageException(problem) : rules;
     }
 
     private static bool IsPrefix(string name) => name.Length > 1 && name.EndsWith('*');

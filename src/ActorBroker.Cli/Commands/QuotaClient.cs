@@ -7,16 +7,24 @@ namespace ActorBroker.Cli.Commands;
 /// <summary>How the <c>quotas</c> commands name whom a quota is for: <c>client-id=etl</c>, or <c>client-id</c> for all that have none of their own.</summary>
 internal static class QuotaClient
 {
-    public static Argument<string> Argument() => new("CLIENT") { Description = "client-id=NAME or ip=ADDRESS; without a name: each that has no quota of its own." };
+    public static Argument<string> Argument() => new("CLIENT") { Description = "user=NAME, client-id=NAME, both with a comma between them, or ip=ADDRESS; without a name: the default." };
 
-    public static QuotaEntity Parse(string text)
+    /// <summary>A comma separates only where the other type follows: a certificate's subject has commas of its own.</summary>
+    public static QuotaEntity[] Parse(string text)
     {
-        var equals = text.IndexOf('=', StringComparison.Ordinal);
-        return equals < 0 ? new QuotaEntity(text, null) : new QuotaEntity(text[..equals], text[(equals + 1)..]);
+        var other = text.StartsWith("user", StringComparison.Ordinal) ? ",client-id=" : ",user=";
+        var comma = $"{text}=".IndexOf(other, StringComparison.Ordinal);
+        return comma < 0 ? [ParsePart(text)] : [ParsePart(text[..comma]), ParsePart(text[(comma + 1)..])];
     }
+
+    public static string Show(this IEnumerable<QuotaEntity> client) => string.Join(',', client);
 
     public static JsonObject ToJson(this IEnumerable<QuotaEntity> client) => new(client.Select(part => KeyValuePair.Create(part.Type, (JsonNode?)part.Name)));
 
     public static JsonObject ToJson(this IEnumerable<KeyValuePair<string, double>> limits) =>
         new(limits.OrderBy(limit => limit.Key, StringComparer.Ordinal).Select(limit => KeyValuePair.Create(limit.Key, (JsonNode?)limit.Value)));
+
+    private static QuotaEntity ParsePart(string text) => text.Split('=', 2) is [var type, var name]
+        ? new QuotaEntity(type, type == "user" ? Principals.UserOf(name) : name)
+        : new QuotaEntity(text, null);
 }

@@ -10,13 +10,13 @@ internal static class QuotasListCommand
 {
     public static Command Create(CliIo io) => new Command("list", "List the quotas.").Does(io, async context =>
     {
-        var quotas = (await context.Admin.ListQuotasAsync(ct: context.Cancellation)).OrderBy(quota => string.Join(", ", quota.Client), StringComparer.Ordinal).ToArray();
+        var quotas = (await context.Admin.ListQuotasAsync(ct: context.Cancellation)).OrderBy(quota => quota.Client.Show(), StringComparer.Ordinal).ToArray();
         var table = new TextTable("CLIENT", "LIMIT", "VALUE");
         foreach (var quota in quotas)
         {
             foreach (var limit in quota.Limits.OrderBy(limit => limit.Key, StringComparer.Ordinal))
             {
-                table.Add(string.Join(", ", quota.Client), limit.Key, limit.Value.ToString(CultureInfo.InvariantCulture));
+                table.Add(quota.Client.Show(), limit.Key, limit.Value.ToString(CultureInfo.InvariantCulture));
             }
         }
 

@@ -7,16 +7,20 @@ namespace ActorBroker.Cli.Commands;
 /// <summary><c>users set USER</c></summary>
 internal static class UsersSetCommand
 {
-    public static Argument<string> User() => new("USER") { Description = "Name of the user." };
+    public static Argument<string> User() => new("USER")
+    {
+        Description = "NAME or User:NAME.",
+        CustomParser = parsed => Principals.UserOf(parsed.Tokens[0].Value),
+    };
 
     public static Command Create(CliIo io)
     {
         var user = User();
-        return new Command("set", "Give a user a password, typed or from the standard input; a new user if there is none.") { user }.Does(io, async context =>
+        return new Command("set", "Create a user or change its password, typed or from standard input. Open connections stay.") { user }.Does(io, async context =>
         {
             var name = context.Get(user);
             await context.Admin.SetPasswordAsync(name, await PasswordInput.ReadAsync(io, name, context.Cancellation), ct: context.Cancellation);
-            context.Report($"user {name} has a new password; what it may do: actorbroker access allow {name} …", new() { ["user"] = name });
+            context.Report($"password set for user {name}; to grant permissions: actorbroker access allow {name} …", new() { ["user"] = name });
         });
     }
 }

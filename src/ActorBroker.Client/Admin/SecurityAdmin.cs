@@ -1,18 +1,19 @@
 using System.Security.Cryptography;
 using ActorBroker.Client.Wire;
+using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Kafka.Sasl;
 using ActorBroker.Messages;
 
 namespace ActorBroker.Client;
 
-/// <summary>What <see cref="BrokerAdmin"/> does about users and their rights (KIP-554, KIP-140).</summary>
+/// <summary>SCRAM user and ACL operations of <see cref="BrokerAdmin"/> (KIP-554, KIP-140).</summary>
 public static class SecurityAdmin
 {
     private const sbyte Any = 1, Literal = 3, Prefixed = 4;
     private const sbyte Forbidden = 2, Allowed = 3;
 
-    /// <summary>Who can log in with a password, and by which mechanisms.</summary>
+    /// <summary>Lists the SCRAM users and their mechanisms.</summary>
     public static Task<IReadOnlyDictionary<string, IReadOnlyList<string>>> ListUsersAsync(this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default) =>
         admin.Brokers.TryAsync<IReadOnlyDictionary<string, IReadOnlyList<string>>>("Users are not listed", async end =>
         {
@@ -24,11 +25,11 @@ public static class SecurityAdmin
         }, timeout, ct);
 
     /// <summary>Gives a user a password, for all mechanisms; makes the user where there is none. The password itself does not leave this process.</summary>
-    /// <exception cref="BrokerException">Nothing was changed.</exception>
+    /// <exception cref="BrokerException">Nothing was changed; on Apache Kafka, one mechanism may have been.</exception>
     public static Task SetPasswordAsync(this BrokerAdmin admin, string user, string password, TimeSpan? timeout = null, CancellationToken ct = default) => ChangeAsync(
         admin, user, new AlterUserScramCredentialsRequest { Upsertions = [.. Enum.GetValues<ScramMechanism>().Select(mechanism => Upsertion(user, password, mechanism))] }, timeout, ct);
 
-    /// <summary>A user cannot log in any more, and is out at once where it has.</summary>
+    /// <summary>Deletes a user. ActorBroker also closes its connections.</summary>
     /// <exception cref="BrokerException">There is no such user.</exception>
     public static async Task RemoveUserAsync(this BrokerAdmin admin, string user, TimeSpan? timeout = null, CancellationToken ct = default)
     {
@@ -37,7 +38,7 @@ public static class SecurityAdmin
         await ChangeAsync(admin, user, request, timeout, ct).ConfigureAwait(false);
     }
 
-    /// <summary>All rules that there are.</summary>
+    /// <summary>Lists all ACLs.</summary>
     public static Task<IReadOnlyList<AccessRule>> ListAccessAsync(this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default) =>
         admin.Brokers.TryAsync<IReadOnlyList<AccessRule>>("Rules are not listed", async end =>
         {
@@ -52,7 +53,7 @@ public static class SecurityAdmin
             ];
         }, timeout, ct);
 
-    /// <summary>Adds rules; those that there are already stay as they are.</summary>
+    /// <summary>Creates ACLs. Existing ones are unchanged.</summary>
     /// <exception cref="BrokerException">One of them is refused; others may have been added.</exception>
     public static Task AddAccessAsync(this BrokerAdmin admin, IReadOnlyCollection<AccessRule> rules, TimeSpan? timeout = null, CancellationToken ct = default) => admin.ChangeAsync<CreateAclsResponse>(
         "Rules were not added",
@@ -76,8 +77,8 @@ public static class SecurityAdmin
         timeout,
         ct);
 
-    /// <summary>Removes rules.</summary>
-    /// <returns>How many of them there were.</returns>
+    /// <summary>Deletes ACLs.</summary>
+    /// <returns>The number deleted.</returns>
     public static async Task<int> RemoveAccessAsync(this BrokerAdmin admin, IReadOnlyCollection<AccessRule> rules, TimeSpan? timeout = null, CancellationToken ct = default)
     {
         var count = 0;
@@ -109,8 +110,29 @@ public static class SecurityAdmin
         return count;
     }
 
-    private static Task<AlterUserScramCredentialsResponse> ChangeAsync(BrokerAdmin admin, string user, AlterUserScramCredentialsRequest request, TimeSpan? timeout, CancellationToken ct) => admin.ChangeAsync<AlterUserScramCredentialsResponse>(
-        $"User {user} was not changed", request, answer => (answer.Results[0].ErrorCode, answer.Results[0].ErrorMessage), timeout, ct);
+    /// <summary>Changes all mechanisms at once. Apache Kafka allows one change per user and request, so there it sends one each.</summary>
+    private static async Task ChangeAsync(
+        BrokerAdmin admin, string user, AlterUserScramCredentialsRequest request, TimeSpan? timeout, CancellationToken ct)
+    {
+        var response = await admin.ChangeAsync<AlterUserScramCredentialsResponse>(
+            $"User {user} was not changed",
+            request,
+            answer => MustSplit(answer) ? default : (answer.Results[0].ErrorCode, answer.Results[0].ErrorMessage),
+            timeout,
+            ct).ConfigureAwait(false);
+        if (MustSplit(response))
+        {
+            var parts = request.Upsertions.Select(each => new AlterUserScramCredentialsRequest { Upsertions = [each] })
+                .Concat(request.Deletions.Select(each => new AlterUserScramCredentialsRequest { Deletions = [each] }));
+            foreach (var part in parts)
+            {
+                await ChangeAsync(admin, user, part, timeout, ct).ConfigureAwait(false);
+            }
+        }
+
+        bool MustSplit(AlterUserScramCredentialsResponse answer) =>
+            answer.Results[0].ErrorCode == (short)ErrorCode.DuplicateResource && request.Upsertions.Count + request.Deletions.Count > 1;
+    }
 
     private static AlterUserScramCredentialsRequest.ScramCredentialUpsertion Upsertion(string user, string password, ScramMechanism mechanism)
     {

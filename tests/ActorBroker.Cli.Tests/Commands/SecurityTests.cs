@@ -49,15 +49,18 @@ public sealed class SecurityTests : IDisposable
         Assert.Equal("1", (await RunAsync(shop, "", "consume", "orders")).Ok().Output.Trim());
         Assert.Equal(2, (await RunAsync(administrator, "", "access", "list", "--user", "shop", "--json")).Ok().Json.Count);
 
-        (await RunAsync(administrator, "", "access", "deny", "shop", "all", "--topic", "orders")).Ok();
+        (await RunAsync(administrator, "", "access", "deny", "User:shop", "all", "--topic", "orders")).Ok();
         Assert.NotEqual(0, (await RunAsync(shop, "1\n", "produce", "orders")).ExitCode);
         (await RunAsync(administrator, "", "access", "remove", "shop", "all", "--topic", "orders", "--denied")).Ok();
         (await RunAsync(shop, "1\n", "produce", "orders")).Ok();
-        (await RunAsync(administrator, "", "users", "remove", "shop")).Ok();
+        Assert.Empty((await RunAsync(administrator, "", "access", "allow", "shop", "read", "--topic", "t")).Ok().Error);
+        Assert.Matches("no SCRAM user shpo", (await RunAsync(administrator, "", "access", "deny", "shpo", "all", "--topic", "t")).Ok().Error);
+        Assert.Matches("is a super-user", (await RunAsync(administrator, "", "access", "deny", "admin", "all", "--topic", "t")).Ok().Error);
+        (await RunAsync(administrator, "", "users", "remove", "User:shop")).Ok();
         Assert.Contains("wrong user or password", (await RunAsync(shop, "", "topics", "list")).FailedWith(1).Error, StringComparison.Ordinal);
 
         // All of it was taken down, for whoever may read it, and no password.
-        var entries = (await RunAsync(administrator, "", "consume", "audit")).Ok().Output;
+        var entries = (await RunAsync(administrator, "", "consume", "__audit")).Ok().Output;
         Assert.Matches("\"user\":\"shop\",\"address\":\"127.0.0.1\",[^}]*Topic orders\",\"allowed\":false", entries);
         Assert.Contains("\"action\":\"AlterUserScramCredentials\",\"what\":\"shop: a new password for Sha256\",\"allowed\":true", entries, StringComparison.Ordinal);
         Assert.Contains("wrong user or password", entries, StringComparison.Ordinal);

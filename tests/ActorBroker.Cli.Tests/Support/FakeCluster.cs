@@ -69,6 +69,8 @@ internal sealed class FakeCluster : IAsyncDisposable
     /// <summary>Instance ids of the group's members.</summary>
     public HashSet<string> Members { get; } = [];
 
+    public List<(string User, int Mechanism)> Credentials { get; } = [];
+
     /// <summary>APIs that this broker does not have.</summary>
     public HashSet<ApiKey> Missing { get; } = [];
 
@@ -155,12 +157,21 @@ internal sealed class FakeCluster : IAsyncDisposable
                 OffsetCommitRequest m => Commit(m),
                 ConsumerGroupDescribeRequest m => new ConsumerGroupDescribeResponse { Groups = [new() { GroupId = m.GroupIds[0], ErrorCode = (short)ErrorCode.GroupIdNotFound }] },
                 DescribeGroupsRequest m => Group(m),
+                AlterUserScramCredentialsRequest m => SetPassword(m),
                 _ => throw new InvalidOperationException($"{header.Key} is not expected"),
             };
             using var writer = new WireWriter();
             ResponseEncoder.Encode(writer, header.Key, header.Version, header.CorrelationId, response);
             return writer.ToArray();
         }
+    }
+
+    /// <summary>Like Apache Kafka, it takes one change of a user per request.</summary>
+    private AlterUserScramCredentialsResponse SetPassword(AlterUserScramCredentialsRequest request)
+    {
+        var (first, isSingle) = (request.Upsertions[0], request.Upsertions.Count == 1);
+        if (isSingle) Credentials.Add((first.Name, first.Mechanism));
+        return new() { Results = [new() { User = first.Name, ErrorCode = (short)(isSingle ? ErrorCode.None : ErrorCode.DuplicateResource) }] };
     }
 
     private ApiVersionsResponse Versions() => new()

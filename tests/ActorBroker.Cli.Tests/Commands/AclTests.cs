@@ -1,0 +1,63 @@
+using ActorBroker.Cli.Tests.Support;
+using ActorBroker.Client;
+using ActorBroker.Messages;
+
+namespace ActorBroker.Cli.Tests.Commands;
+
+/// <summary>The tool never lets an ACL or a quota look effective when it is not.</summary>
+public sealed class AclTests(BrokerFixture broker) : IClassFixture<BrokerFixture>
+{
+    [Theory]
+    [InlineData("access deny Group:devs all --topic t")]
+    [InlineData("access deny shop all --topic a,b")]
+    [InlineData("access deny shop all --topic *-eu")]
+    public async Task Acl_that_can_never_match_is_a_usage_error(string line) => (await RunAsync(line)).FailedWith(2);
+
+    [Fact]
+    public async Task Acl_on_a_cluster_without_authorization_comes_with_a_warning()
+    {
+        Assert.Matches("warning: authorization is off", (await RunAsync("access deny shop all --topic t")).Ok().Error);
+        var listed = (await RunAsync("access list --user User:shop --json")).Ok();
+
+        Assert.Matches("warning: authorization is off", listed.Error);
+        Assert.Equal("shop", Assert.Single(listed.Json).GetProperty("user").GetString());
+    }
+
+    [Theory]
+    [InlineData("Group:devs")]
+    [InlineData("User:User:shop")]
+    public async Task Stored_acl_that_matches_no_user_is_listed_in_full_and_can_be_removed(string principal)
+    {
+        using var admin = new BrokerAdmin(new AdminOptions([broker.Bootstrap]));
+        await admin.AddAccessAsync([new(ResourceKind.Topic, "t", false, principal, "*", AccessOperation.All, IsAllowed: false)]);
+
+        var listed = (await RunAsync($"access list --user {principal}")).Ok();
+
+        Assert.StartsWith(principal, listed.Lines[1], StringComparison.Ordinal);
+        Assert.Matches($"{principal}.* has no effect", listed.Error);
+        (await RunAsync($"access remove {principal} all --topic t --denied")).Ok();
+    }
+
+    [Fact]
+    public async Task Quota_takes_a_principal_and_a_client_id_together()
+    {
+        (await RunAsync("quotas set user=User:CN=a,O=b,client-id=etl producer_byte_rate=1")).Ok();
+
+        var client = Assert.Single((await RunAsync("quotas list --json")).Ok().Json).GetProperty("client");
+
+        Assert.Equal("""{"user":"CN=a,O=b","client-id":"etl"}""", client.GetRawText());
+        (await RunAsync("quotas remove client-id=etl,user=CN=a,O=b")).Ok();
+    }
+
+    [Fact]
+    public async Task Password_is_set_one_mechanism_at_a_time_where_the_broker_demands_it()
+    {
+        await using var kafka = new FakeCluster();
+
+        (await CliRun.WithInputAsync("pencil\n", "users", "set", "shop", "-b", kafka.Bootstrap)).Ok();
+
+        Assert.Equal([("shop", 1), ("shop", 2)], kafka.Credentials);
+    }
+
+    private Task<CliRun> RunAsync(string line) => broker.RunAsync(line.Split(' '));
+}
