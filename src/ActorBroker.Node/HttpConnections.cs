@@ -10,8 +10,6 @@ namespace ActorBroker.Node;
 internal sealed class HttpConnections(int max)
 {
     private readonly Lock _gate = new();
-
-    /// <summary>The oldest first.</summary>
     private readonly LinkedList<Seat> _seats = [];
 
     /// <summary>Serves a connection to its end, or closes it at once: all others are in the middle of a change.</summary>
@@ -53,7 +51,9 @@ internal sealed class HttpConnections(int max)
         {
             if (_seats.Count >= max)
             {
-                if ((oldest = _seats.FirstOrDefault(each => each.MayGo)) is null) return false;
+                // Connections get here on different threads, so an older one may come later. Their ids rise in the order of acceptance.
+                oldest = _seats.Where(each => each.MayGo).Append(seat).MinBy(each => each.Connection.ConnectionId, StringComparer.Ordinal)!;
+                if (oldest == seat) return false;
                 Remove(oldest);
             }
 
