@@ -26,6 +26,9 @@ internal sealed record CliRun(int ExitCode, byte[] OutputBytes, string Error)
         return new CliRun(exitCode, output.ToArray(), error.ToString());
     }
 
+    /// <summary>The generated method would read <see cref="Json"/>, which throws for any other output.</summary>
+    public override string ToString() => $"exit code {ExitCode}: {Output}{Error}";
+
     /// <summary>This run, which must have gone well.</summary>
     public CliRun Ok()
     {
