@@ -58,7 +58,7 @@ internal static class CommandLine
 
     internal static RootCommand Root(CliIo io)
     {
-        var root = new RootCommand("Works with topics, records and groups of an ActorBroker, or of any broker that speaks Kafka's protocol.")
+        var root = new RootCommand("Manage topics, records and consumer groups on ActorBroker or any Kafka-compatible broker.")
         {
             SharedOptions.Bootstrap,
             SharedOptions.ClientConfig,
@@ -70,7 +70,7 @@ internal static class CommandLine
             ConnectCommand.Create(io),
             BackupCommand.Create(io),
             RestoreCommand.Create(io),
-            new Command("groups", "Look at consumer groups, say where they go on and when they retry, delete them.")
+            new Command("groups", "Inspect and delete consumer groups, reset their offsets and configure retries.")
             {
                 GroupsListCommand.Create(io),
                 GroupsDescribeCommand.Create(io),
@@ -78,13 +78,13 @@ internal static class CommandLine
                 GroupsRetryCommand.Create(io),
                 GroupsDeleteCommand.Create(io),
             },
-            new Command("dead-letters", "Look at records that groups, streams and connectors have given up, and replay them.")
+            new Command("dead-letters", "Inspect and replay the dead letters (DLQ) of groups, streams and connectors.")
             {
                 DeadLettersListCommand.Create(io),
                 DeadLettersShowCommand.Create(io),
                 DeadLettersReplayCommand.Create(io),
             },
-            new Command("transactions", "Look at transactions, and end those that nobody ends.")
+            new Command("transactions", "Inspect and abort transactions.")
             {
                 TransactionsListCommand.Create(io),
                 TransactionsDescribeCommand.Create(io),
@@ -92,11 +92,11 @@ internal static class CommandLine
                 TransactionsHangingCommand.Create(io),
             },
             WhyCommand.Create(io),
-            new Command("quotas", "Limit what clients may do.") { QuotasListCommand.Create(io), QuotasSetCommand.Create(io), QuotasRemoveCommand.Create(io) },
-            new Command("users", "Say who can log in with a password.") { UsersListCommand.Create(io), UsersSetCommand.Create(io), UsersRemoveCommand.Create(io), UsersHashCommand.Create(io) },
-            new Command("access", "Say who may do what.") { AccessListCommand.Create(io), AccessChangeCommand.Allow(io), AccessChangeCommand.Deny(io), AccessChangeCommand.Remove(io) },
-            new Command("security", "Close a cluster to strangers.") { SecurityInitCommand.Create(io) },
-            new Command("cluster", "Look at the cluster; drain its nodes, and remove them.")
+            new Command("quotas", "Manage client quotas.") { QuotasListCommand.Create(io), QuotasSetCommand.Create(io), QuotasRemoveCommand.Create(io) },
+            new Command("users", "Manage SASL users and their passwords.") { UsersListCommand.Create(io), UsersSetCommand.Create(io), UsersRemoveCommand.Create(io), UsersHashCommand.Create(io) },
+            new Command("access", "Manage access control lists (ACLs).") { AccessListCommand.Create(io), AccessChangeCommand.Allow(io), AccessChangeCommand.Deny(io), AccessChangeCommand.Remove(io) },
+            new Command("security", "Set up TLS, authentication and authorization.") { SecurityInitCommand.Create(io) },
+            new Command("cluster", "Inspect the cluster; drain and decommission nodes.")
             {
                 ClusterDescribeCommand.Create(io),
                 ClusterNodesCommand.Create(io),
@@ -107,7 +107,7 @@ internal static class CommandLine
             TopCommand.Create(io),
             DoctorCommand.Create(io),
             CompletionCommand.Create(io),
-            new Command("bench", "Measure a broker, or several beside each other: throughput, latency, connections.")
+            new Command("bench", "Benchmark one or more brokers: throughput, latency, connections.")
             {
                 BenchProduceCommand.Create(io),
                 BenchConsumeCommand.Create(io),
@@ -120,7 +120,7 @@ internal static class CommandLine
         return root;
     }
 
-    private static Command Topics(CliIo io) => new("topics", "Create, list, describe, change, move and delete topics.")
+    private static Command Topics(CliIo io) => new("topics", "Create, list, describe, alter, reassign and delete topics.")
     {
         TopicsCreateCommand.Create(io),
         TopicsListCommand.Create(io),

@@ -11,8 +11,8 @@ internal static class ConnectCommand
     /// <param name="options">Where the settings are.</param>
     public static Command Create(Func<ParseResult, BrokerNodeOptions> options, TextWriter output, TextWriter errors)
     {
-        var bootstrap = new Option<string>("--bootstrap") { Description = "Brokers of the cluster, with commas between them.", HelpName = "HOST:PORT", Required = true };
-        var command = new Command("connect", "Runs connectors for any Kafka-compatible cluster, and no broker, until SIGTERM or Ctrl-C (actorbroker.connect, actorbroker.client).") { bootstrap };
+        var bootstrap = new Option<string>("--bootstrap") { Description = "Comma-separated bootstrap servers.", HelpName = "HOST:PORT", Required = true };
+        var command = new Command("connect", "Run a connector worker without a broker, for any Kafka-compatible cluster.") { bootstrap };
         command.SetAction(async (parsed, _) =>
         {
             try

@@ -11,15 +11,15 @@ internal static class NodeCommand
 
     public static async Task<int> RunAsync(string[] args, TextWriter output, TextWriter errors)
     {
-        var config = new Option<string?>("--config") { Description = $"Settings (HOCON). Default: {DefaultConfigFile} in the current folder, if it is there.", HelpName = "FILE" };
-        var nodeId = new Option<int?>("--node-id") { Description = "Number of this node in the cluster (broker.node-id).", HelpName = "N" };
-        var data = new Option<string?>("--data") { Description = "Folder for all data (broker.data-dir).", HelpName = "DIR" };
+        var config = new Option<string?>("--config") { Description = $"Configuration file (HOCON). Default: {DefaultConfigFile} in the working directory, if present.", HelpName = "FILE" };
+        var nodeId = new Option<int?>("--node-id") { Description = "ID of this node (broker.node-id).", HelpName = "N" };
+        var data = new Option<string?>("--data") { Description = "Data directory (broker.data-dir).", HelpName = "DIR" };
         var kafkaPort = new Option<int?>("--kafka-port") { Description = "Port for Kafka clients, 0: any free one (broker.kafka.port).", HelpName = "P" };
-        var akkaPort = new Option<int?>("--akka-port") { Description = "Port for Akka systems (akka.remote.dot-netty.tcp.port).", HelpName = "P" };
+        var akkaPort = new Option<int?>("--akka-port") { Description = "Port for cluster membership and the Akka gateway (akka.remote.dot-netty.tcp.port).", HelpName = "P" };
         var httpPort = new Option<int?>("--http-port") { Description = "Port of the web console, /health and /metrics, 0: any free one, -1: none (broker.http.port).", HelpName = "P" };
         var seed = new Option<string[]>("--seed")
         {
-            Description = "A node of the cluster to join, akka.tcp://ActorBroker@host:port; may be repeated (akka.cluster.seed-nodes). None: a cluster of its own, or the one that the node was in.",
+            Description = "Node of the cluster to join, akka.tcp://ActorBroker@host:port; repeatable. Default: the previous cluster, or a new one.",
             HelpName = "ADDRESS",
             DefaultValueFactory = _ => [],
         };

@@ -8,9 +8,9 @@ internal static class RescueCommand
     /// <param name="options">What the node is started with.</param>
     public static Command Create(Func<ParseResult, BrokerNodeOptions> options, TextWriter output, TextWriter errors)
     {
-        var lost = new Argument<int[]>("NODE") { Description = "Number of a node that does not come back.", Arity = ArgumentArity.OneOrMore };
-        var yes = new Option<bool>("--yes") { Description = "Do not ask." };
-        var command = new Command("go-on-without", "Most nodes are lost for good: let the cluster go on with what this one has. Says what is lost first. For a node that is stopped.") { lost, yes };
+        var lost = new Argument<int[]>("NODE") { Description = "ID of a permanently lost node.", Arity = ArgumentArity.OneOrMore };
+        var yes = new Option<bool>("--yes") { Description = "Skip the confirmation." };
+        var command = new Command("go-on-without", "Unsafe recovery after losing most nodes: continue from this stopped node's data. Lists the losses first.") { lost, yes };
         command.SetAction(async (parsed, _) =>
         {
             try

@@ -7,9 +7,9 @@ namespace ActorBroker.Cli.Commands;
 internal sealed class BenchConnectionsCommand
 {
     private readonly BenchOptions _shared = new();
-    private readonly Option<long> _connections = Opt.Number("--connections", "How many; mind the limit of open files.", "N", 1, 1_000_000, 500);
-    private readonly Option<long> _opening = Opt.Number("--in-flight", "How many are being opened at a time.", "N", 1, 10_000, 16);
-    private readonly Option<long> _hold = Opt.Number("--duration", "How long all are held before they are closed.", "SECONDS", 0, 86_400, 1);
+    private readonly Option<long> _connections = Opt.Number("--connections", "Number of connections; check the open file limit.", "N", 1, 1_000_000, 500);
+    private readonly Option<long> _opening = Opt.Number("--in-flight", "Concurrent connection attempts.", "N", 1, 10_000, 16);
+    private readonly Option<long> _hold = Opt.Number("--duration", "Time to hold the connections open.", "SECONDS", 0, 86_400, 1);
     private readonly Option<long> _rate = BenchOptions.Rate(0, "New connections");
 
     public static Command Create(CliIo io)

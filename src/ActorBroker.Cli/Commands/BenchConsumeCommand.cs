@@ -11,17 +11,17 @@ internal sealed class BenchConsumeCommand
     private readonly Option<bool> _check = Opt.Flag("--check", "Compute each batch's CRC.");
 
     private readonly Option<long> _fetchBytes = Opt.Bytes(
-        "--fetch-size", "Of one partition in an answer; a single batch may be larger.", 1, 16 * ByteSizes.MiB, ByteSizes.MiB);
+        "--fetch-size", "Fetch size per partition; a single batch may be larger.", 1, 16 * ByteSizes.MiB, ByteSizes.MiB);
 
     private readonly Option<long?> _records = Opt.Number(
-        "--records", $"End a run after about so many records; the temporary topic gets so many first, {RecordsByDefault} if nothing is said.", "N", 1, long.MaxValue);
+        "--records", $"Records to read, and to write to the temporary topic first. Default: {RecordsByDefault}.", "N", 1, long.MaxValue);
 
-    private readonly Option<long?> _duration = Opt.Number("--duration", "End a run after this time, at the latest.", "SECONDS", 1, 86_400);
+    private readonly Option<long?> _duration = Opt.Number("--duration", "Maximum duration of a run.", "SECONDS", 1, 86_400);
 
     public static Command Create(CliIo io)
     {
         var it = new BenchConsumeCommand();
-        return new Command("consume", "Read a topic from its beginning to where it ended at the start.")
+        return new Command("consume", "Measure fetch throughput from the start of a topic to its current end.")
         {
             it._shared.Topic, it._shared.Keep, it._shared.Partitions, it._shared.RecordBytes, it._shared.BatchBytes, it._shared.Connections,
             it._shared.InFlight, it._fetchBytes, it._records, it._duration, it._check, it._shared.Runs,

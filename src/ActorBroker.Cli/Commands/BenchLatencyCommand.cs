@@ -12,7 +12,7 @@ internal sealed class BenchLatencyCommand
     public static Command Create(CliIo io)
     {
         var it = new BenchLatencyCommand();
-        return new Command("latency", "Send single records and take the time until a waiting fetch brings each back.")
+        return new Command("latency", "Measure the end-to-end latency of single records.")
         {
             it._shared.Topic, it._shared.Keep, it._shared.Partitions, it._shared.RecordBytes, it._shared.Acks, it._shared.InFlight, it._rate,
             it._shared.Records, it._shared.Duration, it._shared.Runs,

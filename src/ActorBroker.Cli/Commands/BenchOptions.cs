@@ -8,29 +8,29 @@ internal sealed class BenchOptions
 {
     private const long DefaultSeconds = 10;
 
-    public Option<string?> Topic { get; } = Opt.Text("--topic", "Use this topic, which stays; without it a temporary one.", "TOPIC");
+    public Option<string?> Topic { get; } = Opt.Text("--topic", "Use this topic and keep it. Default: a temporary topic.", "TOPIC");
 
     public Option<bool> Keep { get; } = Opt.Flag("--keep", "Do not delete the temporary topic.");
 
-    public Option<long?> Partitions { get; } = Opt.Number("--partitions", "Of the temporary topic, 1 if nothing is said.", "N", 1, 100_000);
+    public Option<long?> Partitions { get; } = Opt.Number("--partitions", "Partitions of the temporary topic. Default: 1.", "N", 1, 100_000);
 
     public Option<long> RecordBytes { get; } = Opt.Bytes("--record-size", "Size of each value; k and m for KiB and MiB.", 1, 16 * ByteSizes.MiB, ByteSizes.KiB);
 
-    public Option<long> BatchBytes { get; } = Opt.Bytes("--batch-size", "Size of a batch, at most; one record always fits.", 1, 64 * ByteSizes.MiB, 64 * ByteSizes.KiB);
+    public Option<long> BatchBytes { get; } = Opt.Bytes("--batch-size", "Maximum batch size; a batch has at least one record.", 1, 64 * ByteSizes.MiB, 64 * ByteSizes.KiB);
 
-    public Option<long> InFlight { get; } = Opt.Number("--in-flight", "Requests on their way on each connection.", "N", 1, 10_000, 5);
+    public Option<long> InFlight { get; } = Opt.Number("--in-flight", "In-flight requests per connection.", "N", 1, 10_000, 5);
 
-    public Option<long> Connections { get; } = Opt.Number("--connections", "To each broker that leads a partition.", "N", 1, 10_000, 1);
+    public Option<long> Connections { get; } = Opt.Number("--connections", "Connections per leader.", "N", 1, 10_000, 1);
 
-    public Option<long?> Records { get; } = Opt.Number("--records", "End a run after so many records.", "N", 1, long.MaxValue);
+    public Option<long?> Records { get; } = Opt.Number("--records", "End a run after this many records.", "N", 1, long.MaxValue);
 
-    public Option<long?> Duration { get; } = Opt.Number("--duration", $"End a run after this time; {DefaultSeconds} s if nothing is said.", "SECONDS", 1, 86_400);
+    public Option<long?> Duration { get; } = Opt.Number("--duration", $"Duration of a run. Default: {DefaultSeconds} s.", "SECONDS", 1, 86_400);
 
-    public Option<string> Acks { get; } = Opt.Choice("--acks", "Who must have a batch: nobody says, the leader, all replicas in sync.", "all", "0", "1", "all");
+    public Option<string> Acks { get; } = Opt.Choice("--acks", "Required acknowledgements: none, the leader, or full replication.", "all", "0", "1", "all");
 
-    public Option<long> Runs { get; } = Opt.Number("--runs", "Measure so often, and show median, least and most too.", "N", 1, 1000, 1);
+    public Option<long> Runs { get; } = Opt.Number("--runs", "Number of runs; adds the median, minimum and maximum.", "N", 1, 1000, 1);
 
-    public Option<long?> Pid { get; } = Opt.Number("--pid", "Process id of the broker on this machine (Linux): its CPU and memory are shown, too.", "N", 1, int.MaxValue);
+    public Option<long?> Pid { get; } = Opt.Number("--pid", "Process ID of a local broker, to report its CPU and memory (Linux).", "N", 1, int.MaxValue);
 
     public static Option<long> Rate(long byDefault, string what) => Opt.Number("--rate", $"{what} a second; 0: as fast as possible.", "N", 0, 100_000_000, byDefault);
 

@@ -11,12 +11,12 @@ internal sealed class BenchProduceCommand
     private readonly Option<long> _rate = BenchOptions.Rate(0, "Records");
 
     private readonly Option<string> _codec = Opt.Choice(
-        "--compression", "How the batches are compressed, once, before they are sent.", "none", [.. Enum.GetNames<CompressionCodec>().Select(name => name.ToLowerInvariant())]);
+        "--compression", "Compression codec. Batches are compressed once, before the run.", "none", [.. Enum.GetNames<CompressionCodec>().Select(name => name.ToLowerInvariant())]);
 
     public static Command Create(CliIo io)
     {
         var it = new BenchProduceCommand();
-        return new Command("produce", "Send ready-made batches to the leaders of a topic.")
+        return new Command("produce", "Measure produce throughput with prebuilt batches.")
         {
             it._shared.Topic, it._shared.Keep, it._shared.Partitions, it._shared.RecordBytes, it._shared.BatchBytes, it._codec, it._shared.Acks,
             it._shared.Connections, it._shared.InFlight, it._rate, it._shared.Records, it._shared.Duration, it._shared.Runs,

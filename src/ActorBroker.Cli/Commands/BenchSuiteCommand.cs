@@ -10,15 +10,15 @@ namespace ActorBroker.Cli.Commands;
 internal sealed class BenchSuiteCommand
 {
     private readonly Option<string[]> _peers = Opt.Many(
-        "--peer", "A broker to measure, and its process on this machine for CPU and memory; several are measured in turns. Else that of --bootstrap.", "NAME=HOST:PORT[,PID]");
+        "--peer", "Broker to measure, with its local process ID for CPU and memory; repeatable. Default: --bootstrap.", "NAME=HOST:PORT[,PID]");
 
     private readonly Option<string?> _loads = Opt.Text("--loads", $"Only these: {string.Join(", ", SuiteLoads.All.Select(load => load.Name))}.", "NAME,NAME");
-    private readonly Option<long> _runs = Opt.Number("--runs", "Each load so often; the median is shown.", "N", 1, 1000, 3);
-    private readonly Option<long> _duration = Opt.Number("--duration", "A run that has not moved all its records by then ends.", "SECONDS", 1, 86_400, 10);
+    private readonly Option<long> _runs = Opt.Number("--runs", "Runs per load; the median is shown.", "N", 1, 1000, 3);
+    private readonly Option<long> _duration = Opt.Number("--duration", "Maximum duration of a run.", "SECONDS", 1, 86_400, 10);
 
     private readonly Option<double> _scale = new("--scale")
     {
-        Description = "Multiplies how much each load moves, 1 GB if nothing is said.",
+        Description = "Scales the volume of each load, which is at most 1 GB by default.",
         HelpName = "FACTOR",
         DefaultValueFactory = _ => 1,
         CustomParser = result =>
@@ -33,7 +33,7 @@ internal sealed class BenchSuiteCommand
     public static Command Create(CliIo io)
     {
         var it = new BenchSuiteCommand();
-        return new Command("suite", "Run a broker, or several in turns, through all loads, and show one table.")
+        return new Command("suite", "Run all loads on one or more brokers, and compare the results.")
         {
             it._peers, it._loads, it._runs, it._duration, it._scale,
         }.Does(io, it.RunAsync);

@@ -13,7 +13,7 @@ internal static class ClusterDescribeCommand
     /// <summary>Of each list that has a row for a partition.</summary>
     private const int RowsMax = 20;
 
-    public static Command Create(CliIo io) => new Command("describe", "Show the cluster: who keeps its metadata, what is offline, what moves.").Does(io, async context =>
+    public static Command Create(CliIo io) => new Command("describe", "Show the metadata quorum, unhealthy partitions and reassignments.").Does(io, async context =>
     {
         var (state, quorum) = await ReadAsync(context.Admin, context.Cancellation);
         await state.WarnIfPastAsync(context.Io);

@@ -10,10 +10,10 @@ internal static class ClusterDrainCommand
 {
     public static Command Create(CliIo io)
     {
-        var node = new Argument<int>("NODE") { Description = "Number of the node." };
-        var undo = Opt.Flag("--undo", "Use the node again.");
-        var wait = Opt.Flag("--wait", "Come back when the node holds no partition any more, or leads none of those that nobody else could take.");
-        return new Command("drain", "Let a node hand over all its partitions, and give it no new ones.") { node, undo, wait }.Does(io, async context =>
+        var node = new Argument<int>("NODE") { Description = "Node ID." };
+        var undo = Opt.Flag("--undo", "Return the node to service.");
+        var wait = Opt.Flag("--wait", "Wait until all replicas and leaderships that can move have moved.");
+        return new Command("drain", "Move replicas and leaderships off a node, and assign it no new ones.") { node, undo, wait }.Does(io, async context =>
         {
             var number = context.Get(node);
             if (context.Get(undo) && context.Get(wait)) throw new UsageException("there is nothing to wait for: give --undo or --wait");

@@ -11,7 +11,7 @@ namespace ActorBroker.Cli.Commands;
 /// <summary><c>cluster image</c></summary>
 internal static class ClusterImageCommand
 {
-    private const string Help = "Print all that the cluster knows of itself: nodes, topics with their settings, partitions, moves.";
+    private const string Help = "Print all cluster metadata: nodes, topics, settings, partitions and reassignments.";
 
     public static Command Create(CliIo io) => new Command("image", Help).Does(io, async context =>
     {

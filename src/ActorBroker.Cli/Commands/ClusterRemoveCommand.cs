@@ -10,10 +10,10 @@ internal static class ClusterRemoveCommand
 {
     public static Command Create(CliIo io)
     {
-        var node = new Argument<int>("NODE") { Description = "Number of the node, which has ended." };
-        var accept = Opt.Flag("--accept-loss", "Partitions that cannot be led without it go on with what another node has, or begin anew. Without this the command says which, and does nothing.");
-        var wait = Opt.Flag("--wait", "Come back when the node is forgotten.");
-        return new Command("remove", "Forget a node that does not come back, when others have its replicas.") { node, accept, wait }.Does(io, async context =>
+        var node = new Argument<int>("NODE") { Description = "ID of the offline node." };
+        var accept = Opt.Flag("--accept-loss", "Accept data loss: partitions that lose their majority continue from a surviving replica, or empty.");
+        var wait = Opt.Flag("--wait", "Wait until the node is removed.");
+        return new Command("remove", "Rebuild a lost node's replicas elsewhere, then remove it.") { node, accept, wait }.Does(io, async context =>
         {
             var number = context.Get(node);
             var lost = await context.Admin.RemoveNodeAsync(new NodeId(number), context.Get(accept), ct: context.Cancellation);

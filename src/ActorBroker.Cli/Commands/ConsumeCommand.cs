@@ -12,16 +12,16 @@ namespace ActorBroker.Cli.Commands;
 internal sealed class ConsumeCommand
 {
     private readonly Argument<string> _topic = SharedOptions.Topic();
-    private readonly Option<string?> _from = Opt.Text("--from", "Where to begin: beginning (the default), end, or an offset.", "beginning|end|OFFSET");
-    private readonly Option<long?> _offset = Opt.Number("--offset", "Begin at this offset.", "N", 0, long.MaxValue);
-    private readonly Option<string?> _timestamp = Opt.Text("--timestamp", $"Begin at the first record of this time. {Times.TimestampHelp}", "TIME");
+    private readonly Option<string?> _from = Opt.Text("--from", "Where to start: beginning (the default), end, or an offset.", "beginning|end|OFFSET");
+    private readonly Option<long?> _offset = Opt.Number("--offset", "Start at this offset.", "N", 0, long.MaxValue);
+    private readonly Option<string?> _timestamp = Opt.Text("--timestamp", $"Start at the first record at or after this time. {Times.TimestampHelp}", "TIME");
     private readonly Option<long?> _partition = Opt.Number("--partition", "Read this partition only.", "N", 0, int.MaxValue);
-    private readonly Option<long?> _count = Opt.Number("--count", "Stop after so many records.", "N", 0, long.MaxValue);
-    private readonly Option<bool> _follow = Opt.Flag("--follow", "Wait for new records; without it reading stops where the topic ended at the start.");
-    private readonly Option<string?> _format = Opt.Text("--format", @"Pattern for a record: %t topic, %p partition, %o offset, %k key, %v value, %T timestamp in ms, %h headers, %s size of the value, %%; \n \t \r \0 \\ \xHH. Without it '%v\n'.", "PATTERN");
-    private readonly Option<string?> _nullText = Opt.Text("--null-value", "What is printed for a null key or value; without it 'null'.", "TEXT");
-    private readonly Option<string> _isolation = Opt.Choice("--isolation", "Whether records of undecided and aborted transactions are shown.", "uncommitted", "uncommitted", "committed");
-    private readonly Option<string?> _group = Opt.Text("--group", "Begin where this group has committed, and commit what was printed. The group must have no members.", "GROUP");
+    private readonly Option<long?> _count = Opt.Number("--count", "Stop after this many records.", "N", 0, long.MaxValue);
+    private readonly Option<bool> _follow = Opt.Flag("--follow", "Wait for new records instead of stopping at the current end.");
+    private readonly Option<string?> _format = Opt.Text("--format", @"Output format: %t topic, %p partition, %o offset, %k key, %v value, %T timestamp in ms, %h headers, %s value size, %%; \n \t \r \0 \\ \xHH. Default: '%v\n'.", "PATTERN");
+    private readonly Option<string?> _nullText = Opt.Text("--null-value", "Text to print for a null key or value. Default: null.", "TEXT");
+    private readonly Option<string> _isolation = Opt.Choice("--isolation", "Isolation level; committed hides open and aborted transactions.", "uncommitted", "uncommitted", "committed");
+    private readonly Option<string?> _group = Opt.Text("--group", "Start at this group's committed offsets, and commit what was printed. The group must be empty.", "GROUP");
 
     public static Command Create(CliIo io)
     {

@@ -21,7 +21,7 @@ internal static class GroupsDescribeCommand
     public static Command Create(CliIo io)
     {
         var name = new Argument<string>("GROUP") { Description = "Name of the group." };
-        return new Command("describe", "Show a group: who reads which partition, committed offsets, how far it is behind.") { name }.Does(io, async context =>
+        return new Command("describe", "Show a group's members, assignments, committed offsets and lag.") { name }.Does(io, async context =>
         {
             var group = await context.Admin.DescribeGroupAsync(context.Get(name), ct: context.Cancellation);
             var committed = await context.Admin.GroupOffsetsAsync(group.GroupId, ct: context.Cancellation);

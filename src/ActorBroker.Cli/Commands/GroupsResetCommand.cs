@@ -18,12 +18,12 @@ internal static class GroupsResetCommand
     public static Command Create(CliIo io)
     {
         var name = new Argument<string>("GROUP") { Description = "Name of the group. It must have no members." };
-        var topics = Opt.Many("--topic", "Only this topic; may be repeated. Default: all that the group has committed offsets of.", "TOPIC");
-        var to = Opt.Text("--to", "Where to go on: beginning, end or an offset.", "WHERE");
-        var time = Opt.Text("--timestamp", $"Where to go on: the first record from this time on. {Times.TimestampHelp}", "TIME");
-        var by = Opt.Number("--by", "So many records forward, or back (negative).", "N", -long.MaxValue, long.MaxValue);
-        var execute = Opt.Flag("--execute", "Do it. Without this, only what would be done is shown.");
-        return new Command("reset-offsets", "Say where a group goes on reading.") { name, topics, to, time, by, execute }.Does(io, async context =>
+        var topics = Opt.Many("--topic", "Only this topic; repeatable. Default: all with committed offsets.", "TOPIC");
+        var to = Opt.Text("--to", "Reset to beginning, end or an offset.", "WHERE");
+        var time = Opt.Text("--timestamp", $"Reset to the first record at or after this time. {Times.TimestampHelp}", "TIME");
+        var by = Opt.Number("--by", "Shift by this many offsets; negative to rewind.", "N", -long.MaxValue, long.MaxValue);
+        var execute = Opt.Flag("--execute", "Apply the reset. The default is a dry run.");
+        return new Command("reset-offsets", "Reset a group's committed offsets.") { name, topics, to, time, by, execute }.Does(io, async context =>
         {
             var (group, shift) = (context.Get(name), (long?)context.Get(by));
             if ((context.Get(to) is null ? 0 : 1) + (context.Get(time) is null ? 0 : 1) + (shift is null ? 0 : 1) != 1)

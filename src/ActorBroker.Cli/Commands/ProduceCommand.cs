@@ -12,21 +12,21 @@ internal sealed class ProduceCommand
 {
     private const long BufferBytes = 32 * ByteSizes.MiB;
     private readonly Argument<string> _topic = SharedOptions.Topic();
-    private readonly Option<string?> _file = Opt.Text("--file", "Read lines from this file; without it from standard input.", "FILE");
-    private readonly Option<string?> _separator = Opt.Text("--key-separator", "Each line is KEY, this, VALUE; without it the line is the value.", "TEXT");
-    private readonly Option<string?> _nullMark = Opt.Text("--null-value", "A key or value that is exactly this stands for null.", "MARK");
+    private readonly Option<string?> _file = Opt.Text("--file", "Read lines from this file instead of standard input.", "FILE");
+    private readonly Option<string?> _separator = Opt.Text("--key-separator", "Split each line into key and value at this text; every line must contain it.", "TEXT");
+    private readonly Option<string?> _nullMark = Opt.Text("--null-value", "Text that stands for a null key or value.", "MARK");
     private readonly Option<string[]> _headers = Opt.Many("--header", "A header of every record; may be repeated.", "NAME=VALUE");
-    private readonly Option<long?> _partition = Opt.Number("--partition", "Send everything there; without it by key, or in turns.", "N", 0, int.MaxValue);
-    private readonly Option<string> _acks = Opt.Choice("--acks", "Who must have a batch: nobody says, the leader, all replicas in sync.", "all", "0", "1", "all");
-    private readonly Option<string> _codec = Opt.Choice("--compression", "How batches are compressed.", "none", "none", "gzip", "snappy", "lz4");
+    private readonly Option<long?> _partition = Opt.Number("--partition", "Target partition. Default: chosen by key, or in rotation.", "N", 0, int.MaxValue);
+    private readonly Option<string> _acks = Opt.Choice("--acks", "Required acknowledgements: none, the leader, or full replication.", "all", "0", "1", "all");
+    private readonly Option<string> _codec = Opt.Choice("--compression", "Compression codec.", "none", "none", "gzip", "snappy", "lz4");
     private readonly Option<long> _batchBytes = Opt.Bytes("--batch-bytes", "Send a batch at this size, before compression; k and m for KiB and MiB.", 1, 64 * ByteSizes.MiB, 512 * ByteSizes.KiB);
-    private readonly Option<long> _linger = Opt.Number("--linger", "Send a smaller batch after so long.", "MS", 0, 60_000, 5);
-    private readonly Option<long> _delivery = Opt.Number("--delivery-timeout", "Fail when a batch is not acknowledged after so long.", "SECONDS", 1, 86_400, 120);
+    private readonly Option<long> _linger = Opt.Number("--linger", "Maximum time to wait for a batch to fill.", "MS", 0, 60_000, 5);
+    private readonly Option<long> _delivery = Opt.Number("--delivery-timeout", "Fail if a batch is not acknowledged within this time.", "SECONDS", 1, 86_400, 120);
 
     public static Command Create(CliIo io)
     {
         var it = new ProduceCommand();
-        return new Command("produce", "Send lines as records: with retries, in order within a partition, without duplicates.")
+        return new Command("produce", "Produce each input line as a record.")
         {
             it._topic, it._file, it._separator, it._nullMark, it._headers, it._partition, it._acks, it._codec, it._batchBytes, it._linger, it._delivery,
         }.Does(io, it.RunAsync);

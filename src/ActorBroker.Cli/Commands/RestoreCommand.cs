@@ -7,16 +7,16 @@ namespace ActorBroker.Cli.Commands;
 /// <summary><c>restore FOLDER</c></summary>
 internal sealed class RestoreCommand
 {
-    private readonly Argument<string> _folder = new("FOLDER") { Description = "Where `backup` has put it." };
-    private readonly Option<string?> _topics = Opt.Text("--topics", "Only these topics; without it all that the cluster had at the last backup, but those of connectors.", "NAME,PREFIX*");
-    private readonly Option<string?> _groups = Opt.Text("--groups", "Positions of these groups only; without it all, '' for none.", "NAME,PREFIX*");
-    private readonly Option<string?> _prefix = Opt.Text("--prefix", "Put this before the topics' names, to have them beside those that there are. Groups are left as they are then, unless --groups names them.", "TEXT");
+    private readonly Argument<string> _folder = new("FOLDER") { Description = "Backup directory." };
+    private readonly Option<string?> _topics = Opt.Text("--topics", "Only these topics. Default: all in the last backup, except those that define connectors.", "NAME,PREFIX*");
+    private readonly Option<string?> _groups = Opt.Text("--groups", "Only the committed offsets of these groups; '' for none. Default: all.", "NAME,PREFIX*");
+    private readonly Option<string?> _prefix = Opt.Text("--prefix", "Prefix for the restored topics' names. Groups are then restored only with --groups.", "TEXT");
     private readonly Option<string[]> _configs = Opt.Many("--config", "A setting for all restored topics, such as retention.ms=-1; NAME= is the cluster's default; may be repeated.", "NAME=VALUE");
 
     public static Command Create(CliIo io)
     {
         var it = new RestoreCommand();
-        return new Command("restore", "Make topics anew from a backup, with their records, and let groups go on where they were.")
+        return new Command("restore", "Restore topics and committed offsets from a backup.")
         {
             it._folder, it._topics, it._groups, it._prefix, it._configs,
         }.Does(io, it.RunAsync);

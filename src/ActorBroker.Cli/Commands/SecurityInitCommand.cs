@@ -12,9 +12,9 @@ internal static class SecurityInitCommand
     public static Command Create(CliIo io)
     {
         var folder = new Argument<string>("FOLDER") { Description = "A new folder for certificates, keys and settings." };
-        var nodes = Opt.Many("--node", "Host of a node, as the others and clients dial it; once for each node. Default: one, on this machine.", "HOST");
-        var administrator = Opt.Text("--administrator", "Who may do everything. Default: admin.", "USER");
-        return new Command("init", "Make a private authority, and all that one node, or several, need to be closed from the first start: encrypted, with logins and rights.")
+        var nodes = Opt.Many("--node", "Advertised host of a node; once per node. Default: one local node.", "HOST");
+        var administrator = Opt.Text("--administrator", "Name of the first super user. Default: admin.", "USER");
+        return new Command("init", "Generate a CA, certificates and node configurations with TLS, SASL and ACLs.")
         {
             folder, nodes, administrator,
         }.Does(io, context =>
@@ -34,7 +34,7 @@ internal static class SecurityInitCommand
                 return Task.CompletedTask;
             }
 
-            context.Output.WriteLine("Start the nodes; those on other machines need their folder there, at the same place, owned by who runs them:");
+            context.Output.WriteLine("Start the nodes. On other machines, copy each node's directory to the same path, owned by the service user:");
             for (var i = 0; i < hosts.Length; i++)
             {
                 context.Output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"  {hosts[i]}: actorbroker-node --config {cluster.NodeFile(i + 1)}"));
@@ -42,7 +42,7 @@ internal static class SecurityInitCommand
 
             context.Output.WriteLine($"""
 
-                Clients come in as {user}, who may do everything:
+                Connect as the super user {user}:
                   actorbroker -F {cluster.ClientFile} cluster nodes
                   kcat -F {cluster.ClientFile} -L
 
@@ -57,12 +57,12 @@ internal static class SecurityInitCommand
                   SecurityProtocol = SecurityProtocol.SaslSsl, SslCaLocation = "{cluster.AuthorityFile}",
                   SaslMechanism = SaslMechanism.ScramSha256, SaslUsername = "{user}", SaslPassword = …
 
-                The password is in {cluster.ClientFile}. Give programs users of their own:
+                The password is in {cluster.ClientFile}. Create a user for each application:
                   export ACTORBROKER_CLIENT_CONFIG={cluster.ClientFile}
                   actorbroker users set orders-service
-                  actorbroker access allow orders-service writer --topic 'orders*'
+                  actorbroker acls allow orders-service writer --topic 'orders*'
 
-                Keep {Path.Combine(Path.GetDirectoryName(cluster.AuthorityFile)!, "authority.key")} away from the nodes: who has it can make certificates.
+                Keep {Path.Combine(Path.GetDirectoryName(cluster.AuthorityFile)!, "authority.key")} away from the nodes: it can issue certificates for any user or node.
                 """);
             return Task.CompletedTask;
         });

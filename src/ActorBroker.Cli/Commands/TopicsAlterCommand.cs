@@ -13,9 +13,9 @@ internal static class TopicsAlterCommand
     {
         var name = SharedOptions.Topic();
         var sets = Opt.Many("--config", "A setting and its new value; may be repeated.", "NAME=VALUE");
-        var deletes = Opt.Many("--delete-config", "A setting that goes back to its default; may be repeated.", "NAME");
-        var replicas = Opt.Number("--replication-factor", "How many brokers keep each partition; the cluster chooses them.", "N", 1, short.MaxValue);
-        var wait = Opt.Flag("--wait", "Come back when there are so many replicas.");
+        var deletes = Opt.Many("--delete-config", "Reset a setting to its default; may be repeated.", "NAME");
+        var replicas = Opt.Number("--replication-factor", "Replicas per partition; the cluster places them.", "N", 1, short.MaxValue);
+        var wait = Opt.Flag("--wait", "Wait until the replication factor is reached.");
         return new Command("alter", "Change the settings of a topic, and its replication factor.") { name, sets, deletes, replicas, wait }.Does(io, async context =>
         {
             var topic = context.Get(name);
@@ -43,7 +43,7 @@ internal static class TopicsAlterCommand
         var others = await context.UntilMovedAsync(topic, partitions, partition => partition.Replicas.Length == factor);
         if (others.Length > 0)
         {
-            throw new CliException($"without {Words.Count(factor, "replica")}: {MoveWaiting.Names(topic, others.Select(partition => partition.Number))}; somebody has wanted something else");
+            throw new CliException($"without {Words.Count(factor, "replica")}: {MoveWaiting.Names(topic, others.Select(partition => partition.Number))}; another reassignment replaced this one");
         }
     }
 }

@@ -12,10 +12,10 @@ internal static class TopicsCreateCommand
     public static Command Create(CliIo io)
     {
         var name = new Argument<string>("NAME") { Description = $"{TopicNameRule.Text}." };
-        var partitions = Opt.Number("--partitions", "How many partitions; without it as the broker has it configured.", "N", 1, int.MaxValue);
-        var replicas = Opt.Number("--replication-factor", "How many brokers keep each partition; without it as the broker has it configured.", "N", 1, short.MaxValue);
+        var partitions = Opt.Number("--partitions", "Number of partitions. Default: the broker's setting.", "N", 1, int.MaxValue);
+        var replicas = Opt.Number("--replication-factor", "Replicas per partition. Default: the broker's setting.", "N", 1, short.MaxValue);
         var configs = Opt.Many("--config", "A setting of the topic, such as retention.ms=3600000; may be repeated.", "NAME=VALUE");
-        var ifAbsent = Opt.Flag("--if-not-exists", "A topic that exists already is fine.");
+        var ifAbsent = Opt.Flag("--if-not-exists", "Succeed if the topic already exists.");
         return new Command("create", "Create a topic.") { name, partitions, replicas, configs, ifAbsent }.Does(io, async context =>
         {
             var topic = context.Get(name);

@@ -11,8 +11,8 @@ internal static class TopicsElectCommand
     public static Command Create(CliIo io)
     {
         var name = new Argument<string?>("TOPIC") { Description = "Only this topic; otherwise all.", Arity = ArgumentArity.ZeroOrOne };
-        var accept = Opt.Flag("--accept-loss", "Instead, partitions that wait for replicas which do not come back go on with what is left of them.");
-        return new Command("elect", "Have partitions led by their preferred leaders again.") { name, accept }.Does(io, async context =>
+        var accept = Opt.Flag("--accept-loss", "Unclean leader election for partitions without a majority. Can lose acknowledged records.");
+        return new Command("elect", "Elect the preferred leaders.") { name, accept }.Does(io, async context =>
         {
             var topic = context.Get(name) is { } named ? await context.Admin.TopicAsync(named, context.Cancellation) : null;
             var partitions = topic?.Partitions.Select(partition => new TopicPartition(topic.Name, partition.Number)).ToArray();

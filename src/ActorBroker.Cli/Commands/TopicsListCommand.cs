@@ -10,7 +10,7 @@ internal static class TopicsListCommand
 {
     public static Command Create(CliIo io)
     {
-        var all = Opt.Flag("--all", "Internal topics too.");
+        var all = Opt.Flag("--all", "Include internal topics.");
         return new Command("list", "List the topics.") { all }.Does(io, async context =>
         {
             var topics = await context.Admin.ListTopicsAsync(context.Get(all), ct: context.Cancellation);

@@ -13,11 +13,11 @@ internal static class TopicsMoveCommand
     public static Command Create(CliIo io)
     {
         var name = new Argument<string>("TOPIC[-PARTITION]") { Description = "A topic, or one partition of it." };
-        var one = Opt.Number("--partition", "This partition of TOPIC only: for TOPIC-PARTITION where another topic is called so.", "N", 0, int.MaxValue);
-        var to = Opt.Nodes("--to", "The node that shall hold it; as many as it has replicas, the one that shall lead first.");
-        var cancel = Opt.Flag("--cancel", "End the moves that are under way, and let the cluster place the partitions by itself again.");
-        var wait = Opt.Flag("--wait", "Come back when all is moved.");
-        return new Command("move", "Move partitions to another node.") { name, one, to, cancel, wait }.Does(io, async context =>
+        var one = Opt.Number("--partition", "Only this partition; use it when TOPIC-PARTITION is also a topic's name.", "N", 0, int.MaxValue);
+        var to = Opt.Nodes("--to", "Target nodes, one per replica. The first is the preferred leader.");
+        var cancel = Opt.Flag("--cancel", "Cancel reassignments and return to automatic placement.");
+        var wait = Opt.Flag("--wait", "Wait until the reassignment completes.");
+        return new Command("move", "Reassign partitions to other nodes.") { name, one, to, cancel, wait }.Does(io, async context =>
         {
             var nodes = context.Get(to) is [_, ..] given ? given : null;    // a list that is not given is empty
             if (nodes is null == !context.Get(cancel)) throw new UsageException("where to? give --to NODE, or --cancel");
@@ -82,7 +82,7 @@ internal static class TopicsMoveCommand
             var elsewhere = await context.UntilMovedAsync(topic, chosen, partition => Array.TrueForAll(nodes, node => partition.Replicas.Contains(node)));
             if (elsewhere.Length > 0)
             {
-                throw new CliException($"not moved to {Words.Nodes(nodes)}: {MoveWaiting.Names(topic, elsewhere.Select(partition => partition.Number))}; somebody has ended the move");
+                throw new CliException($"not moved to {Words.Nodes(nodes)}: {MoveWaiting.Names(topic, elsewhere.Select(partition => partition.Number))}; the reassignment was cancelled");
             }
         }
 

@@ -13,7 +13,7 @@ internal static class TransactionsHangingCommand
     public static Command Create(CliIo io)
     {
         var name = SharedOptions.Topic();
-        var abort = Opt.Flag("--abort", "Abort them, so that readers of what is committed come past them.");
+        var abort = Opt.Flag("--abort", "Abort them, which unblocks read_committed consumers.");
         return new Command("hanging", "Find transactions that are open in a topic, and that no coordinator will end.") { name, abort }.Does(io, async context =>
         {
             var topic = context.Get(name);

@@ -9,8 +9,8 @@ internal static class TransactionsListCommand
 {
     public static Command Create(CliIo io)
     {
-        var openFor = Opt.Number("--open-for", "Only those whose transaction is open for longer.", "SECONDS", 0, int.MaxValue);
-        return new Command("list", "List transactional ids and how their transactions stand.") { openFor }.Does(io, async context =>
+        var openFor = Opt.Number("--open-for", "Only transactions that have been open for longer than this.", "SECONDS", 0, int.MaxValue);
+        return new Command("list", "List transactional IDs and their states.") { openFor }.Does(io, async context =>
         {
             var seconds = (long?)context.Get(openFor);
             var found = await context.Admin.ListTransactionsAsync(seconds is { } least ? TimeSpan.FromSeconds(least) : null, ct: context.Cancellation);

@@ -8,7 +8,7 @@ namespace ActorBroker.Cli.Commands;
 /// <summary><c>users hash</c></summary>
 internal static class UsersHashCommand
 {
-    public static Command Create(CliIo io) => new Command("hash", "Print what a node's settings keep of an administrator's password (broker.security.administrators).").Does(io, async context =>
+    public static Command Create(CliIo io) => new Command("hash", "Hash a password for broker.security.administrators.").Does(io, async context =>
     {
         var password = await PasswordInput.ReadAsync(io, "the administrator", context.Cancellation);
         var kept = Scram.Keep(ScramMechanism.Sha256, password, RandomNumberGenerator.GetBytes(Scram.SaltBytes));

@@ -13,23 +13,23 @@ internal sealed class WhyCommand
 {
     private readonly Option<string?> _since = Opt.Text("--since", $"From this time on. {Times.LocalHelp}", "TIME");
     private readonly Option<string?> _until = Opt.Text("--until", "Before this time.", "TIME");
-    private readonly Option<string?> _kinds = Opt.Text("--kind", $"Only these, with commas between them: {string.Join(", ", EventKinds.All)}.", "KIND[,KIND]");
-    private readonly Option<long> _limit = Opt.Number("--limit", "The newest so many.", "N", 1, 100_000, 50);
+    private readonly Option<string?> _kinds = Opt.Text("--kind", $"Comma-separated event kinds: {string.Join(", ", EventKinds.All)}.", "KIND[,KIND]");
+    private readonly Option<long> _limit = Opt.Number("--limit", "Show only this many of the newest events.", "N", 1, 100_000, 50);
 
     public static Command Create(CliIo io) => new WhyCommand().All(io);
 
-    private Command All(CliIo io) => Answering(io, new Command("why", "Tell what has happened, and why: to all, or to one group, partition, topic, client or node.")
+    private Command All(CliIo io) => Answering(io, new Command("why", "Show the cluster's event history, with the cause of each event.")
     {
-        About(io, "group", "Members that came and went, rebalances, who got which partition.", name => new EventFilter { Group = name }),
-        About(io, "partition", "Leaders, replicas, moves and readers of a partition, such as orders-3.", OfPartition),
-        About(io, "topic", "The same for all partitions of a topic.", name => new EventFilter { Topic = name }),
-        About(io, "client", "Disconnects, refusals, throttling, fences and groups of a client id, member id, user, address or transactional id.", name => new EventFilter { Client = name }),
-        About(io, "node", "When a node went and came, and what it took over and gave up.", OfNode),
+        About(io, "group", "Membership changes, rebalances and assignments of a group.", name => new EventFilter { Group = name }),
+        About(io, "partition", "Elections, ISR changes, reassignments and consumers of a partition, such as orders-3.", OfPartition),
+        About(io, "topic", "Events of all partitions of a topic.", name => new EventFilter { Topic = name }),
+        About(io, "client", "Events of a client ID, member ID, user, address or transactional ID.", name => new EventFilter { Client = name }),
+        About(io, "node", "Outages and leadership changes of a node.", OfNode),
     }, _ => new EventFilter());
 
     private Command About(CliIo io, string subject, string help, Func<string, EventFilter> filterOf)
     {
-        var name = new Argument<string>(subject) { Description = $"Which {subject}." };
+        var name = new Argument<string>(subject) { Description = $"The {subject} to show." };
         return Answering(io, new Command(subject, help) { name }, context => filterOf(context.Get(name)));
     }
 

@@ -60,7 +60,7 @@ internal static class CompletionCommand
     {
         var scripts = new Dictionary<string, string> { ["bash"] = Bash, ["zsh"] = Zsh, ["fish"] = Fish, ["powershell"] = PowerShell };
         var shell = new Argument<string>("SHELL") { Description = "As in: source <(actorbroker completion bash)", HelpName = string.Join('|', scripts.Keys) };
-        var command = new Command("completion", "Print a script by which a shell completes commands, options, topics and groups.") { shell };
+        var command = new Command("completion", "Print a shell completion script.") { shell };
 
         // Without a context: each new shell runs this, whatever is wrong with the settings for a cluster.
         command.SetAction(parsed => io.Output.Write(System.Text.Encoding.UTF8.GetBytes(scripts.TryGetValue(parsed.GetValue(shell)!, out var script)

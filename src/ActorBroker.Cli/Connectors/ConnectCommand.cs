@@ -10,14 +10,14 @@ internal static class ConnectCommand
 {
     public static Command Create(CliIo io)
     {
-        var command = new Command("connect", "Bring databases, files and other clusters into topics, and topics into databases, search indexes and lakes.") { ConnectorDesk.Group };
+        var command = new Command("connect", "Manage source and sink connectors.") { ConnectorDesk.Group };
         Command[] all =
         [
             .. ConnectCreateCommand.All(io),
             ConnectStatusCommand.Create(io),
-            Change(io, "pause", "Stop a connector; it keeps its positions.", ConnectorGoal.Pause),
-            Change(io, "resume", "Let a paused connector go on.", ConnectorGoal.Run),
-            Change(io, "restart", "Start a connector again at once, from its positions; with other settings if you say so.", ConnectorGoal.Run),
+            Change(io, "pause", "Pause a connector, keeping its offsets.", ConnectorGoal.Pause),
+            Change(io, "resume", "Resume a paused connector.", ConnectorGoal.Run),
+            Change(io, "restart", "Restart a connector from its offsets, optionally with new settings.", ConnectorGoal.Run),
             Delete(io),
             Positions(io),
         ];
@@ -39,8 +39,8 @@ internal static class ConnectCommand
 
     private static Command Delete(CliIo io)
     {
-        var (name, force) = (Name(), Opt.Flag("--force", "Without a worker, and without its source: a replication slot stays there, and fills the disk."));
-        return new Command("delete", "Delete a connector, its positions, and what it has set up at its source. Its topics stay.") { name, force }.Does(io, async context =>
+        var (name, force) = (Name(), Opt.Flag("--force", "Skip the cleanup at the source. A leftover replication slot fills the database's disk."));
+        return new Command("delete", "Delete a connector, its offsets and its resources at the source. Its topics remain.") { name, force }.Does(io, async context =>
         {
             var desk = await ConnectorDesk.OpenAsync(context);
             var connector = await desk.FindAsync(context.Get(name));
@@ -51,8 +51,8 @@ internal static class ConnectCommand
 
     private static Command Positions(CliIo io)
     {
-        var (name, reset) = (Name(), Opt.Flag("--reset", "Forget them: the connector begins anew, and all comes again."));
-        return new Command("positions", "Show how far a connector is.") { name, reset, ConnectorDesk.Set }.Does(io, async context =>
+        var (name, reset) = (Name(), Opt.Flag("--reset", "Reset the offsets, so that everything is delivered again."));
+        return new Command("positions", "Show or reset a connector's offsets.") { name, reset, ConnectorDesk.Set }.Does(io, async context =>
         {
             if (!context.Get(reset) && context.Get(ConnectorDesk.Set) is [_, ..]) throw new UsageException("--set changes settings, together with --reset; single positions cannot be set");
             var desk = await ConnectorDesk.OpenAsync(context);

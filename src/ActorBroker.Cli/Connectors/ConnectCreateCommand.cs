@@ -10,30 +10,30 @@ namespace ActorBroker.Cli.Connectors;
 /// <summary><c>connect create FILE</c>, and <c>connect KIND</c> for the kinds that are built in.</summary>
 internal static class ConnectCreateCommand
 {
-    private static readonly Option<bool> Replace = Opt.Flag("--replace", "A connector of that name gets these settings, and keeps its positions.");
-    private static readonly (string, string) Topics = ("topics", "Topics to read, with commas between them; * stands for any letters.");
-    private static readonly (string, string) TopicsOrAll = ("topics", "Topics to copy, with commas between them; * stands for any letters. Else all.");
+    private static readonly Option<bool> Replace = Opt.Flag("--replace", "Replace the settings of an existing connector, keeping its offsets.");
+    private static readonly (string, string) Topics = ("topics", "Comma-separated topics to read; * is a wildcard.");
+    private static readonly (string, string) TopicsOrAll = ("topics", "Comma-separated topics to copy; * is a wildcard. Default: all.");
     private static readonly (string, string) Topic = ("topic", "Topic to write to.");
     private static readonly (string, string) Server = ("to", "Address of the server, like http://localhost:9200.");
 
     public static Command[] All(CliIo io) =>
     [
-        Kind(io, "postgres", "Rows of PostgreSQL's tables, then their changes, into the topics NAME.SCHEMA.TABLE.",
-            ("from", "The database: 'Host=db;Database=shop;Username=me;Password={env:CONNECT_PASSWORD}'."), ("tables", "Like public.orders,public.users.")),
-        Kind(io, "files", "CSV, JSON lines and logs into a topic.", ("from", "A file, folder or pattern in the worker's folder `connect`."), Topic),
-        Kind(io, "http-poll", "What an address answers into a topic.", ("from", "The address."), Topic),
-        Kind(io, "mirror", "Topics, their settings and groups' positions from another cluster.", ("from", "Its brokers, HOST:PORT."), TopicsOrAll),
-        Kind(io, "sql", "Topics into tables of PostgreSQL, with full-text search if wanted, or of SQLite.", Topics, ("to", "sqlite:FILE, or 'Host=db;Database=search;Username=me'.")),
-        Kind(io, "elasticsearch", "Topics into indexes of Elasticsearch.", Topics, Server),
-        Kind(io, "opensearch", "Topics into indexes of OpenSearch.", Topics, Server),
-        Kind(io, "lake", "Topics into files of Parquet or JSON lines.", Topics, ("to", "A folder in the worker's folder `connect`, or s3://BUCKET/PREFIX.")),
-        Kind(io, "http", "Records to an address, with retries and signatures.", Topics, ("to", "The address.")),
+        Kind(io, "postgres", "Capture changes (CDC) from PostgreSQL into the topics NAME.SCHEMA.TABLE.",
+            ("from", "The database: 'Host=db;Database=shop;Username=me;Password={env:CONNECT_PASSWORD}'."), ("tables", "Tables, such as public.orders,public.users.")),
+        Kind(io, "files", "Read CSV, JSON lines or logs into a topic.", ("from", "A file, folder or pattern in the worker's folder `connect`."), Topic),
+        Kind(io, "http-poll", "Poll a JSON API into a topic.", ("from", "The URL."), Topic),
+        Kind(io, "mirror", "Mirror topics, settings and committed offsets from another cluster.", ("from", "Its bootstrap servers."), TopicsOrAll),
+        Kind(io, "sql", "Write topics to PostgreSQL or SQLite tables.", Topics, ("to", "sqlite:FILE, or 'Host=db;Database=search;Username=me'.")),
+        Kind(io, "elasticsearch", "Index topics in Elasticsearch.", Topics, Server),
+        Kind(io, "opensearch", "Index topics in OpenSearch.", Topics, Server),
+        Kind(io, "lake", "Write topics to Parquet or JSON lines files.", Topics, ("to", "A folder in the worker's folder `connect`, or s3://BUCKET/PREFIX.")),
+        Kind(io, "http", "Send records as webhooks, with retries and signatures.", Topics, ("to", "The URL.")),
         FromFile(io),
     ];
 
     private static Command Kind(CliIo io, string kind, string help, params (string Name, string Help)[] settings)
     {
-        var name = Opt.Text("--name", $"Name of the connector; else {kind}.", "NAME");
+        var name = Opt.Text("--name", $"Name of the connector. Default: {kind}.", "NAME");
         var options = settings.ToDictionary(each => each.Name, each => new Option<string>($"--{each.Name}") { Description = each.Help, Required = each != TopicsOrAll });
         var command = new Command(kind, help);
         foreach (var option in (Option[])[.. options.Values, name, ConnectorDesk.Set, Replace]) command.Add(option);

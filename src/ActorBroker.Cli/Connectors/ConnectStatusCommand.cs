@@ -15,7 +15,7 @@ internal static class ConnectStatusCommand
     public static Command Create(CliIo io)
     {
         var name = new Argument<string?>("NAME") { Description = "Only this connector.", Arity = ArgumentArity.ZeroOrOne };
-        return new Command("status", "Show connectors: where they run, how far they are behind, why they fail.") { name }.Does(io, async context =>
+        return new Command("status", "Show each connector's worker, lag and errors.") { name }.Does(io, async context =>
         {
             var desk = await ConnectorDesk.OpenAsync(context);
             var connectors = context.Get(name) is { } one ? [await desk.FindAsync(one)] : (await desk.Catalog.ListAsync(ct: context.Cancellation)).Values;

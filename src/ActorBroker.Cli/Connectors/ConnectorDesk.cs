@@ -15,7 +15,7 @@ internal sealed partial class ConnectorDesk(CommandContext context, ConnectorCat
         DefaultValueFactory = _ => ConnectorCatalog.DefaultGroup,
     };
 
-    public static readonly Option<string[]> Set = Opt.Many("--set", "Any setting of the connector; without a value it is taken away.", "NAME=VALUE");
+    public static readonly Option<string[]> Set = Opt.Many("--set", "A connector setting; an empty value removes it.", "NAME=VALUE");
     private static readonly TimeSpan AskPause = TimeSpan.FromMilliseconds(200);
 
     public ConnectorCatalog Catalog => catalog;

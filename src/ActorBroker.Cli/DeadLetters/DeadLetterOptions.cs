@@ -12,13 +12,13 @@ internal sealed class DeadLetterOptions
 {
     public const string NameHelp = "A group, stream or connector, or its dead-letter topic.";
 
-    public Option<string?> Reason { get; } = Opt.Text("--reason", "Only letters whose reason contains this, in any case.", "TEXT");
+    public Option<string?> Reason { get; } = Opt.Text("--reason", "Only dead letters whose reason contains this text, ignoring case.", "TEXT");
 
-    public Option<string?> Key { get; } = Opt.Text("--key", "Only letters with this key.", "KEY");
+    public Option<string?> Key { get; } = Opt.Text("--key", "Only dead letters with this key.", "KEY");
 
-    public Option<string?> Since { get; } = Opt.Text("--since", $"Only letters that were given up since then. {Times.LocalHelp}", "TIME");
+    public Option<string?> Since { get; } = Opt.Text("--since", $"Only records that failed since this time. {Times.LocalHelp}", "TIME");
 
-    public Option<bool> Replayed { get; } = Opt.Flag("--replayed", "Also letters that were replayed before.");
+    public Option<bool> Replayed { get; } = Opt.Flag("--replayed", "Include dead letters that were already replayed.");
 
     public static Argument<string> Name(ArgumentArity arity) => new("NAME")
     {

@@ -15,9 +15,9 @@ internal static class DeadLettersListCommand
     public static Command Create(CliIo io)
     {
         var (name, which) = (DeadLetterOptions.Name(ArgumentArity.ZeroOrOne), new DeadLetterOptions());
-        var byReason = Opt.Flag("--by-reason", "How many letters there are of each reason.");
-        var count = Opt.Number("--count", $"So many letters at most: {RowsByDefault} in a table, and all as JSON, if nothing is said.", "N", 1, RowsMax);
-        var command = new Command("list", "List who has dead letters, or the letters of one.") { name, which.Reason, which.Key, which.Since, which.Replayed, byReason, count };
+        var byReason = Opt.Flag("--by-reason", "Count the dead letters by reason.");
+        var count = Opt.Number("--count", $"Maximum number to list. Default: {RowsByDefault}, or all with --json.", "N", 1, RowsMax);
+        var command = new Command("list", "List the dead-letter topics, or the records in one.") { name, which.Reason, which.Key, which.Since, which.Replayed, byReason, count };
         return command.Does(io, async context =>
         {
             var filter = which.Filter(context);

@@ -12,19 +12,19 @@ internal sealed class DeadLettersReplayCommand
 {
     private const int ValueBytesMax = 100 * ByteSizes.MiB;
     private readonly Argument<string> _name = DeadLetterOptions.Name(ArgumentArity.ExactlyOne);
-    private readonly Argument<string[]> _ids = new("ID") { Description = "PARTITION@OFFSET of letters, as list shows it.", Arity = ArgumentArity.ZeroOrMore };
+    private readonly Argument<string[]> _ids = new("ID") { Description = "PARTITION@OFFSET of dead letters, as shown by list.", Arity = ArgumentArity.ZeroOrMore };
     private readonly DeadLetterOptions _which = new();
-    private readonly Option<bool> _all = Opt.Flag("--all", "All letters that were not replayed yet.");
-    private readonly Option<string?> _to = Opt.Text("--to", "Into this topic, where all its readers see them. Else into the retry topic of their group.", "TOPIC");
-    private readonly Option<string?> _key = Opt.Text("--set-key", "One letter, with this key.", "KEY");
-    private readonly Option<string?> _value = Opt.Text("--set-value", "One letter, with this value.", "VALUE");
-    private readonly Option<string?> _valueFile = Opt.Text("--set-value-from", "One letter, with the bytes of this file as value; - is the standard input.", "FILE");
-    private readonly Option<string[]> _headers = Opt.Many("--set-header", "One letter, with this header instead of those of that name; NAME= takes them away.", "NAME=VALUE");
+    private readonly Option<bool> _all = Opt.Flag("--all", "All dead letters that have not been replayed.");
+    private readonly Option<string?> _to = Opt.Text("--to", "Target topic, visible to all its consumers. Default: the group's retry topic.", "TOPIC");
+    private readonly Option<string?> _key = Opt.Text("--set-key", "Replace the key of a single dead letter.", "KEY");
+    private readonly Option<string?> _value = Opt.Text("--set-value", "Replace the value of a single dead letter.", "VALUE");
+    private readonly Option<string?> _valueFile = Opt.Text("--set-value-from", "Replace the value with this file's contents; - is standard input.", "FILE");
+    private readonly Option<string[]> _headers = Opt.Many("--set-header", "Replace a header of a single dead letter; NAME= removes it.", "NAME=VALUE");
 
     public static Command Create(CliIo io)
     {
         var it = new DeadLettersReplayCommand();
-        return new Command("replay", "Send letters on their way again: one, edited if need be, some, or all.")
+        return new Command("replay", "Replay dead letters, optionally edited.")
         {
             it._name, it._ids, it._all, it._which.Reason, it._which.Key, it._which.Since, it._which.Replayed, it._to, it._key, it._value, it._valueFile, it._headers,
         }.Does(io, it.RunAsync);

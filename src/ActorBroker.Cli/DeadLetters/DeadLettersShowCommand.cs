@@ -14,8 +14,8 @@ internal static class DeadLettersShowCommand
     {
         var name = DeadLetterOptions.Name(ArgumentArity.ExactlyOne);
         var id = new Argument<string>("ID") { Description = "PARTITION@OFFSET, as list shows it." };
-        var raw = Opt.Flag("--raw", "Only its value, as the bytes they are: to edit it.");
-        return new Command("show", "Show one letter: why it was given up, where it is from, and all that it holds.") { name, id, raw }.Does(io, async context =>
+        var raw = Opt.Flag("--raw", "Print only the value's bytes.");
+        return new Command("show", "Show a dead letter's reason, origin and contents.") { name, id, raw }.Does(io, async context =>
         {
             var place = DeadLetterOptions.IdOf(context.Get(id));
             var letter = await FindAsync(context, await DeadLetterOptions.TopicAsync(context, context.Get(name)), place);

@@ -18,7 +18,7 @@ internal static class DoctorCommand
     {
         var strict = Opt.Flag("--strict", "Exit code 1 for warnings, too.");
         var all = Opt.Flag("--all", $"Show all findings, not only {OfAKindMax} of each kind.");
-        return new Command("doctor", "Check the cluster and say what to change, with the command for it. Changes nothing; exit code 1 if there is a problem.")
+        return new Command("doctor", "Check the cluster and suggest fixes. Changes nothing; exit code 1 if there is a problem.")
         {
             strict,
             all,

@@ -8,7 +8,7 @@ internal static class Times
 {
     public const string LocalHelp = Forms + "local.";
     public const string TimestampHelp = Forms + "UTC.";
-    private const string Forms = "So long ago (90s, 10m, 2h, 7d), ISO 8601, or milliseconds since 1970; without a zone it is ";
+    private const string Forms = "An age (90s, 10m, 2h, 7d), ISO 8601, or Unix milliseconds; the default zone is ";
 
     /// <summary>March 1973. A smaller number is a duration that lacks its unit, or in seconds.</summary>
     private const long MillisecondsMin = 100_000_000_000;

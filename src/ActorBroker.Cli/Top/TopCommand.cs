@@ -26,10 +26,10 @@ internal sealed class TopCommand(CommandContext context, TimeSpan interval, stri
 
     public static Command Create(CliIo io)
     {
-        var interval = Opt.Number("--interval", "From one look to the next.", "SECONDS", 1, 3600, 1);
-        var count = Opt.Number("--count", "Print so many times, one below the other; 0 is for ever. Once if the output is no terminal.", "N", 0, long.MaxValue);
+        var interval = Opt.Number("--interval", "Refresh interval.", "SECONDS", 1, 3600, 1);
+        var count = Opt.Number("--count", "Intervals to print; 0 for no limit. Default in a pipe: 1.", "N", 0, long.MaxValue);
         var match = Opt.Text("--match", "Only topics and groups whose name contains this.", "TEXT");
-        return new Command("top", "Watch the cluster: rates of nodes and topics, lags of groups.") { interval, count, match }.Does(io, async context =>
+        return new Command("top", "Show live node and topic rates, and consumer lag.") { interval, count, match }.Does(io, async context =>
         {
             var top = new TopCommand(context, TimeSpan.FromSeconds(context.Get(interval)), context.Get(match));
             try

@@ -281,7 +281,10 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
         }
         else if (isHopeless)
         {
-            _partitions.Fault(partition, SessionErrors.ToException(ended.Error, $"{partition.Partition} cannot be read: {ended.Error}, {ended.Message}"));
+            var reason = ended.Error == SessionError.NotAllowed
+                ? $"this client needs Read on its topic ({ended.Message})"
+                : $"{ended.Error}, {ended.Message}";
+            _partitions.Fault(partition, SessionErrors.ToException(ended.Error, $"{partition.Partition} cannot be read: {reason}"));
         }
 
         Serve();

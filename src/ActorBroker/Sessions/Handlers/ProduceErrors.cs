@@ -33,7 +33,7 @@ internal static class ProduceErrors
         FetchError.DiskFailed => ErrorCode.KafkaStorageError,
     };
 
-    /// <summary>What a client hears of a batch that was refused before it reached its partition (wire format notes §6, §11).</summary>
+    /// <summary>What a client hears of a batch that was refused before it reached its partition.</summary>
     public static ErrorCode ToErrorCode(this BatchError error) => error switch
     {
         BatchError.None => ErrorCode.None,
