@@ -1,6 +1,6 @@
 namespace ActorBroker.Client;
 
-/// <summary>Pauses between attempts: the first is <paramref name="Min"/>, each next one twice as long, none longer than <paramref name="Max"/>.</summary>
+/// <summary>Exponential backoff: starts at <paramref name="Min"/> and doubles up to <paramref name="Max"/>.</summary>
 public sealed record BackoffSettings(TimeSpan Min, TimeSpan Max)
 {
     /// <summary>The next pause.</summary>

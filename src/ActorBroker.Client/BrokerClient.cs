@@ -8,10 +8,8 @@ using Akka.Configuration;
 
 namespace ActorBroker.Client;
 
-/// <summary>
-/// The native client of an actor system: one for all of its producers, consumers and administration. It ends with the system.
-/// </summary>
-/// <remarks>Safe from any thread.</remarks>
+/// <summary>The entry point for an actor system's producers, consumers and administration. It ends with the system.</summary>
+/// <remarks>Thread-safe.</remarks>
 public sealed class BrokerClient : IExtension
 {
     private int _lastProducer;
@@ -37,10 +35,10 @@ public sealed class BrokerClient : IExtension
         system.RegisterOnTermination(Admin.Dispose);
     }
 
-    /// <summary>As they were read when the client was made.</summary>
+    /// <summary>The settings read when the client was created.</summary>
     public ClientSettings Settings { get; }
 
-    /// <summary>Ends with the client.</summary>
+    /// <summary>The admin client, which is disposed with this client.</summary>
     public BrokerAdmin Admin { get; }
 
     internal ClusterAccess Cluster { get; }
@@ -52,20 +50,20 @@ public sealed class BrokerClient : IExtension
 
     internal int NextProducerNumber() => Interlocked.Increment(ref _lastProducer);
 
-    /// <summary>The client of <paramref name="system"/>; made at the first call.</summary>
+    /// <summary>Returns the client of <paramref name="system"/>, creating it on first use.</summary>
     /// <exception cref="ConfigurationException">A setting below <c>actorbroker.client</c> cannot be used; the message names key and value.</exception>
     public static BrokerClient Get(ActorSystem system) => BrokerClientProvider.Instance.Apply(system);
 
-    /// <summary>A producer of this client. Dispose it: what it has accepted is written then.</summary>
-    /// <param name="options">Null: all as the configuration says.</param>
+    /// <summary>Creates a producer. Dispose it to flush its buffered records.</summary>
+    /// <param name="options">Overrides of the configuration, or null.</param>
     /// <exception cref="ArgumentException">A type has no default serializer, or an option is out of bounds.</exception>
     public Producer<TKey, TValue> CreateProducer<TKey, TValue>(ProducerOptions<TKey, TValue>? options = null) =>
         new(this, options);
 
-    /// <summary>Ends all producers of this client as disposing each would: they take no more records, and write those they have.</summary>
+    /// <summary>Flushes and closes all producers of this client.</summary>
     public Task CloseProducersAsync() => Task.WhenAll(Producers.Keys.Select(producer => producer.CloseAsync()));
 
-    /// <summary>Makes a consumer. It reads nothing until it is assigned or subscribed. The caller disposes of it.</summary>
+    /// <summary>Creates a consumer, which the caller must subscribe or assign, and dispose.</summary>
     /// <exception cref="ArgumentException">An option cannot be used.</exception>
     /// <exception cref="ConfigurationException">A setting below <c>actorbroker.client.consumer</c> cannot be used; the message names key and value.</exception>
     public Consumer<TKey, TValue> CreateConsumer<TKey, TValue>(ConsumerOptions<TKey, TValue>? options = null)
@@ -74,14 +72,14 @@ public sealed class BrokerClient : IExtension
         return new Consumer<TKey, TValue>(this, ConsumerSettings.Read(System.Settings.Config, Settings.ClientId, options), options);
     }
 
-    /// <summary>Gives the records of topics to a handler, as a member of a group: those of a key one after the other, those of different keys beside each other.
-    /// Committed is only what is done. Stops without losing anything, and leaves the group, when it is cancelled or fails.</summary>
-    /// <param name="handler">Called on the thread pool. A record is done when it returns. If it throws, or says <c>record.Nack()</c>, the record is tried again as
-    /// <see cref="ConsumerOptions{TKey, TValue}.Retry"/> says; without retries, what it throws ends the processing. Its token is cancelled when the processing
-    /// stops, and when the record's partition has gone to somebody else.</param>
+    /// <summary>Consumes topics in a group and runs a handler for each record: in order per key, and concurrently across keys. Only
+    /// finished records are committed. Leaves the group on cancellation or failure.</summary>
+    /// <param name="handler">Runs on the thread pool. If it throws or calls <c>record.Nack()</c>, the record is retried according to
+    /// <see cref="ConsumerOptions{TKey, TValue}.Retry"/>; without retries, an exception ends the processing. Its token is cancelled when
+    /// processing stops or the partition is revoked.</param>
     /// <param name="ct">Ends it, with <see cref="OperationCanceledException"/>.</param>
     /// <exception cref="ArgumentException">An option cannot be used.</exception>
-    /// <exception cref="BrokerException">Reading, or handing a record back, fails for good.</exception>
+    /// <exception cref="BrokerException">Consuming, or writing to the retry topic, failed permanently.</exception>
     public Task ProcessAsync<TKey, TValue>(
         ProcessingOptions<TKey, TValue> options, Func<ConsumeResult<TKey, TValue>, CancellationToken, Task> handler, CancellationToken ct = default) =>
         ProcessingJob.RunAsync(this, options, handler, ct);

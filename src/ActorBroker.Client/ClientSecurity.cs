@@ -2,42 +2,42 @@ using ActorBroker.Kafka.Sasl;
 
 namespace ActorBroker.Client;
 
-/// <summary>How a client shows who it is, and sees that brokers are who they say they are.</summary>
-/// <remarks>Its text has no secrets.</remarks>
+/// <summary>TLS and SASL settings of a client.</summary>
+/// <remarks>Its string form omits secrets.</remarks>
 public sealed record ClientSecurity
 {
-    /// <summary>Brokers are open to everybody.</summary>
+    /// <summary>Plaintext, without authentication.</summary>
     public static readonly ClientSecurity None = new();
 
     private const string Plain = "PLAIN";
     private const string Bearer = "OAUTHBEARER";
     private static readonly string[] Protocols = ["plaintext", "ssl", "sasl_plaintext", "sasl_ssl"];
 
-    /// <summary>Connections are encrypted, and brokers have to show a certificate for the name that they are dialled by.</summary>
+    /// <summary>Enables TLS, with host name verification.</summary>
     public bool UsesTls { get; init; }
 
-    /// <summary>File in PEM with the authorities whose certificates are believed; null: those that this machine believes.</summary>
+    /// <summary>PEM file with the trusted CAs; null for the system's.</summary>
     public string? Authorities { get; init; }
 
-    /// <summary>File in PEM with the client's own certificate; null: it shows none.</summary>
+    /// <summary>PEM file with the client certificate for mTLS; null for none.</summary>
     public string? Certificate { get; init; }
 
     /// <summary>File in PEM with the private key of <see cref="Certificate"/>.</summary>
     public string? CertificateKey { get; init; }
 
-    /// <summary>By which the client logs in: <c>SCRAM-SHA-256</c>, <c>SCRAM-SHA-512</c>, <c>PLAIN</c>, <c>OAUTHBEARER</c>; null: it does not.</summary>
+    /// <summary>SASL mechanism: <c>SCRAM-SHA-256</c>, <c>SCRAM-SHA-512</c>, <c>PLAIN</c> or <c>OAUTHBEARER</c>; null for none.</summary>
     public string? Mechanism { get; init; }
 
     public string User { get; init; } = "";
 
     public string Password { get; init; } = "";
 
-    /// <summary>Gets a token for each login, for <c>OAUTHBEARER</c>.</summary>
+    /// <summary>Provides the token for each <c>OAUTHBEARER</c> authentication.</summary>
     public Func<CancellationToken, Task<string>>? Token { get; init; }
 
     /// <summary>Reads settings by the names that librdkafka has for them: <c>security.protocol</c>, <c>sasl.mechanism</c>, <c>sasl.username</c>, <c>sasl.password</c>,
     /// <c>ssl.ca.location</c>, <c>ssl.certificate.location</c>, <c>ssl.key.location</c>. Others are passed over.</summary>
-    /// <exception cref="ArgumentException">They do not fit together; the message says which.</exception>
+    /// <exception cref="ArgumentException">The settings are inconsistent.</exception>
     public static ClientSecurity Of(IReadOnlyDictionary<string, string> settings) => Of(settings, token: null);
 
     internal static ClientSecurity Of(IReadOnlyDictionary<string, string> settings, Func<CancellationToken, Task<string>>? token)
@@ -65,7 +65,7 @@ public sealed record ClientSecurity
         string? Find(string name) => settings.TryGetValue(name, out var value) && value.Length > 0 ? value : null;
     }
 
-    /// <exception cref="ArgumentException">Parts do not fit together; the message says which.</exception>
+    /// <exception cref="ArgumentException">The settings are inconsistent.</exception>
     public ClientSecurity Checked() =>
         Mechanism is not null && Scram.Find(Mechanism) is null && Mechanism is not (Plain or Bearer)
             ? throw new ArgumentException($"there is no mechanism {Mechanism} here: use SCRAM-SHA-256, SCRAM-SHA-512, PLAIN or OAUTHBEARER")

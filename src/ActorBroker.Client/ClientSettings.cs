@@ -8,7 +8,7 @@ namespace ActorBroker.Client;
 
 /// <summary>actorbroker.client.* – documented in reference.conf, where the defaults are. Read once, when the client is made.</summary>
 /// <param name="ContactPoints"><c>host:port</c>, or a node's Akka address; at least one.</param>
-/// <param name="MetadataBackoff">Pauses between renewals of the view, and between attempts of a request.</param>
+/// <param name="MetadataBackoff">Backoff between metadata refreshes, and between retries of a request.</param>
 public sealed record ClientSettings(
     ImmutableArray<string> ContactPoints,
     string ClientId,
@@ -18,7 +18,7 @@ public sealed record ClientSettings(
     TimeSpan MetadataMaxAge,
     BackoffSettings MetadataBackoff)
 {
-    /// <summary>How brokers are reached that are not open to everybody.</summary>
+    /// <summary>TLS and SASL settings.</summary>
     public ClientSecurity Security { get; init; } = ClientSecurity.None;
 
     /// <summary>Where the settings are in an application's configuration.</summary>

@@ -9,7 +9,7 @@ namespace ActorBroker.Client;
 /// <param name="Key"><c>default</c> where the record has a null.</param>
 /// <param name="Value"><c>default</c> where the record has a null: the key was deleted.</param>
 /// <param name="Headers">In the producer's order; keys may repeat.</param>
-/// <param name="LeaderEpoch">Leadership under which the record was written.</param>
+/// <param name="LeaderEpoch">Leader epoch in which the record was written.</param>
 public sealed record ConsumeResult<TKey, TValue>(
     TopicPartition TopicPartition,
     Offset Offset,
@@ -28,10 +28,10 @@ public sealed record ConsumeResult<TKey, TValue>(
     /// <summary>Null for none, and where a producer has sent a time beyond the year 9999.</summary>
     public DateTimeOffset? Timestamp => TimestampMs >= 0 && TimestampMs <= TimestampMsMax ? DateTimeOffset.FromUnixTimeMilliseconds(TimestampMs) : null;
 
-    /// <summary>How often it has come again after it was handed back: 0 the first time.</summary>
+    /// <summary>Number of retries so far: 0 on first delivery.</summary>
     public int Retries => Receipt?.Retries ?? 0;
 
-    /// <summary>Where it was read first: for a record that comes again in its group's retry topic, another place than where it is now.</summary>
+    /// <summary>The record's original location, which differs from the current one in a retry topic.</summary>
     public RecordOrigin Origin => Receipt?.Origin ?? new RecordOrigin(TopicPartition, Offset);
 
     /// <summary>Null: its consumer has no retries.</summary>

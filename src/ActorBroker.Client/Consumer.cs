@@ -7,16 +7,12 @@ using Akka.Actor;
 
 namespace ActorBroker.Client;
 
-/// <summary>
-/// Reads partitions, either those that it is told (<see cref="Assign(IEnumerable{TopicPartitionStart})"/>) or those that its group gives it
-/// (<see cref="Subscribe"/>). Records are what it enumerates:
-/// <code>await foreach (var record in consumer.WithCancellation(stop)) …</code>
-/// Records of a partition come in order, each once, from the position on. A record counts as processed when the next one is asked for;
-/// one that was in hand when an enumeration ended comes again in the next one, unless <see cref="CommitAsync()"/> was called for it.
-/// </summary>
-/// <remarks>Safe from any thread, except that one enumeration may be under way at a time. An enumeration ends when all partitions are at
-/// the ends that <see cref="TopicPartitionStart"/> may have, and when the consumer is disposed of. It fails with <see cref="BrokerException"/>, and
-/// may be begun again after that.</remarks>
+/// <summary>Consumes partitions that are assigned manually (<see cref="Assign(IEnumerable{TopicPartitionStart})"/>) or by a group
+/// (<see cref="Subscribe"/>). Enumerate it with <c>await foreach</c>; each partition's records arrive in order. A record counts as
+/// processed when the next is requested. If an enumeration ends, the next one repeats the current record unless <see cref="CommitAsync()"/>
+/// was called.</summary>
+/// <remarks>Thread-safe, with one enumeration at a time. An enumeration ends on disposal, or when all partitions reach the ends given in
+/// <see cref="TopicPartitionStart"/>. After a <see cref="BrokerException"/> it can be restarted.</remarks>
 public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey, TValue>>, IAsyncDisposable
 {
     private readonly BrokerClient _client;
@@ -41,7 +37,7 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
         _engine = client.System.ActorOf(Props.Create(() => new ConsumerEngineActor(board, cluster, admin, settings)));
     }
 
-    /// <summary>What it reads now. Empty while the group is sharing out.</summary>
+    /// <summary>The currently assigned partitions. May be empty during a rebalance.</summary>
     public IReadOnlyCollection<TopicPartition> Assignment => _board.Assigned.Keys;
 
     internal ConsumerBoard Board => _board;
@@ -49,7 +45,7 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
     /// <summary>Null: it has no retries.</summary>
     internal HandBack? HandBack => _handBack;
 
-    /// <summary>Reads these from now on, and nothing else.</summary>
+    /// <summary>Replaces the assignment with these partitions.</summary>
     /// <exception cref="InvalidOperationException">It is subscribed, or has retries.</exception>
     public void Assign(params IEnumerable<TopicPartitionStart> partitions)
     {
@@ -76,7 +72,7 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
         _engine.Tell(new AssignCommand(all), ActorRefs.NoSender);
     }
 
-    /// <summary>Reads these from where the group has come to or, without a group id, from where <see cref="OffsetReset"/> says.</summary>
+    /// <summary>Assigns these partitions, starting at the committed offsets or, without a group, by <see cref="OffsetReset"/>.</summary>
     /// <exception cref="InvalidOperationException">It is subscribed.</exception>
     public void Assign(params IEnumerable<TopicPartition> partitions)
     {
@@ -84,8 +80,8 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
         Assign(partitions.Select(partition => new TopicPartitionStart(partition, start)));
     }
 
-    /// <summary>Becomes a member of its group, which shares out the partitions of these topics. Topics that do not exist yet are read when they do.</summary>
-    /// <exception cref="ArgumentException">No topic can have one of the names.</exception>
+    /// <summary>Joins the group and subscribes to these topics, which need not exist yet.</summary>
+    /// <exception cref="ArgumentException">A topic name is invalid.</exception>
     /// <exception cref="InvalidOperationException">It has no GroupId, or was assigned partitions, or is subscribed already.</exception>
     public void Subscribe(params IEnumerable<string> topics)
     {
@@ -120,7 +116,7 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
             error => error is ClientClosedException ? CloseCommand.Instance : new GroupFailed(error as GroupException ?? new(SessionError.Unknown, error.Message)));
     }
 
-    /// <summary>Goes on at another place. Records that came before the task is complete may be from the old place.</summary>
+    /// <summary>Seeks in a partition. Records delivered before the task completes may be from the old position.</summary>
     /// <exception cref="InvalidOperationException">The partition is not assigned, or is being revoked: its position is not committed then.</exception>
     public Task SeekAsync(TopicPartition partition, Start start)
     {
@@ -131,7 +127,7 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
     /// <inheritdoc cref="SeekAsync(TopicPartition, Start)"/>
     public Task SeekAsync(TopicPartition partition, Offset offset) => SeekAsync(partition, Start.At(offset));
 
-    /// <summary>No record of these is given out until <see cref="Resume"/>; they stay assigned. A new assignment forgets it.</summary>
+    /// <summary>Stops delivering from these partitions until <see cref="Resume"/> or a new assignment.</summary>
     public void Pause(params IEnumerable<TopicPartition> partitions) => SetPaused(partitions, isPaused: true);
 
     public void Resume(params IEnumerable<TopicPartition> partitions)
@@ -141,9 +137,9 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
         _engine.Tell(new ResumeCommand([.. all]), ActorRefs.NoSender);
     }
 
-    /// <summary>Commits the positions after everything that was given out, the record in hand included. With
-    /// <see cref="Delivery.AtMostOnce"/> there is nothing to do.</summary>
-    /// <exception cref="GroupException">The group does not take them, for example because it is sharing out anew.</exception>
+    /// <summary>Commits the offsets of all delivered records, including the current one. Has no effect with
+    /// <see cref="Delivery.AtMostOnce"/>.</summary>
+    /// <exception cref="GroupException">The coordinator rejected the commit, for example during a rebalance.</exception>
     public Task CommitAsync()
     {
         RequireGroup();
@@ -155,16 +151,16 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
         return CommitAfterHandingBackAsync(null);
     }
 
-    /// <summary>Commits these: offsets of the next records to read.</summary>
-    /// <exception cref="GroupException">The group does not take them.</exception>
+    /// <summary>Commits the given offsets, each that of the next record to read.</summary>
+    /// <exception cref="GroupException">The coordinator rejected the commit.</exception>
     public Task CommitAsync(IEnumerable<KeyValuePair<TopicPartition, Offset>> offsets)
     {
         RequireGroup();
         return CommitAfterHandingBackAsync([.. offsets.Select(pair => (pair.Key, pair.Value))]);
     }
 
-    /// <summary>Goes back to the positions that the group has: what was given out since then comes again. For after a transaction that was aborted.
-    /// Partitions that are being revoked have no position afterwards.</summary>
+    /// <summary>Seeks back to the committed offsets, for use after an aborted transaction. Partitions that are being revoked have no
+    /// position afterwards.</summary>
     /// <exception cref="InvalidOperationException">It has no GroupId.</exception>
     public async Task RewindAsync()
     {
@@ -186,14 +182,14 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
     /// <summary>Offset of the next record to be processed. Null: it is not assigned, or its position is still being looked for.</summary>
     public Offset? Position(TopicPartition partition) => _board.Assigned.GetValueOrDefault(partition)?.Position;
 
-    /// <summary>Records between the position and the end, as far as its node has told. Null: not known, as while the node cannot be reached.</summary>
+    /// <summary>Offsets between the position and the last known end; null if unknown, as when the broker is unreachable.</summary>
     public long? Lag(TopicPartition partition) => _board.Assigned.GetValueOrDefault(partition)?.Lag;
 
-    /// <summary>Where partitions end: offsets of the next records to come. Assigned or not.</summary>
+    /// <summary>Returns the end offsets of partitions, which need not be assigned.</summary>
     public Task<IReadOnlyDictionary<TopicPartition, Offset>> EndOffsetsAsync(IEnumerable<TopicPartition> partitions, CancellationToken ct = default) =>
         OffsetsAsync(partitions, OffsetSpec.Latest, ct);
 
-    /// <summary>Where partitions begin: their first records that are still there.</summary>
+    /// <summary>Returns the log start offsets of partitions.</summary>
     public Task<IReadOnlyDictionary<TopicPartition, Offset>> BeginningOffsetsAsync(IEnumerable<TopicPartition> partitions, CancellationToken ct = default) =>
         OffsetsAsync(partitions, OffsetSpec.Earliest, ct);
 
@@ -216,7 +212,8 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
         return found;
     }
 
-    /// <exception cref="InvalidOperationException">One is under way, or there is nothing to read: <see cref="Subscribe"/> or <c>Assign</c> comes first.</exception>
+    /// <exception cref="InvalidOperationException">Another enumeration is active, or the consumer is neither subscribed nor
+    /// assigned.</exception>
     public IAsyncEnumerator<ConsumeResult<TKey, TValue>> GetAsyncEnumerator(CancellationToken cancellationToken = default) => Enumerate(cancellationToken);
 
     /// <summary>Commits these, each with its metadata, for who hands records back by itself.</summary>
@@ -284,7 +281,7 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
         return new BatchEnumerator<TKey, TValue>(_engine, _board, _settings, new RecordCursor<TKey, TValue>(_keys, _values), EndEnumeration, ct);
     }
 
-    /// <summary>Ends the enumeration, commits where the consumer does that itself, and leaves the group.</summary>
+    /// <summary>Ends the enumeration, commits if commits are automatic, and leaves the group.</summary>
     public async ValueTask DisposeAsync()
     {
         _engine.Tell(CloseCommand.Instance, ActorRefs.NoSender);

@@ -3,9 +3,9 @@ namespace ActorBroker.Client;
 /// <summary>Which records of transactions are read (KIP-98).</summary>
 public enum IsolationLevel
 {
-    /// <summary>All, as they come.</summary>
+    /// <summary>All records, including those of open and aborted transactions.</summary>
     ReadUncommitted,
 
-    /// <summary>Those of committed transactions; reading waits where a transaction is undecided.</summary>
+    /// <summary>Skips aborted transactions, and waits at open ones.</summary>
     ReadCommitted,
 }

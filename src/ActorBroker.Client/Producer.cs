@@ -2,13 +2,13 @@ using ActorBroker.Client.Producing;
 
 namespace ActorBroker.Client;
 
-/// <summary>Writes records to topics. Safe from any thread; one is enough for many topics and callers.</summary>
-/// <remarks>Records of one partition are written in the order of the calls. What is acknowledged was written once; see README, "Producer".</remarks>
+/// <summary>Produces records. Thread-safe: share one among topics and callers.</summary>
+/// <remarks>Records of a partition are written in call order. With idempotence, an acknowledged record is written exactly once.</remarks>
 public sealed class Producer<TKey, TValue> : IAsyncDisposable
 {
     private readonly RecordSender<TKey, TValue> _sender;
 
-    /// <summary>As <see cref="BrokerClient.CreateProducer"/>, for containers that make it.</summary>
+    /// <summary>For dependency injection; equivalent to <see cref="BrokerClient.CreateProducer"/>.</summary>
     public Producer(BrokerClient client, ProducerOptions<TKey, TValue>? options = null)
     {
         ArgumentNullException.ThrowIfNull(client);
@@ -18,10 +18,10 @@ public sealed class Producer<TKey, TValue> : IAsyncDisposable
     /// <summary>For those who want to hear of outcomes without a task for each record.</summary>
     internal RecordSender<TKey, TValue> Sender => _sender;
 
-    /// <summary>Completed when the broker has acknowledged the record. Waits, without holding a thread, while the producer's buffer is full.</summary>
-    /// <param name="ct">Ends the wait for room; a record that is in the buffer is sent all the same, and its outcome told.</param>
-    /// <exception cref="ProduceException">The record was not written, or perhaps not; with the broker's reason.</exception>
-    /// <exception cref="BrokerTimeoutException">There was no room within max-block.</exception>
+    /// <summary>Sends a record, and completes when it is acknowledged. Waits asynchronously while the buffer is full.</summary>
+    /// <param name="ct">Cancels only the wait for buffer space. A buffered record is still sent.</param>
+    /// <exception cref="ProduceException">The write failed, or its outcome is unknown.</exception>
+    /// <exception cref="BrokerTimeoutException">The buffer stayed full for max-block.</exception>
     /// <exception cref="UnknownTopicOrPartitionException">The topic does not exist, and was not created.</exception>
     /// <exception cref="RecordFormatException">A serializer refused the key or the value.</exception>
     /// <exception cref="ClientClosedException">The producer is disposed, or its actor system has ended.</exception>
@@ -37,42 +37,44 @@ public sealed class Producer<TKey, TValue> : IAsyncDisposable
         return outcome.Task;
     }
 
-    /// <summary>As <see cref="SendAsync"/>, for hundreds of thousands of records a second, where a task for each would cost more than the record.</summary>
-    /// <param name="outcome">Is told what became of it. The same one can be told of many records.</param>
-    /// <param name="ct">Ends the wait for room.</param>
+    /// <summary>Like <see cref="SendAsync"/>, but avoids allocating a task per record.</summary>
+    /// <param name="outcome">Receives the result. One instance can serve many records.</param>
+    /// <param name="ct">Cancels only the wait for buffer space.</param>
     public void Send(in ProducerRecord<TKey, TValue> record, ISendOutcome outcome, CancellationToken ct = default)
     {
         ArgumentNullException.ThrowIfNull(outcome);
         _sender.Send(record, _sender.Shared.Transactions is { } transactions ? new NotedOutcome(transactions, outcome) : outcome, ct);
     }
 
-    /// <summary>Sends at once what waits for more, and completes when every record of earlier calls has its outcome, good or bad.</summary>
+    /// <summary>Sends all buffered records now, and completes when each has succeeded or failed.</summary>
     /// <param name="ct">Ends the wait.</param>
     public Task FlushAsync(CancellationToken ct = default) => _sender.Shared.FlushAsync(ct);
 
-    /// <summary>Begins a transaction: the records that are sent from now on, and the positions that <see cref="ProducerTransaction.SendOffsetsAsync{TKey, TValue}(Consumer{TKey, TValue}, CancellationToken)"/>
-    /// adds, count together when it is committed, or not at all. The first one shuts out earlier producers with the same <see cref="ProducerOptions{TKey, TValue}.TransactionalId"/>.</summary>
+    /// <summary>Begins a transaction, which covers subsequent records and the consumer offsets added to it. The first transaction fences
+    /// earlier producers with the same <see cref="ProducerOptions{TKey, TValue}.TransactionalId"/>.</summary>
     /// <exception cref="InvalidOperationException">The producer has no TransactionalId, or its last transaction is still open.</exception>
     /// <exception cref="ProducerFencedException">A newer producer has taken over.</exception>
     /// <exception cref="BrokerException">The broker has refused, or could not be asked within delivery-timeout.</exception>
     public Task<ProducerTransaction> BeginTransactionAsync(CancellationToken ct = default) => _sender.Shared.Transactions?.BeginAsync(ct)
         ?? throw new InvalidOperationException("This producer has no transactions: set TransactionalId in its options.");
 
-    /// <summary>Reads, transforms and writes, exactly once: what is made of a record counts together with the position behind it, or not at all. Records that wait go
-    /// together in one transaction. What fails and may pass is tried again; after a rebalance it goes on with the partitions that the consumer has then.</summary>
-    /// <param name="consumer">Of a group, subscribed or assigned, with <see cref="CommitMode.Manual"/>; with <see cref="IsolationLevel.ReadCommitted"/> where others write in transactions.</param>
-    /// <param name="transform">Makes none, one or many records of one. Called again for a record whose transaction was aborted.</param>
+    /// <summary>Consumes, transforms and produces exactly once: each batch's output and offsets are one transaction. Retries transient
+    /// errors and continues after rebalances.</summary>
+    /// <param name="consumer">A subscribed or assigned consumer with a group and <see cref="CommitMode.Manual"/>. Use
+    /// <see cref="IsolationLevel.ReadCommitted"/> for transactional input.</param>
+    /// <param name="transform">Maps a record to any number of records. Called again if the transaction is aborted.</param>
     /// <param name="ct">Ends it, with <see cref="OperationCanceledException"/>.</param>
-    /// <returns>When the consumer is at its end, or disposed of.</returns>
+    /// <returns>A task that completes when the consumer reaches its end or is disposed.</returns>
     /// <exception cref="ProducerFencedException">A newer producer has taken over.</exception>
     /// <exception cref="RecordFormatException">A record cannot be read; those before it are done.</exception>
-    /// <exception cref="BrokerException">The records cannot be written, now or ever. Nothing of their batch counts; a new call begins with it. The same goes for what <paramref name="transform"/> throws.</exception>
+    /// <exception cref="BrokerException">A write failed permanently. The batch is aborted and the next call repeats it, as after an
+    /// exception from <paramref name="transform"/>.</exception>
     public Task TransformAsync<TInKey, TInValue>(
         Consumer<TInKey, TInValue> consumer, Func<ConsumeResult<TInKey, TInValue>, IEnumerable<ProducerRecord<TKey, TValue>>> transform, CancellationToken ct = default) =>
         TransformAsync(consumer, (records, _) => Task.FromResult(records.SelectMany(record => transform(record)
             ?? throw new InvalidOperationException($"The function has returned null for {record.TopicPartition} at offset {record.Offset}. For no records, it returns []."))), ct);
 
-    /// <param name="transform">Makes records of a batch: what waits, of one partition or several, in each partition's order.</param>
+    /// <param name="transform">Maps a batch, which may span partitions and is ordered within each.</param>
     /// <inheritdoc cref="TransformAsync{TInKey, TInValue}(Consumer{TInKey, TInValue}, Func{ConsumeResult{TInKey, TInValue}, IEnumerable{ProducerRecord{TKey, TValue}}}, CancellationToken)"/>
     public async Task TransformAsync<TInKey, TInValue>(
         Consumer<TInKey, TInValue> consumer,
@@ -85,7 +87,7 @@ public sealed class Producer<TKey, TValue> : IAsyncDisposable
         await new TransformLoop<TInKey, TInValue, TKey, TValue>(_sender.Shared, batches, this, transform, ct).RunAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Takes no more records, waits for the outcome of those it has, at most for close-timeout, and fails the rest with
-    /// <see cref="ClientClosedException"/>. An open transaction is aborted.</summary>
+    /// <summary>Flushes for up to close-timeout, fails the remaining records with <see cref="ClientClosedException"/>, and aborts any open
+    /// transaction.</summary>
     public async ValueTask DisposeAsync() => await _sender.Shared.CloseAsync().ConfigureAwait(false);
 }

@@ -9,7 +9,7 @@ public readonly record struct RecordOrigin(TopicPartition TopicPartition, Offset
 {
     public string Topic => TopicPartition.Topic;
 
-    /// <returns>Null: the text is none.</returns>
+    /// <returns>Null if the text is not a valid origin.</returns>
     public static RecordOrigin? Parse(string? text)
     {
         var dash = text?.LastIndexOf('-') ?? -1;

@@ -3,13 +3,13 @@ using ActorBroker.Client.Connectors;
 
 namespace ActorBroker.Connect;
 
-/// <summary>What a worker is, and what its connectors may reach on its machine.</summary>
+/// <summary>Options of a connector worker.</summary>
 public sealed record ConnectOptions
 {
     /// <summary>Workers of one group share its connectors, and should have the same kinds, folders and secrets.</summary>
     public string Group { get; init; } = ConnectorCatalog.DefaultGroup;
 
-    /// <summary>What people are shown as the place where a connector runs.</summary>
+    /// <summary>The worker's name in connector status.</summary>
     public string Worker { get; init; } = $"{Environment.MachineName}/{Environment.ProcessId}";
 
     /// <summary>Connectors read and write files below these only; relative paths begin at the first.</summary>
@@ -18,10 +18,10 @@ public sealed record ConnectOptions
     /// <summary>Where <c>{file:NAME}</c> is looked for.</summary>
     public string SecretsFolder { get; init; } = "connect-secrets";
 
-    /// <summary>Between two measurements of a connector's lag.</summary>
+    /// <summary>Time between lag measurements.</summary>
     public TimeSpan MeasureInterval { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>Before a connector that has failed is started again; doubled each time, up to <see cref="BackoffMax"/>.</summary>
+    /// <summary>Initial delay before a failed connector restarts. Doubles up to <see cref="BackoffMax"/>.</summary>
     public TimeSpan BackoffMin { get; init; } = TimeSpan.FromMilliseconds(500);
 
     public TimeSpan BackoffMax { get; init; } = TimeSpan.FromSeconds(20);
@@ -41,6 +41,6 @@ public sealed record ConnectOptions
         ["mirror"] = context => new Mirror.MirrorSource(context),
     }.ToImmutableDictionary();
 
-    /// <summary>With a kind of connector of one's own.</summary>
+    /// <summary>Registers a custom connector kind.</summary>
     public ConnectOptions WithKind(string kind, Func<ConnectorContext, Connector> create) => this with { Kinds = Kinds.SetItem(kind, create) };
 }

@@ -8,7 +8,7 @@ namespace ActorBroker.Connect;
 /// <summary>Runs its share of a group's connectors, for the cluster of an actor system's <see cref="BrokerClient"/>. A cluster that is away is waited for.</summary>
 public sealed class ConnectWorker : IAsyncDisposable
 {
-    /// <summary>Of the meter that has lag and health of a worker's connectors.</summary>
+    /// <summary>Name of the meter with the connectors' lag and health.</summary>
     public const string MeterName = "ActorBroker.Connect";
 
     private readonly IActorRef _actor;
@@ -17,7 +17,7 @@ public sealed class ConnectWorker : IAsyncDisposable
 
     private ConnectWorker(IActorRef actor, ConnectorMeter meter) => (_actor, _ended, _meter) = (actor, actor.WatchAsync(), meter);
 
-    /// <exception cref="ArgumentException">The group's name is none.</exception>
+    /// <exception cref="ArgumentException">The group name is invalid.</exception>
     public static ConnectWorker Start(ActorSystem system, ConnectOptions options)
     {
         var client = BrokerClient.Get(system);

@@ -1,8 +1,8 @@
 namespace ActorBroker.Connect;
 
 /// <summary>A <see cref="SourceConnector"/> or a <see cref="SinkConnector"/>.</summary>
-/// <remarks>Its constructor reads all its settings, and does nothing else. Each object has one caller at a time: there is one for each run, and another one
-/// to measure. What it throws ends the run; the next one begins after a pause.</remarks>
+/// <remarks>The constructor must only read settings. Each run has its own instance, as does lag measurement, and calls are never
+/// concurrent. An exception ends the run, which restarts after a backoff.</remarks>
 public abstract class Connector : IAsyncDisposable
 {
     private protected Connector()
@@ -15,6 +15,6 @@ public abstract class Connector : IAsyncDisposable
         GC.SuppressFinalize(this);
     }
 
-    /// <summary>Lets go of connections and files.</summary>
+    /// <summary>Releases connections and files.</summary>
     protected virtual ValueTask CloseAsync() => ValueTask.CompletedTask;
 }

@@ -1,4 +1,4 @@
 namespace ActorBroker.Connect;
 
-/// <summary>A connector cannot go on. The message is for a person: it names the thing, and what to do.</summary>
+/// <summary>A connector failure. The message should tell the operator the cause and the remedy.</summary>
 public sealed class ConnectorException(string message, Exception? innerException = null) : Exception(message, innerException);

@@ -4,7 +4,7 @@ using Akka.Configuration.Hocon;
 
 namespace ActorBroker.Connect;
 
-/// <summary>Reads the settings of a connector, with the secrets that they name. One that nobody asks for is refused as unknown.</summary>
+/// <summary>Reads a connector's settings and resolves their secrets. A setting that is never read is rejected as unknown.</summary>
 /// <remarks>Every method throws a <see cref="ConnectorException"/> for what is missing or cannot be used.</remarks>
 public sealed partial class ConnectorSettings(IReadOnlyDictionary<string, string> given, ConnectOptions options)
 {
@@ -19,11 +19,11 @@ public sealed partial class ConnectorSettings(IReadOnlyDictionary<string, string
         return given.GetValueOrDefault(name) is { Length: > 0 } text ? Resolve(text) : null;
     }
 
-    /// <param name="meaning">Told when it is missing.</param>
+    /// <param name="meaning">Description for the error if the setting is missing.</param>
     public string Text(string name, string meaning) => OptionalText(name) ?? throw new ConnectorException($"the setting {name} is missing: {meaning}");
 
-    /// <summary>Texts with commas between them.</summary>
-    /// <param name="meaning">Told when it is missing; null: it may be.</param>
+    /// <summary>Reads a comma-separated list.</summary>
+    /// <param name="meaning">Description for the error if the setting is missing; null makes it optional.</param>
     public IReadOnlyList<string> List(string name, string? meaning = null)
     {
         string[] items = [.. (OptionalText(name) ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).Distinct()];
@@ -37,7 +37,7 @@ public sealed partial class ConnectorSettings(IReadOnlyDictionary<string, string
         return given.Keys.Where(key => key.StartsWith($"{name}.", StringComparison.Ordinal)).ToDictionary(key => key[(name.Length + 1)..], key => Text(key, "it has no value"));
     }
 
-    /// <param name="choices">The first one holds where nothing is said.</param>
+    /// <param name="choices">The allowed values. The first is the default.</param>
     public string Choice(string name, params string[] choices) =>
         (OptionalText(name) ?? choices[0]) is var text && choices.Contains(text) ? text : throw Wrong(name, $"is none of {string.Join(", ", choices)}");
 
@@ -50,13 +50,13 @@ public sealed partial class ConnectorSettings(IReadOnlyDictionary<string, string
 
     public TimeSpan Duration(string name, TimeSpan byDefault, TimeSpan min, TimeSpan max) => Bounded(name, byDefault, min, max, "a time, like 30s,", value => value.GetTimeSpan(false));
 
-    /// <summary>The full form of a path that lies in <see cref="ConnectOptions.Folders"/>, also where links lead.</summary>
+    /// <summary>Resolves a path, which must be inside <see cref="ConnectOptions.Folders"/> after following links.</summary>
     public string AllowedPath(string path) => Below(options.Folders, path, "actorbroker.connect.folders");
 
     /// <summary>The full form of a path that lies in <see cref="ConnectOptions.SecretsFolder"/>, for certificates and keys.</summary>
     public string SecretPath(string path) => Below([options.SecretsFolder], path, "actorbroker.connect.secrets-folder");
 
-    /// <summary>Keeps a text out of all that is said of the connector.</summary>
+    /// <summary>Redacts a secret from the connector's status and errors.</summary>
     /// <returns>The same text.</returns>
     public string Conceal(string secret)
     {

@@ -13,13 +13,13 @@ public sealed class SinkBatch(IReadOnlyList<ConsumeResult<byte[], byte[]>> recor
     /// <summary>Keys and values may be null.</summary>
     public IReadOnlyList<ConsumeResult<byte[], byte[]>> Records => records;
 
-    /// <summary>Where the batch begins in each of its partitions: nothing before that comes again.</summary>
+    /// <summary>The batch's first offset in each partition. Earlier records are not redelivered.</summary>
     public IReadOnlyDictionary<TopicPartition, Offset> Starts => starts;
 
-    /// <summary>With the reasons.</summary>
+    /// <summary>The rejected records, with their reasons.</summary>
     public IReadOnlyDictionary<(TopicPartition Partition, Offset Offset), string> Rejected => _rejected;
 
-    /// <summary>What the sink wants to remember, as earlier batches have left it. What it sets is stored with the positions behind this one.</summary>
+    /// <summary>State that the sink keeps between batches. Changes are stored with this batch's offsets.</summary>
     public IDictionary<string, string> Notes { get; init; } = new Dictionary<string, string>();
 
     internal Func<string, string> Route { get; init; } = topic => topic;
@@ -27,15 +27,15 @@ public sealed class SinkBatch(IReadOnlyList<ConsumeResult<byte[], byte[]>> recor
     /// <summary>There are no dead letters.</summary>
     internal bool StopsAtRejection { get; init; }
 
-    /// <summary>What the table, index or folder of a record is named after: its topic, as the setting <c>route</c> has it.</summary>
+    /// <summary>The name of a record's target: its topic after routing.</summary>
     public string TargetOf(ConsumeResult<byte[], byte[]> record) => Route(record.Topic);
 
-    /// <summary>The target will never take this record: it becomes a dead letter.</summary>
-    /// <exception cref="ConnectorException">The connector is to stop at such a record.</exception>
+    /// <summary>Makes a record that the target can never accept a dead letter.</summary>
+    /// <exception cref="ConnectorException">Dead letters are disabled.</exception>
     public void Reject(ConsumeResult<byte[], byte[]> record, string reason) =>
         _rejected[(record.TopicPartition, record.Offset)] = StopsAtRejection ? throw new ConnectorException($"{record.TopicPartition}@{record.Offset}: {reason}") : reason;
 
-    /// <summary>The records as changes of rows. Those that are none are rejected.</summary>
+    /// <summary>Parses the records as row changes, and rejects those that are not.</summary>
     public IEnumerable<RowChange> Rows()
     {
         foreach (var record in records)

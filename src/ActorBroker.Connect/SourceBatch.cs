@@ -2,7 +2,7 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Connect;
 
-/// <summary>Records, and the positions behind them: stored in one transaction.</summary>
+/// <summary>Records and their source offsets, stored in one transaction.</summary>
 public sealed class SourceBatch
 {
     /// <summary>As the partition of a record: each partition of its topic gets it.</summary>
@@ -15,10 +15,10 @@ public sealed class SourceBatch
 
     public IReadOnlyList<ProducerRecord<byte[], byte[]>> Records => _records;
 
-    /// <summary>Those that change, in words of the connector's choice, which people get to see; null forgets one.</summary>
+    /// <summary>Changed source offsets, in a format of the connector's choice that operators can see. Null deletes one.</summary>
     public IDictionary<string, string?> Positions { get; } = new Dictionary<string, string?>();
 
-    /// <summary>More would make it later, not cheaper.</summary>
+    /// <summary>Whether the batch is large enough to emit.</summary>
     public bool IsFull => _records.Count + Rejections.Count >= RecordsEnough || _bytes >= BytesEnough;
 
     internal List<Rejection> Rejections { get; } = [];
@@ -30,8 +30,8 @@ public sealed class SourceBatch
         _bytes += BytesOf(record.Key, record.Value, record.Headers);
     }
 
-    /// <summary>What cannot be made a record becomes a dead letter.</summary>
-    /// <param name="origin">Where a person finds it.</param>
+    /// <summary>Makes unparseable input a dead letter.</summary>
+    /// <param name="origin">The input's location, for the operator.</param>
     public void Reject(byte[] content, string origin, string reason)
     {
         Rejections.Add(new Rejection(null, content, [], origin, reason));

@@ -5,15 +5,16 @@ namespace ActorBroker.Connect;
 /// <summary>Brings records into topics, each exactly once.</summary>
 public abstract class SourceConnector : Connector
 {
-    /// <summary>Gives what comes after the positions, until it is cancelled. When the next batch is asked for, the one before is in the log for good.</summary>
-    /// <remarks>It counts as running from its first batch on: give an empty one as soon as the source is found in order.</remarks>
-    /// <param name="positions">As all batches so far have left them; empty at first.</param>
+    /// <summary>Reads from the given source offsets until cancelled. A batch is committed before the next is requested.</summary>
+    /// <remarks>The connector counts as running from its first batch, so emit an empty one once the source is validated.</remarks>
+    /// <param name="positions">The committed source offsets; empty on the first run.</param>
     public abstract IAsyncEnumerable<SourceBatch> ReadAsync(IReadOnlyDictionary<string, string> positions, CancellationToken ct);
 
-    /// <summary>Asks the source how much it has beyond the positions. Called every few seconds, also while the connector is paused or failing.</summary>
-    /// <returns>Null: it cannot say.</returns>
+    /// <summary>Measures the lag. Called every few seconds, even while the connector is paused or failing.</summary>
+    /// <returns>Null if the lag is unknown.</returns>
     public abstract Task<ConnectorLag?> MeasureAsync(IReadOnlyDictionary<string, string> positions, CancellationToken ct);
 
-    /// <summary>The connector is deleted: takes away what it has set up at the source, which it does after its first batch only. May be called more than once.</summary>
+    /// <summary>Cleans up at the source when the connector is deleted; may be called repeatedly. Create such resources only after the first
+    /// batch.</summary>
     public virtual Task RemoveAsync(CancellationToken ct) => Task.CompletedTask;
 }

@@ -18,10 +18,10 @@ public static class ActorBrokerHostingExtensions
     /// <summary>The node comes up with the host, however long it reads its data: nobody takes it for a wrong address meanwhile.</summary>
     private static readonly Config WaitsForNode = ConfigurationFactory.ParseString($"{ClientSettings.Path}.first-contact-timeout = 24d");
 
-    /// <summary>Starts a broker node with the host, in an actor system of its own, and stops it after the application's. The host does not start without it:
-    /// <see cref="NodeStartException"/> says why. What is said to the builder before this is started before the node, and what is said afterwards when it serves clients.</summary>
-    /// <remarks>Clients of the application's system use this node, unless <c>actorbroker.client.contact-points</c> say otherwise.
-    /// Health check <c>actorbroker.node</c>: degraded while a partition is fenced.</remarks>
+    /// <summary>Runs a broker node in its own actor system, and stops it after the application's. A <see cref="NodeStartException"/> fails
+    /// the host's startup. Builder steps after this one run once the node is ready.</summary>
+    /// <remarks>The application's client uses this node unless <c>actorbroker.client.contact-points</c> is set. Adds the health check
+    /// <c>actorbroker.node</c>.</remarks>
     /// <param name="options">Null: free ports, and a temporary data folder that is deleted when the host stops.</param>
     public static AkkaConfigurationBuilder WithActorBroker(this AkkaConfigurationBuilder builder, BrokerNodeOptions? options = null)
     {
@@ -35,7 +35,7 @@ public static class ActorBrokerHostingExtensions
             .WithHealthCheck("actorbroker.node", new NodeHealthCheck(node), tags: HealthTags.Ready);
     }
 
-    /// <summary>Makes the system's <see cref="BrokerClient"/> with the host, and has its producers write what they have accepted before the system ends.</summary>
+    /// <summary>Creates the <see cref="BrokerClient"/> at startup, and flushes its producers at shutdown.</summary>
     /// <remarks>Health check <c>actorbroker.client</c>: unhealthy while no broker answers. For injection into the application's services see <see cref="AddActorBrokerClient"/>.</remarks>
     /// <param name="contactPoints"><c>host:port</c>, any brokers of the cluster. None: as configured, else the node of <see cref="WithActorBroker"/>.</param>
     public static AkkaConfigurationBuilder WithActorBrokerClient(this AkkaConfigurationBuilder builder, params string[] contactPoints)
@@ -61,9 +61,9 @@ public static class ActorBrokerHostingExtensions
             .WithHealthCheck("actorbroker.client", new ClientHealthCheck(), tags: HealthTags.Ready);
     }
 
-    /// <summary>Lets services ask for <see cref="BrokerClient"/>, which makes consumers, and for <see cref="Producer{TKey,TValue}"/>: one of each type, with the
-    /// <see cref="ProducerOptions{TKey,TValue}"/> that are registered, if any.</summary>
-    /// <remarks>They may be used before the host's own node is up; what they are asked waits for it.</remarks>
+    /// <summary>Registers <see cref="BrokerClient"/>, and one <see cref="Producer{TKey,TValue}"/> per key and value type, configured by any
+    /// registered <see cref="ProducerOptions{TKey,TValue}"/>.</summary>
+    /// <remarks>Calls made before the embedded node is ready wait for it.</remarks>
     public static IServiceCollection AddActorBrokerClient(this IServiceCollection services)
     {
         services.TryAddSingleton(provider => BrokerClient.Get(provider.GetRequiredService<ActorSystem>()));
@@ -72,7 +72,7 @@ public static class ActorBrokerHostingExtensions
     }
 
     /// <summary>The node that <see cref="WithActorBroker"/> started beside this system; completed when it serves clients.</summary>
-    /// <exception cref="InvalidOperationException">There is none.</exception>
+    /// <exception cref="InvalidOperationException">The system has no embedded node.</exception>
     public static Task<BrokerNode> GetBrokerNodeAsync(this ActorSystem system)
     {
         ArgumentNullException.ThrowIfNull(system);

@@ -5,20 +5,22 @@ using Akka.Streams.Dsl;
 
 namespace ActorBroker.Streams;
 
-/// <summary>Sources, flows and sinks of Akka.Streams for a <see cref="BrokerClient"/>. Each can be used, and materialized, as often as one likes: every time with a consumer or producer of its own.</summary>
+/// <summary>Akka.Streams sources, flows and sinks for a <see cref="BrokerClient"/>. Each materialization has its own consumer or
+/// producer.</summary>
 public static class BrokerStreams
 {
     /// <summary>How long a consumer is kept after its source has ended, for positions that are not committed yet.</summary>
     private static readonly TimeSpan SettlePatience = TimeSpan.FromSeconds(30);
 
-    /// <summary>Records of topics, for a group or by hand. The consumer commits positions by itself, as its options say: records that the stream had taken and not processed
-    /// may be lost in a crash. Where that matters, use <see cref="CommittableSource{TKey, TValue}(BrokerClient, ConsumerOptions{TKey, TValue}, string[])"/>.</summary>
+    /// <summary>A source whose consumer commits according to its options. A crash can lose records that are still in the stream; use a
+    /// committable source for at-least-once processing.</summary>
     /// <param name="begin">Subscribes or assigns.</param>
     public static Source<ConsumeResult<TKey, TValue>, SourceControl> PlainSource<TKey, TValue>(
         this BrokerClient client, ConsumerOptions<TKey, TValue> options, Action<Consumer<TKey, TValue>> begin) =>
         Source.FromGraph(new RecordStage<TKey, TValue, ConsumeResult<TKey, TValue>>(() => Open(client, options, begin, TimeSpan.Zero), static (_, record) => record));
 
-    /// <summary>Records of topics whose partitions a group shares out, each with its position, to be committed once the record is processed: what was not, comes again after a crash.</summary>
+    /// <summary>A source of a group's records, each with an offset to commit after processing. Uncommitted records are redelivered after a
+    /// crash.</summary>
     /// <param name="options">With a <see cref="ConsumerOptions{TKey, TValue}.GroupId"/>.</param>
     public static Source<Committable<TKey, TValue>, SourceControl> CommittableSource<TKey, TValue>(
         this BrokerClient client, ConsumerOptions<TKey, TValue> options, params string[] topics) =>
@@ -33,7 +35,7 @@ public static class BrokerStreams
         return Source.FromGraph(new RecordStage<TKey, TValue, Committable<TKey, TValue>>(() => Open(client, manual, begin, SettlePatience), Give));
     }
 
-    /// <summary>A source for each partition that the group gives, which ends when it takes it away: partitions go on independently, and a slow one holds up no other.</summary>
+    /// <summary>Emits an independent source per assigned partition, which completes on revocation.</summary>
     /// <inheritdoc cref="CommittableSource{TKey, TValue}(BrokerClient, ConsumerOptions{TKey, TValue}, string[])"/>
     public static Source<PartitionSource<TKey, TValue>, SourceControl> PartitionedSource<TKey, TValue>(
         this BrokerClient client, ConsumerOptions<TKey, TValue> options, params string[] topics)
@@ -42,8 +44,8 @@ public static class BrokerStreams
         return Source.FromGraph(new PartitionStage<TKey, TValue>(told => Open(client, manual with { OnRevoked = told }, consumer => consumer.Subscribe(topics), SettlePatience)));
     }
 
-    /// <summary>Writes records, and hands on what came with each when it is acknowledged, in their order.</summary>
-    /// <param name="options">Null: all as the configuration says.</param>
+    /// <summary>Produces records, and emits each pass-through value in order once its record is acknowledged.</summary>
+    /// <param name="options">Overrides of the configuration, or null.</param>
     public static Flow<(ProducerRecord<TKey, TValue> Record, T With), (RecordMetadata Written, T With), NotUsed> ProducerFlow<TKey, TValue, T>(
         this BrokerClient client, ProducerOptions<TKey, TValue>? options = null) =>
         Flow.FromGraph(new ProduceStage<TKey, TValue, T>(() => client.CreateProducer(options)));
@@ -54,7 +56,7 @@ public static class BrokerStreams
         Flow.Create<ProducerRecord<TKey, TValue>>().Select(record => (record, NotUsed.Instance)).Via(client.ProducerFlow<TKey, TValue, NotUsed>(options))
             .ToMaterialized(Sink.Ignore<(RecordMetadata, NotUsed)>(), Keep.Right);
 
-    /// <summary>Commits positions: those that come while a commit is under way go together in the next one.</summary>
+    /// <summary>Commits offsets, batching those that arrive during a commit.</summary>
     /// <returns>Materializes to a task that is complete when all are committed.</returns>
     public static Sink<CommittableOffset, Task<Done>> CommitSink(this BrokerClient client)
     {
@@ -62,8 +64,8 @@ public static class BrokerStreams
         return Sink.FromGraph(new CommitStage());
     }
 
-    /// <summary>Reads, transforms by a flow and writes, exactly once. Records that wait go through the flow together, and are one transaction with what comes out of it: the flow begins anew with each,
-    /// and has given out all it has when it ends.</summary>
+    /// <summary>Consumes, transforms with a flow and produces exactly once. Each batch is one materialization of the flow and one
+    /// transaction.</summary>
     /// <inheritdoc cref="Producer{TKey, TValue}.TransformAsync{TInKey, TInValue}(Consumer{TInKey, TInValue}, Func{IReadOnlyList{ConsumeResult{TInKey, TInValue}}, CancellationToken, Task{IEnumerable{ProducerRecord{TKey, TValue}}}}, CancellationToken)"/>
     public static Task TransformAsync<TInKey, TInValue, TKey, TValue, TMat>(
         this Producer<TKey, TValue> producer,

@@ -2,14 +2,14 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Streams;
 
-/// <summary>Something that happened: what operators of a <see cref="Topology"/> get.</summary>
+/// <summary>A record as seen by the operators of a <see cref="Topology"/>.</summary>
 /// <param name="Value"><c>default</c> where the record has a null.</param>
-/// <param name="TimestampMs">When it happened, in milliseconds since 1970, UTC. What is made of an event has its time.</param>
+/// <param name="TimestampMs">Event time in Unix milliseconds. Derived events inherit it.</param>
 public readonly record struct Event<TKey, TValue>(TKey Key, TValue Value, long TimestampMs)
 {
     private readonly IReadOnlyList<RecordHeader>? _headers;
 
-    /// <summary>Of the record that it came with; what is made of an event has them, too.</summary>
+    /// <summary>The source record's headers. Derived events inherit them.</summary>
     public IReadOnlyList<RecordHeader> Headers
     {
         get => _headers ?? [];

@@ -1,10 +1,10 @@
 namespace ActorBroker.Streams;
 
-/// <summary>How near two events have to be to be joined.</summary>
-/// <param name="Size">From the one to the other, whichever comes first.</param>
+/// <summary>The time window of a stream-stream join.</summary>
+/// <param name="Size">Maximum time between two joined events, in either order.</param>
 public sealed record JoinWindow(TimeSpan Size)
 {
-    /// <summary>How much longer events wait for others that come late.</summary>
+    /// <summary>Extra time to wait for late events.</summary>
     public TimeSpan GracePeriod { get; private init; }
 
     internal long WithinMs => (long)Size.TotalMilliseconds;
@@ -19,7 +19,7 @@ public sealed record JoinWindow(TimeSpan Size)
     }
 }
 
-/// <summary>Of two streams that are joined.</summary>
+/// <summary>Creates join windows.</summary>
 public static class Within
 {
     /// <inheritdoc cref="JoinWindow(TimeSpan)" path="/param"/>

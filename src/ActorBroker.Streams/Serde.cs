@@ -4,7 +4,7 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Streams;
 
-/// <summary>How a type is written and read.</summary>
+/// <summary>A type's serializer and deserializer.</summary>
 public sealed record Serde<T>(ISerializer<T> Serializer, IDeserializer<T> Deserializer)
 {
     private static readonly bool HasNull = default(T) is null;

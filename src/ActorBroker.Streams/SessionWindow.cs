@@ -1,7 +1,7 @@
 namespace ActorBroker.Streams;
 
-/// <summary>Windows that last for as long as events of a key follow each other closely.</summary>
-/// <param name="Gap">Without an event for longer than that, a session is over.</param>
+/// <summary>Groups a key's events into sessions separated by inactivity.</summary>
+/// <param name="Gap">Inactivity that ends a session.</param>
 public sealed record SessionWindow(TimeSpan Gap)
 {
     /// <summary>How much longer a session waits for events that come late.</summary>
@@ -19,7 +19,7 @@ public sealed record SessionWindow(TimeSpan Gap)
     }
 }
 
-/// <summary>What belongs to one visit, one call, one trip.</summary>
+/// <summary>Creates session windows.</summary>
 public static class Sessions
 {
     /// <inheritdoc cref="SessionWindow(TimeSpan)" path="/param"/>

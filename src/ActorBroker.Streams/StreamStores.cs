@@ -5,8 +5,10 @@ using ActorBroker.Streams.Tasks;
 
 namespace ActorBroker.Streams;
 
-/// <summary>What the tables of a running topology have: by key and by range, asked in any of the processes that run it. Whoever has the partition answers, with what was committed last, and nobody does who has lost it.</summary>
-/// <remarks>It belongs to one run, see <see cref="StreamOptions.Stores"/>. People and other programs ask by HTTP: GET /stores/NAME?key=KEY, or ?from=KEY&amp;to=KEY&amp;limit=100.</remarks>
+/// <summary>Interactive queries on a running topology's tables. Any instance forwards a query to the partition's current owner, which
+/// returns committed state.</summary>
+/// <remarks>Belongs to one run: see <see cref="StreamOptions.Stores"/>. Also serves GET /stores/NAME?key=KEY and
+/// ?from=KEY&amp;to=KEY&amp;limit=100.</remarks>
 public sealed class StreamStores
 {
     /// <summary>Keys in one answer of a member.</summary>
@@ -21,9 +23,9 @@ public sealed class StreamStores
     private volatile Run? _run;
     private volatile StoreReader? _reader;
 
-    /// <param name="listen">host:port for the other members and for HTTP. Port 0: the first free one from 9700 on. A host other than this machine: whoever reaches it can read all tables.</param>
+    /// <param name="listen">Bind address as host:port; port 0 takes the first free one from 9700. There is no authentication.</param>
     /// <param name="advertise">host:port by which the others reach it; null: the same. Another name than that of <paramref name="listen"/> needs 0.0.0.0 there.</param>
-    /// <param name="timeout">How long a question waits for an answer, while a partition goes from one process to another; null: 10 s.</param>
+    /// <param name="timeout">Time that a query waits during a rebalance. Default: 10 s.</param>
     public StreamStores(string listen = "127.0.0.1:0", string? advertise = null, TimeSpan? timeout = null)
     {
         var at = (listen ?? "").LastIndexOf(':');
@@ -35,12 +37,12 @@ public sealed class StreamStores
         (_host, _port, _advertised, _patience) = (listen![..at], port, advertise, timeout ?? TimeSpan.FromSeconds(10));
     }
 
-    /// <summary>host:port where others ask; null: the topology does not run.</summary>
+    /// <summary>The advertised host:port; null while the topology is not running.</summary>
     public string? Address => _run?.Address;
 
     /// <summary>The value of a key.</summary>
     /// <returns>Not found: the table does not have the key.</returns>
-    /// <exception cref="BrokerTimeoutException">Nobody has the key's partition ready now.</exception>
+    /// <exception cref="BrokerTimeoutException">No instance has the key's partition ready.</exception>
     /// <exception cref="InvalidOperationException">The topology does not run here.</exception>
     public async Task<(bool IsFound, TValue? Value)> GetAsync<TKey, TValue>(EventTable<TKey, TValue> table, TKey key, CancellationToken ct = default)
     {
@@ -49,7 +51,7 @@ public sealed class StreamStores
         return await GetAsync(table.Store, table.Changes.Key.Write(key)!, ct).ConfigureAwait(false) is { } value ? (true, table.Value.Read(value)) : default;
     }
 
-    /// <summary>All keys from one to another, both included, with their values: in the order of their bytes, which is that of characters, and of positive numbers.</summary>
+    /// <summary>Returns the entries in an inclusive key range, ordered by serialized key.</summary>
     /// <inheritdoc cref="GetAsync{TKey, TValue}(EventTable{TKey, TValue}, TKey, CancellationToken)" path="/exception"/>
     public IAsyncEnumerable<KeyValuePair<TKey, TValue>> RangeAsync<TKey, TValue>(EventTable<TKey, TValue> table, TKey from, TKey to, CancellationToken ct = default)
     {
@@ -58,7 +60,7 @@ public sealed class StreamStores
         return IsInOrder(first, last) ? ReadAsync(table, first, After(last), ct) : throw new ArgumentException(OrderRule($"{from}", $"{to}"), nameof(to));
     }
 
-    /// <summary>All keys with their values, in the same order. Changes meanwhile may be in it, or not.</summary>
+    /// <summary>Returns all entries, ordered by serialized key. Concurrent changes may or may not appear.</summary>
     /// <inheritdoc cref="GetAsync{TKey, TValue}(EventTable{TKey, TValue}, TKey, CancellationToken)" path="/exception"/>
     public IAsyncEnumerable<KeyValuePair<TKey, TValue>> AllAsync<TKey, TValue>(EventTable<TKey, TValue> table, CancellationToken ct = default)
     {

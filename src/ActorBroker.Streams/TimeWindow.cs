@@ -1,7 +1,7 @@
 namespace ActorBroker.Streams;
 
 /// <summary>Windows of time that all have the same size.</summary>
-/// <param name="Every">From the beginning of one to that of the next; zero: each ends with an event.</param>
+/// <param name="Every">The advance between window starts; zero for sliding windows.</param>
 public sealed record TimeWindow(TimeSpan Size, TimeSpan Every)
 {
     private static readonly TimeSpan Shortest = TimeSpan.FromMilliseconds(1);
@@ -62,7 +62,7 @@ public static class Sliding
     public static TimeWindow Of(TimeSpan size) => TimeWindow.Checked(size, TimeSpan.Zero);
 }
 
-/// <summary>When a window tells its result.</summary>
+/// <summary>When a window emits its result.</summary>
 public enum Emit
 {
     /// <summary>With each event: the result so far.</summary>

@@ -11,7 +11,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Streams;
 
-/// <summary>What a stream application does: which topics it reads, what becomes of their events, where the results go. Nothing happens before it is run.</summary>
+/// <summary>Describes a stream application: its sources, operators and sinks.</summary>
 /// <remarks>Build it on one thread. It can be run several times then, in one process or in many, which share the work.</remarks>
 public sealed partial class Topology
 {
@@ -24,7 +24,8 @@ public sealed partial class Topology
     private readonly Dictionary<string, int> _numbers = new(StringComparer.Ordinal);
     private readonly StringBuilder _text = new();
 
-    /// <param name="name">Of the application, and of its consumer group; its own topics begin with it. Letters, digits, '.', '_' and '-', at most 100.</param>
+    /// <param name="name">Names the application and its consumer group, and prefixes its internal topics. Up to 100 letters, digits, '.',
+    /// '_' and '-'.</param>
     public Topology(string name)
     {
         if (name is null || !NameForm().IsMatch(name))
@@ -76,7 +77,7 @@ public sealed partial class Topology
     /// <inheritdoc cref="IdleAfter"/>
     internal long IdleAfterMs { get; private set; }
 
-    /// <summary>Says how a type is written and read, for all that is built from now on. Without, it is as the client library does, or JSON.</summary>
+    /// <summary>Registers a type's serde for operators added afterwards. The default is the client's serializer, or JSON.</summary>
     public Topology Use<T>(Serde<T> serde)
     {
         _serdes[typeof(T)] = serde;
@@ -93,15 +94,16 @@ public sealed partial class Topology
         return this;
     }
 
-    /// <summary>What is written, what its stores remember and how far it has read count together, or not at all: through the broker's transactions. For all who run it, or none. Others see results when
-    /// they are committed, with <see cref="IsolationLevel.ReadCommitted"/>. What its operators do elsewhere, such as calling a service, may happen again.</summary>
+    /// <summary>Commits output, state and offsets in one transaction. All instances must use it, and consumers need
+    /// <see cref="IsolationLevel.ReadCommitted"/>. External side effects can repeat.</summary>
     public Topology ExactlyOnce()
     {
         IsExactlyOnce = true;
         return this;
     }
 
-    /// <summary>Time moves on by the clock only in partitions that have had no event for so long; without this, at once. For old events that are loaded with pauses.</summary>
+    /// <summary>Sets how long a partition must be idle before the wall clock advances its event time. The default is zero; raise it for
+    /// backfills.</summary>
     /// <param name="quiet">0 or more. <see cref="Timeout.InfiniteTimeSpan"/>: never; the last windows stay open then.</param>
     public Topology IdleAfter(TimeSpan quiet)
     {
@@ -110,7 +112,7 @@ public sealed partial class Topology
         return this;
     }
 
-    /// <summary>The events of a topic. Their producers have chosen the partition by the key, as all do where nobody says otherwise.</summary>
+    /// <summary>Reads a topic as a stream. The topic must be partitioned by key.</summary>
     public EventStream<TKey, TValue> Stream<TKey, TValue>(string topic)
     {
         var stream = new EventStream<TKey, TValue>(this, new Part(), SerdeOf<TKey>(), Lineage.Of(topic));
@@ -132,7 +134,7 @@ public sealed partial class Topology
         return table;
     }
 
-    /// <summary>A topic that everybody has in memory as a whole, to be looked up by any key. It is filled before the first event is processed.</summary>
+    /// <summary>Loads a whole topic into every instance's memory before processing starts, for lookups by any key.</summary>
     public GlobalTable<TKey, TValue> GlobalTable<TKey, TValue>(string topic)
     {
         Take(topic, "a topic is read once: keep its stream or table in a variable");
@@ -142,11 +144,11 @@ public sealed partial class Topology
         return new GlobalTable<TKey, TValue>(this, store);
     }
 
-    /// <summary>Runs it, until it is stopped. All who run the same topology, in this process or in others, share its partitions: to use more cores, run it several times.</summary>
+    /// <summary>Runs one instance until cancelled. Instances share the partitions, so run several to use more cores.</summary>
     /// <param name="system">Its client has the addresses of the brokers.</param>
-    /// <param name="ct">Stops it in order: what is processed is committed.</param>
-    /// <exception cref="StreamException">An operator does not take a record, and there are no dead letters; or it does not return. The record comes again in the next run.</exception>
-    /// <exception cref="BrokerException">A topic does not exist, or the brokers refuse what it needs. What may pass is tried again.</exception>
+    /// <param name="ct">Stops the instance after committing its work.</param>
+    /// <exception cref="StreamException">A record failed and dead letters are off, or an operator timed out.</exception>
+    /// <exception cref="BrokerException">A topic is missing, or a broker returned a non-retriable error.</exception>
     /// <exception cref="InvalidOperationException">Topics that are joined have different numbers of partitions.</exception>
     public Task RunAsync(ActorSystem system, StreamOptions? options = null, CancellationToken ct = default)
     {

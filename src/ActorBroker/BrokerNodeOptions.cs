@@ -17,10 +17,11 @@ public sealed record BrokerNodeOptions
 
     public int? NodeId { get; init; }
 
-    /// <summary>Members of the cluster to ask for admission, <c>akka.tcp://ActorBroker@host:port</c>; empty: as configured, or a cluster of its own.</summary>
+    /// <summary>Seed nodes, as <c>akka.tcp://ActorBroker@host:port</c>. Empty: as configured, or a new cluster.</summary>
     public IReadOnlyList<string> Seeds { get; init; } = [];
 
-    /// <summary>Folder for all data. Null: a temporary one, of which nothing is flushed and which is deleted when the node is disposed, unless <see cref="Config"/> counts, see <see cref="IsEmbedded"/>.</summary>
+    /// <summary>The data directory. If none is configured, an embedded node uses a temporary one that is never flushed and is deleted on
+    /// disposal.</summary>
     public string? DataFolder { get; init; }
 
     /// <summary>0: any free port.</summary>
@@ -31,10 +32,10 @@ public sealed record BrokerNodeOptions
     /// <summary>0: any free port; −1: no health endpoint.</summary>
     public int? HttpPort { get; init; }
 
-    /// <summary>True (the default): free ports and a temporary folder where nothing else is said. False: as configured, for a node of its own process.</summary>
+    /// <summary>If true (the default), the node defaults to free ports and a temporary directory.</summary>
     public bool IsEmbedded { get; init; } = true;
 
-    /// <summary>Called once the settings are known, before anything else is done: what it throws ends the start.</summary>
+    /// <summary>Called with the settings before startup. An exception aborts the start.</summary>
     public Func<BrokerSettings, Task>? Prepare { get; init; }
 
     /// <summary>Reads the settings of the program around the node; those that it cannot use end the start as the node's own do.</summary>
@@ -43,10 +44,10 @@ public sealed record BrokerNodeOptions
     /// <summary>The disk; null: the real one.</summary>
     public ILogFiles? Files { get; init; }
 
-    /// <summary>Of the node's chance; null: another one for every data folder.</summary>
+    /// <summary>Random seed. Null: derived from the data directory's ID.</summary>
     public int? Seed { get; init; }
 
-    /// <summary>The clock; null: the real one. A test may give one that stands until it is moved (FakeTimeProvider, set to the present): records, committed offsets
-    /// and sessions end with its time; requests are answered in any case.</summary>
+    /// <summary>The clock; null for the system's. A FakeTimeProvider set to the present controls the expiry of records, offsets and
+    /// sessions. Requests are served even while it stands still.</summary>
     public TimeProvider? Clock { get; init; }
 }

@@ -3,26 +3,25 @@ using ActorBroker.Client.Wire;
 namespace ActorBroker.Client;
 
 /// <summary>How a <see cref="BrokerAdmin"/> reaches brokers.</summary>
-/// <param name="ContactPoints"><c>host:port</c>; one that answers leads to the whole cluster.</param>
+/// <param name="ContactPoints">Bootstrap servers, as <c>host:port</c>.</param>
 public sealed record AdminOptions(params IReadOnlyCollection<string> ContactPoints)
 {
     /// <summary>Shown in the logs and metrics of the brokers.</summary>
     public string ClientId { get; init; } = "actorbroker-admin";
 
-    /// <summary>How long a call may take, all attempts together, where the caller says nothing else.</summary>
+    /// <summary>Default timeout of a call, including retries.</summary>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>How long a broker may say nothing before the next one is tried.</summary>
+    /// <summary>Time to wait for a broker before trying the next.</summary>
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long a call looks for a broker while none has ever answered: the addresses are probably wrong.</summary>
+    /// <summary>Time after which calls fail if no broker has ever responded.</summary>
     public TimeSpan FirstContactTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Pauses between the attempts of a call.</summary>
     public BackoffSettings Backoff { get; init; } = new(TimeSpan.FromMilliseconds(20), TimeSpan.FromSeconds(1));
 
-    /// <summary>True: a broker that cannot be reached may come back until the call's timeout. False: the call fails at once, as a person at a
-    /// keyboard wants it.</summary>
+    /// <summary>Whether a call waits for unreachable brokers until its timeout, instead of failing at once.</summary>
     public bool WaitsForBrokers { get; init; } = true;
 
     public ClientSecurity Security { get; init; } = ClientSecurity.None;

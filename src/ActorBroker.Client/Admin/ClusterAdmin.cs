@@ -6,13 +6,13 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Client;
 
-/// <summary>What <see cref="BrokerAdmin"/> does about the cluster as a whole, and the places of its partitions.</summary>
+/// <summary>Cluster and reassignment operations of <see cref="BrokerAdmin"/>.</summary>
 public static class ClusterAdmin
 {
     /// <summary>Of a node; "true" while it is drained.</summary>
     internal const string DrainSetting = "broker.drain";
 
-    /// <summary>The nodes, by number; also those that cannot be reached, where the brokers tell of them.</summary>
+    /// <summary>Lists the nodes by ID, including offline ones if the broker reports them.</summary>
     public static Task<ClusterDescription> DescribeClusterAsync(
         this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default) => admin.Brokers.TryAsync("The cluster is not described", async end =>
     {
@@ -30,8 +30,8 @@ public static class ClusterAdmin
         return new ClusterDescription(metadata.ClusterId ?? "", new NodeId(metadata.ControllerId), [.. nodes.OrderBy(node => node.Id.Value)]);
     }, timeout, ct);
 
-    /// <summary>Lets a node hand over all its partitions, and gives it no new ones. Only brokers of ActorBroker know this.</summary>
-    /// <param name="isDraining">False: the node is used again.</param>
+    /// <summary>Moves all partitions off a node, and assigns it no new ones. ActorBroker only.</summary>
+    /// <param name="isDraining">False returns the node to service.</param>
     public static Task DrainNodeAsync(
         this BrokerAdmin admin, NodeId node, bool isDraining = true, TimeSpan? timeout = null, CancellationToken ct = default) => admin.AlterResourceAsync(
         ConfigAdmin.NodeResource,
@@ -43,9 +43,9 @@ public static class ClusterAdmin
         timeout,
         ct);
 
-    /// <summary>Forgets a node that has ended and does not come back, as soon as others have its replicas.</summary>
-    /// <param name="mayLoseData">Partitions that cannot be led without it go on with what another node has, or begin anew. Only brokers of ActorBroker know this.</param>
-    /// <returns>What becomes of partitions that cannot be led without it; null: there are none.</returns>
+    /// <summary>Decommissions an offline node once its replicas are rebuilt elsewhere.</summary>
+    /// <param name="mayLoseData">Lets partitions without a majority continue from a surviving replica, or empty. ActorBroker only.</param>
+    /// <returns>A description of the data loss; null if there is none.</returns>
     /// <exception cref="BrokerException">The node is online, or data would be lost; the message says what.</exception>
     public static async Task<string?> RemoveNodeAsync(this BrokerAdmin admin, NodeId node, bool mayLoseData = false, TimeSpan? timeout = null, CancellationToken ct = default)
     {
@@ -58,10 +58,10 @@ public static class ClusterAdmin
         return response.ErrorMessage;
     }
 
-    /// <summary>Has partitions led by their preferred leaders.</summary>
-    /// <param name="partitions">Null: all that are not.</param>
-    /// <param name="mayLoseData">Instead, partitions that wait for replicas which do not come back go on with what is left of them.</param>
-    /// <returns>Who needed an election, and what has become of it.</returns>
+    /// <summary>Elects the preferred leaders.</summary>
+    /// <param name="partitions">Null for all that need an election.</param>
+    /// <param name="mayLoseData">Runs an unclean leader election instead, for partitions without a majority.</param>
+    /// <returns>The outcome for each partition that needed an election.</returns>
     public static async Task<IReadOnlyList<LeaderElection>> ElectLeadersAsync(
         this BrokerAdmin admin, IReadOnlyCollection<TopicPartition>? partitions = null, bool mayLoseData = false, TimeSpan? timeout = null, CancellationToken ct = default)
     {
@@ -85,7 +85,7 @@ public static class ClusterAdmin
             .Select(each => new LeaderElection(each.Partition, each.ErrorCode == 0 ? null : each.ErrorMessage ?? ((ErrorCode)each.ErrorCode).ToString()))];
     }
 
-    /// <summary>Who keeps the cluster's metadata, and how far each has come.</summary>
+    /// <summary>Describes the metadata quorum and its replication progress.</summary>
     /// <exception cref="BrokerException">UnsupportedVersion: the brokers keep it in another way.</exception>
     public static async Task<MetadataQuorum> DescribeQuorumAsync(this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default)
     {
@@ -103,7 +103,7 @@ public static class ClusterAdmin
         ]);
     }
 
-    /// <summary>Partitions that are on their way to other nodes.</summary>
+    /// <summary>Lists the partition reassignments in progress.</summary>
     /// <exception cref="BrokerException">UnsupportedVersion: the brokers do not move partitions.</exception>
     public static async Task<IReadOnlyList<PartitionMove>> ListMovesAsync(
         this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default)
@@ -120,8 +120,8 @@ public static class ClusterAdmin
             .OrderBy(move => move.Partition.Topic, StringComparer.Ordinal).ThenBy(move => move.Partition.Partition)];
     }
 
-    /// <summary>Begins to move partitions. Who wants to know the end looks at <see cref="ListMovesAsync"/>.</summary>
-    /// <param name="to">The nodes that shall have each of them, the preferred leader first.</param>
+    /// <summary>Starts partition reassignments. Poll <see cref="ListMovesAsync"/> for completion.</summary>
+    /// <param name="to">The target replicas, with the preferred leader first.</param>
     /// <exception cref="BrokerException">One of them cannot move; the others do.</exception>
     public static Task MovePartitionsAsync(
         this BrokerAdmin admin,
@@ -131,8 +131,8 @@ public static class ClusterAdmin
         CancellationToken ct = default) =>
         admin.ReassignAsync(partitions, [.. to.Select(node => node.Value)], timeout, ct);
 
-    /// <summary>Begins to give partitions another number of replicas, on nodes that the cluster chooses. Who wants to know the end looks at <see cref="ListMovesAsync"/>.
-    /// Only brokers of ActorBroker know this.</summary>
+    /// <summary>Starts changing the replication factor, with automatic placement. Poll <see cref="ListMovesAsync"/> for completion.
+    /// ActorBroker only.</summary>
     /// <param name="replicas">Of each of them; at least 1.</param>
     /// <exception cref="BrokerException">There are fewer nodes.</exception>
     public static Task ReplicatePartitionsAsync(
@@ -142,8 +142,8 @@ public static class ClusterAdmin
         return admin.ReassignAsync(partitions, [.. Enumerable.Repeat(NodeId.None.Value, replicas)], timeout, ct);
     }
 
-    /// <summary>Ends moves, and leaves the partitions to the cluster's own placement.</summary>
-    /// <returns>Those for which something has changed: the others neither moved nor had a place of their own.</returns>
+    /// <summary>Cancels reassignments, and returns the partitions to automatic placement.</summary>
+    /// <returns>The partitions that had a reassignment or a manual placement.</returns>
     public static Task<IReadOnlyList<TopicPartition>> CancelMovesAsync(
         this BrokerAdmin admin, IReadOnlyCollection<TopicPartition> partitions, TimeSpan? timeout = null, CancellationToken ct = default) =>
         admin.ReassignAsync(partitions, null, timeout, ct);

@@ -15,29 +15,29 @@ public sealed record ClusterDescription(string ClusterId, NodeId Controller, Imm
 /// <param name="Rack">"" when unknown.</param>
 public sealed record NodeDescription(NodeId Id, string Host, int Port, string Rack)
 {
-    /// <summary>The cluster knows it, and cannot reach it.</summary>
+    /// <summary>Whether the node is registered but offline.</summary>
     public bool IsFenced { get; init; }
 }
 
-/// <summary>Who keeps the cluster's metadata.</summary>
+/// <summary>The state of the metadata quorum.</summary>
 /// <param name="HighWatermark">What is before it is committed.</param>
-/// <param name="Members">Voters by number, then those that only listen.</param>
+/// <param name="Members">Voters by ID, then observers.</param>
 public sealed record MetadataQuorum(NodeId Leader, LeaderEpoch Epoch, Offset HighWatermark, ImmutableArray<QuorumMember> Members)
 {
     public override string ToString() => $"led by {Leader} in epoch {Epoch}, high watermark {HighWatermark}: {string.Join("; ", Members)}";
 }
 
 /// <summary>A node that has the cluster's metadata.</summary>
-/// <param name="LogEnd">Behind the last event that it has.</param>
+/// <param name="LogEnd">Its metadata log end offset.</param>
 public sealed record QuorumMember(NodeId Node, bool IsVoter, Offset LogEnd);
 
-/// <summary>An election that somebody has asked for.</summary>
-/// <param name="Refusal">Why there was none; null: there was.</param>
+/// <summary>The outcome of a requested leader election.</summary>
+/// <param name="Refusal">The reason for failure; null on success.</param>
 public sealed record LeaderElection(TopicPartition Partition, string? Refusal);
 
-/// <summary>A partition on its way to other nodes.</summary>
-/// <param name="From">Those that will not have it any more.</param>
-/// <param name="To">Those that will have it, and have not yet.</param>
+/// <summary>A partition reassignment in progress.</summary>
+/// <param name="From">Replicas being removed.</param>
+/// <param name="To">Replicas being added.</param>
 public sealed record PartitionMove(TopicPartition Partition, ImmutableArray<NodeId> From, ImmutableArray<NodeId> To)
 {
     public override string ToString() => $"{Partition} from [{string.Join(", ", From)}] to [{string.Join(", ", To)}]";

@@ -5,7 +5,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Client;
 
-/// <summary>What <see cref="BrokerAdmin"/> does about the settings of topics and nodes.</summary>
+/// <summary>Topic and node configuration operations of <see cref="BrokerAdmin"/>.</summary>
 public static class ConfigAdmin
 {
     private const sbyte TopicResource = 2;
@@ -27,7 +27,7 @@ public static class ConfigAdmin
         this BrokerAdmin admin, IReadOnlyCollection<string> topics, TimeSpan? timeout = null, CancellationToken ct = default) =>
         admin.DescribeResourcesAsync(TopicResource, topics.ToDictionary(topic => topic, StringComparer.Ordinal), null, timeout, ct);
 
-    /// <summary>All settings of nodes, by node. One of which the broker that is asked does not know them is left out.</summary>
+    /// <summary>Describes the settings of nodes, omitting any that the broker cannot describe.</summary>
     public static Task<IReadOnlyDictionary<NodeId, IReadOnlyList<ConfigEntry>>> DescribeConfigsAsync(
         this BrokerAdmin admin, IReadOnlyCollection<NodeId> nodes, TimeSpan? timeout = null, CancellationToken ct = default) =>
         admin.DescribeResourcesAsync(NodeResource, nodes.ToDictionary(node => node.ToString(), StringComparer.Ordinal), null, timeout, ct);
@@ -35,7 +35,7 @@ public static class ConfigAdmin
     /// <summary>Changes settings of a topic; what is not named stays.</summary>
     /// <param name="set">New values by name; null: none.</param>
     /// <param name="reset">Settings that go back to the cluster's defaults; null: none.</param>
-    /// <param name="isValidateOnly">Only say whether it could be done.</param>
+    /// <param name="isValidateOnly">Validates the request without applying it.</param>
     /// <exception cref="BrokerException">InvalidConfig: nothing was changed.</exception>
     public static Task AlterConfigsAsync(
         this BrokerAdmin admin,

@@ -9,10 +9,10 @@ public static class EventAdmin
     /// <summary>The history is read from its end, so many events at a time, until enough are found.</summary>
     private const int EventsAtOnce = 2000;
 
-    /// <summary>The newest events that fit, the oldest of them first. None where nothing has happened yet, or the cluster keeps no history.</summary>
-    /// <remarks>Takes the rights to read <see cref="CausalEvent.Topic"/> and to describe the cluster. The timeout is for each question to a broker.</remarks>
+    /// <summary>Returns the newest matching events, oldest first.</summary>
+    /// <remarks>Requires Read on <see cref="CausalEvent.Topic"/> and Describe on the cluster. The timeout applies per request.</remarks>
     /// <param name="filter">Null: the newest 100 of all.</param>
-    /// <exception cref="BrokerException">The rights are lacking, or nobody leads the topic.</exception>
+    /// <exception cref="BrokerException">Authorization failed, or the topic has no leader.</exception>
     public static async Task<IReadOnlyList<CausalEvent>> ReadEventsAsync(
         this BrokerAdmin admin, EventFilter? filter = null, TimeSpan? timeout = null, CancellationToken ct = default)
     {

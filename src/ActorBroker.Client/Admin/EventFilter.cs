@@ -2,7 +2,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Client;
 
-/// <summary>Which events of a cluster are wanted: those that fit all that is set.</summary>
+/// <summary>Selects the events that match all given conditions.</summary>
 public sealed record EventFilter
 {
     public string? Group { get; init; }
@@ -28,11 +28,11 @@ public sealed record EventFilter
     /// <summary>Before this time.</summary>
     public DateTimeOffset? Until { get; init; }
 
-    /// <summary>So many at most, the newest ones; from 1.</summary>
+    /// <summary>Maximum number of events, at least 1. The newest are returned.</summary>
     public int Limit { get; init => field = value >= 1 ? value : throw new ArgumentOutOfRangeException(nameof(value), value, "The limit is at least 1."); } = 100;
 
-    /// <summary>For who reads events for somebody with fewer rights: whether that one may describe a resource. Left are then events of their groups and transactional ids,
-    /// and of no group or id, each narrowed to their topics; those about nodes and connections take the cluster. Null: all may be seen.</summary>
+    /// <summary>Restricts events to the groups, transactional IDs and topics that another user may describe. Node and connection events
+    /// require the cluster. Null: no restriction.</summary>
     public Func<ResourceKind, string, bool>? MayDescribe { get; init; }
 
     /// <summary>What is wanted of an event; null: nothing. A <see cref="EventKinds.Gap"/> is about everything, as nobody knows what it has left out.</summary>

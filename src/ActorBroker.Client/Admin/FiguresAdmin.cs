@@ -4,12 +4,12 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Client;
 
-/// <summary>What <see cref="BrokerAdmin"/> learns of a node's load.</summary>
+/// <summary>Node metrics for <see cref="BrokerAdmin"/>.</summary>
 public static class FiguresAdmin
 {
-    /// <summary>A node's numbers of this moment, in one question that wakes no partition. Needs the right to describe the cluster, and has the topics and groups
-    /// that the client may describe.</summary>
-    /// <returns>Null: the broker does not tell them. Only brokers of ActorBroker do.</returns>
+    /// <summary>Returns a node's current metrics without activating partitions. Requires Describe on the cluster, and covers the topics and
+    /// groups that the client may describe.</summary>
+    /// <returns>Null if the broker does not support this ActorBroker extension.</returns>
     public static Task<NodeFigures?> DescribeFiguresAsync(this BrokerAdmin admin, NodeId node, TimeSpan? timeout = null, CancellationToken ct = default)
     {
         var failure = $"Node {node} does not tell its figures";
@@ -33,20 +33,20 @@ public static class FiguresAdmin
         [.. topic.Replicas.Select(each => new ReplicaFigures(each.PartitionIndex, each.IsLeader, each.IsFenced, each.HighWatermark, each.Bytes, each.Waiting))];
 }
 
-/// <summary>One node in numbers.</summary>
+/// <summary>A snapshot of one node's metrics.</summary>
 /// <param name="Disk">With its data folder; null: it cannot be measured.</param>
 /// <param name="Connections">Of clients and of other nodes.</param>
 /// <param name="Topics">Of which it has replicas.</param>
-/// <param name="Positions">Of the groups that it coordinates.</param>
+/// <param name="Positions">Committed offsets of the groups that it coordinates.</param>
 public sealed record NodeFigures(DiskFigures? Disk, int Connections, IReadOnlyList<TopicFigures> Topics, IReadOnlyList<PositionFigures> Positions);
 
 /// <param name="IsFull">So little is free that producers are refused.</param>
 public sealed record DiskFigures(long Bytes, long FreeBytes, bool IsFull);
 
-/// <summary>What was written to a topic at one node and read there, since the node started: rates are the differences of two answers.</summary>
+/// <summary>A topic's traffic counters on one node, since that node started.</summary>
 public sealed record TopicFigures(string Name, long RecordsIn, long BytesIn, long RecordsOut, long BytesOut, IReadOnlyList<ReplicaFigures> Replicas);
 
-/// <param name="IsFenced">It refuses producers, or everybody, after a storage error.</param>
+/// <param name="IsFenced">Whether the replica failed after a storage error.</param>
 /// <param name="HighWatermark">Offset before which all can be read, as far as this replica knows; −1: unknown.</param>
 /// <param name="Bytes">Of its segments.</param>
 /// <param name="Waiting">Records whose time has not come: delayed ones, and retries.</param>

@@ -5,11 +5,11 @@ namespace ActorBroker.Client;
 
 /// <summary>A consumer group in a list.</summary>
 /// <param name="State">Kafka's name: Empty, PreparingRebalance, CompletingRebalance, Stable, Dead.</param>
-/// <param name="Type">How its members find each other: classic, or consumer (KIP-848); "" from a broker that does not say.</param>
+/// <param name="Type">The group protocol: classic or consumer (KIP-848). Empty if the broker does not report it.</param>
 public sealed record GroupSummary(string GroupId, string ProtocolType, string State, string Type = "");
 
 /// <summary>A consumer group. One that does not exist is Dead.</summary>
-/// <param name="ProtocolName">How partitions are shared out; "" while nobody is a member.</param>
+/// <param name="ProtocolName">The assignor; empty without members.</param>
 public sealed record GroupDescription(string GroupId, string State, string ProtocolType, string ProtocolName, ImmutableArray<GroupMember> Members)
 {
     public override string ToString() => $"group {GroupId}: {State}, members [{string.Join("; ", Members)}]";
@@ -18,7 +18,7 @@ public sealed record GroupDescription(string GroupId, string State, string Proto
 /// <summary>A member of a group.</summary>
 /// <param name="InstanceId">Of a static member; "" for the others.</param>
 /// <param name="Topics">What it has subscribed to.</param>
-/// <param name="Partitions">What it is to read. Empty also for a group whose protocol is not the consumers'.</param>
+/// <param name="Partitions">Its assignment. Empty in a group that is not a consumer group.</param>
 public sealed record GroupMember(
     string MemberId, string InstanceId, string ClientId, string ClientHost, ImmutableArray<string> Topics, ImmutableArray<TopicPartition> Partitions)
 {

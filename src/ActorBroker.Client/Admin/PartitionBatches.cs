@@ -6,11 +6,9 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Client;
 
-/// <summary>
-/// The record batches of one partition as its log has them: for copies of whole partitions, which need no look at a single record. Who works with
-/// records takes a <see cref="Consumer{TKey, TValue}"/> and a <see cref="Producer{TKey, TValue}"/>.
-/// </summary>
-/// <remarks>One call at a time. Each is tried again, at whoever leads the partition by then, until its timeout. Fails with <see cref="BrokerException"/>.</remarks>
+/// <summary>Reads and writes a partition's raw record batches, for bulk copies. For records, use <see cref="Consumer{TKey, TValue}"/> and
+/// <see cref="Producer{TKey, TValue}"/>.</summary>
+/// <remarks>Not thread-safe. Calls follow leader changes and retry until their timeout, then throw <see cref="BrokerException"/>.</remarks>
 /// <param name="admin">The way to the cluster; not disposed of here.</param>
 /// <param name="partition">It need not have a leader yet.</param>
 public sealed class PartitionBatches(BrokerAdmin admin, TopicPartition partition)
@@ -75,7 +73,7 @@ public sealed class PartitionBatches(BrokerAdmin admin, TopicPartition partition
         }
     }
 
-    /// <summary>So many batches of a producer a broker knows again.</summary>
+    /// <summary>Number of recent batches per producer that a broker deduplicates.</summary>
     public const int BatchesMax = 5;
 
     private Task<int> AppendTogetherAsync(ReadOnlyMemory<byte>[] batches, TimeSpan? timeout, CancellationToken ct)

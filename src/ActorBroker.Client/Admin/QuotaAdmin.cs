@@ -3,7 +3,7 @@ using ActorBroker.Kafka.Messages;
 
 namespace ActorBroker.Client;
 
-/// <summary>What <see cref="BrokerAdmin"/> does about quotas: how much clients may do, on each broker by itself (KIP-546).</summary>
+/// <summary>Client quota operations of <see cref="BrokerAdmin"/> (KIP-546). Each broker enforces quotas separately.</summary>
 public static class QuotaAdmin
 {
     /// <summary>All quotas that there are.</summary>
@@ -21,11 +21,11 @@ public static class QuotaAdmin
             ];
         }, timeout, ct);
 
-    /// <summary>Changes what clients may do; limits that are not named stay.</summary>
-    /// <param name="client">Whom it is for; several parts where the brokers know such quotas.</param>
+    /// <summary>Sets or removes quotas, leaving the others unchanged.</summary>
+    /// <param name="client">The quota entity's components.</param>
     /// <param name="set">New limits by name: <c>producer_byte_rate</c>, <c>consumer_byte_rate</c>, <c>request_percentage</c>, <c>connection_creation_rate</c>; null: none.</param>
-    /// <param name="remove">Limits that there shall be none of; null: none.</param>
-    /// <param name="isValidateOnly">Only say whether it could be done.</param>
+    /// <param name="remove">Names of the quotas to remove, or null.</param>
+    /// <param name="isValidateOnly">Validates the request without applying it.</param>
     /// <exception cref="BrokerException">InvalidRequest: nothing was changed.</exception>
     public static Task AlterQuotaAsync(
         this BrokerAdmin admin,
@@ -57,14 +57,14 @@ public static class QuotaAdmin
         ct);
 }
 
-/// <summary>What a client may do.</summary>
+/// <summary>The quotas of one entity.</summary>
 /// <param name="Client">All of this has to be true of it.</param>
 /// <param name="Limits">By name.</param>
 public sealed record ClientQuota(IReadOnlyList<QuotaEntity> Client, IReadOnlyDictionary<string, double> Limits);
 
-/// <summary>By what a quota knows a client.</summary>
+/// <summary>One component of a quota entity.</summary>
 /// <param name="Type"><c>client-id</c>, <c>ip</c>, and <c>user</c> where the brokers know users.</param>
-/// <param name="Name">Null: each that has no quota of its own.</param>
+/// <param name="Name">Null for the default entity.</param>
 public sealed record QuotaEntity(string Type, string? Name)
 {
     /// <summary><c>client-id=etl</c>, or the type alone.</summary>

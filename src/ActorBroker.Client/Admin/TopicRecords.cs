@@ -19,9 +19,9 @@ public sealed record TopicDescription(string Name, Guid Id, bool IsInternal, Imm
 }
 
 /// <summary>A partition.</summary>
-/// <param name="Leader"><see cref="NodeId.None"/>: nobody leads it now.</param>
-/// <param name="Replicas">The nodes that shall have it, the preferred leader first.</param>
-/// <param name="InSync">Those that have all of it.</param>
+/// <param name="Leader"><see cref="NodeId.None"/> if the partition is offline.</param>
+/// <param name="Replicas">The assigned replicas, with the preferred leader first.</param>
+/// <param name="InSync">The in-sync replicas (ISR).</param>
 public sealed record PartitionDescription(int Number, NodeId Leader, LeaderEpoch Epoch, ImmutableArray<NodeId> Replicas, ImmutableArray<NodeId> InSync)
 {
     /// <summary>Replicas whose node cannot be reached.</summary>
@@ -31,10 +31,10 @@ public sealed record PartitionDescription(int Number, NodeId Leader, LeaderEpoch
 }
 
 /// <summary>A setting of a topic or node.</summary>
-/// <param name="Value">Null: the broker keeps it to itself.</param>
+/// <param name="Value">Null if the value is sensitive.</param>
 public sealed record ConfigEntry(string Name, string? Value, ConfigSource Source)
 {
-    /// <summary>Nobody has set it for this topic, or this running node.</summary>
+    /// <summary>Whether the topic or node has no override for this setting.</summary>
     public bool IsDefault => Source is not (ConfigSource.Topic or ConfigSource.Node);
 }
 

@@ -6,10 +6,10 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Client;
 
-/// <summary>What <see cref="BrokerAdmin"/> does about transactions (KIP-664).</summary>
+/// <summary>Transaction operations of <see cref="BrokerAdmin"/> (KIP-664).</summary>
 public static class TransactionAdmin
 {
-    /// <summary>All transactional ids, by name. Each node knows those that it coordinates: one that does not answer fails it, as part of a list is no list.</summary>
+    /// <summary>Lists all transactional IDs by name. Fails if any broker does not respond, because the list would be incomplete.</summary>
     /// <param name="openFor">Only those whose transaction is open for longer; null: all.</param>
     public static Task<IReadOnlyList<TransactionSummary>> ListTransactionsAsync(
         this BrokerAdmin admin, TimeSpan? openFor = null, TimeSpan? timeout = null, CancellationToken ct = default) =>
@@ -28,7 +28,7 @@ public static class TransactionAdmin
             .Select(transaction => new TransactionSummary(transaction.TransactionalId, transaction.ProducerId, transaction.TransactionState))];
     }, timeout, ct);
 
-    /// <summary>How a transactional id stands; null: nobody has used it.</summary>
+    /// <summary>Describes a transactional ID; null if it is unknown.</summary>
     public static Task<TransactionDescription?> DescribeTransactionAsync(
         this BrokerAdmin admin, string transactionalId, TimeSpan? timeout = null, CancellationToken ct = default)
     {
@@ -51,7 +51,7 @@ public static class TransactionAdmin
         }, timeout, ct);
     }
 
-    /// <summary>Aborts the open transaction of a transactional id, if there is one, and shuts out its producer: whoever uses the id has to begin anew.</summary>
+    /// <summary>Aborts any open transaction of a transactional ID, and fences its producer.</summary>
     public static Task AbortTransactionAsync(this BrokerAdmin admin, string transactionalId, TimeSpan? timeout = null, CancellationToken ct = default)
     {
         var failure = $"The transaction of '{transactionalId}' is not aborted";
@@ -82,7 +82,7 @@ public static class TransactionAdmin
         return [.. found.Values.SelectMany(producers => producers).OrderBy(producer => producer.Partition.Topic, StringComparer.Ordinal).ThenBy(producer => producer.Partition.Partition).ThenBy(producer => producer.ProducerId)];
     }
 
-    /// <summary>Aborts what a producer has open in one partition, whatever its coordinator says: for transactions that nobody ends.</summary>
+    /// <summary>Aborts a hanging transaction in one partition, bypassing the coordinator.</summary>
     public static Task AbortInPartitionAsync(this BrokerAdmin admin, ActiveProducer producer, TimeSpan? timeout = null, CancellationToken ct = default)
     {
         ArgumentNullException.ThrowIfNull(producer);

@@ -8,7 +8,7 @@ namespace ActorBroker.Client;
 /// <param name="State">Kafka's name: Empty, Ongoing, PrepareCommit, PrepareAbort, CompleteCommit, CompleteAbort.</param>
 public sealed record TransactionSummary(string TransactionalId, long ProducerId, string State);
 
-/// <summary>How a transactional id stands.</summary>
+/// <summary>The state of a transactional ID.</summary>
 /// <param name="StartedAt">Null: no transaction is open.</param>
 /// <param name="Timeout">After which an open transaction is aborted.</param>
 /// <param name="Partitions">Of the open transaction.</param>

@@ -1,17 +1,17 @@
 namespace ActorBroker.Client;
 
-/// <summary>When positions are committed.</summary>
+/// <summary>When offsets are committed.</summary>
 public sealed record CommitMode
 {
     private CommitMode(TimeSpan? interval) => Interval = interval;
 
-    /// <summary>Only when the application says so.</summary>
+    /// <summary>Only explicit commits.</summary>
     public static CommitMode Manual { get; } = new((TimeSpan?)null);
 
-    /// <summary>Null: never by itself.</summary>
+    /// <summary>Null for manual commits.</summary>
     public TimeSpan? Interval { get; }
 
-    /// <summary>Every so often, before partitions go to another member, and when the consumer is disposed of.</summary>
+    /// <summary>Commits at this interval, on revocation and on disposal.</summary>
     public static CommitMode Periodic(TimeSpan interval)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(interval, TimeSpan.FromMilliseconds(1));

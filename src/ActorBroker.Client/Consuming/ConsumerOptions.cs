@@ -3,7 +3,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Client;
 
-/// <summary>How a consumer works. What is null comes from <c>actorbroker.client.consumer</c> in the configuration.</summary>
+/// <summary>Options of a consumer. Null values come from <c>actorbroker.client.consumer</c>.</summary>
 public sealed record ConsumerOptions<TKey, TValue>
 {
     /// <summary>Needed to subscribe, to commit, and for <see cref="Delivery.AtMostOnce"/>.</summary>
@@ -24,39 +24,38 @@ public sealed record ConsumerOptions<TKey, TValue>
 
     public Delivery Delivery { get; init; } = Delivery.AtLeastOnce;
 
-    /// <summary>Null: periodic, with the configured interval. Plays no part without a group id.</summary>
+    /// <summary>Defaults to periodic commits. Ignored without a group.</summary>
     public CommitMode? CommitMode { get; init; }
 
-    /// <summary>Lets records be handed back (<see cref="Nacking"/>). A consumer that subscribes then reads <c>GROUP.retry</c>, too, and sees to it that this
-    /// topic and <c>GROUP.dead-letters</c> are there with these settings. A record that a deserializer does not take is a dead letter. Needs a group id and
-    /// <see cref="Delivery.AtLeastOnce"/>. Null: no retries.</summary>
+    /// <summary>Enables retries (<see cref="Nacking"/>): the consumer sets up <c>GROUP.retry</c> and <c>GROUP.dead-letters</c>, and also
+    /// reads the former. Records that cannot be deserialized become dead letters. Requires a group and
+    /// <see cref="Delivery.AtLeastOnce"/>.</summary>
     public RetrySettings? Retry { get; init; }
 
     public OffsetReset? OffsetReset { get; init; }
 
     public IsolationLevel? IsolationLevel { get; init; }
 
-    /// <summary>Bytes that are held for the application, all partitions together: at least 64 KiB. A single batch may exceed a partition's
-    /// share.</summary>
+    /// <summary>Prefetch buffer for all partitions, at least 64 KiB. A single batch may exceed a partition's share.</summary>
     public int? BufferBytes { get; init; }
 
     public GroupProtocol? GroupProtocol { get; init; }
 
-    /// <summary>A member that the group has not heard of for so long is out. The broker has limits for it, and for the new protocol a setting of its own.</summary>
+    /// <summary>Session timeout of the classic protocol. With KIP-848 the broker sets it.</summary>
     public TimeSpan? SessionTimeout { get; init; }
 
-    /// <summary>Less than a third of the session timeout is good. Only for the classic protocol: with the new one, the broker says when.</summary>
+    /// <summary>Heartbeat interval of the classic protocol. Keep it below a third of the session timeout.</summary>
     public TimeSpan? HeartbeatInterval { get; init; }
 
-    /// <summary>How long the group waits for this member when it shares out partitions anew: longer than the processing of one record takes.</summary>
+    /// <summary>Time that a rebalance waits for this member. Must exceed the processing time of one record.</summary>
     public TimeSpan? RebalanceTimeout { get; init; }
 
-    /// <summary>The preferred one; classic members offer the others, too.</summary>
+    /// <summary>The preferred assignor. Classic members offer the others too.</summary>
     public GroupAssignor? Assignor { get; init; }
 
-    /// <summary>Called when a rebalance has given partitions, before the first of their records; it may seek.</summary>
+    /// <summary>Called with newly assigned partitions, before their first record. It may seek.</summary>
     public Func<ImmutableArray<TopicPartition>, Task>? OnAssigned { get; init; }
 
-    /// <summary>Called when a rebalance takes partitions, after the record in hand was processed; unless they are lost, it may commit.</summary>
+    /// <summary>Called on revocation, after the current record is processed. It may commit unless the partitions were lost.</summary>
     public Func<PartitionsRevoked, Task>? OnRevoked { get; init; }
 }

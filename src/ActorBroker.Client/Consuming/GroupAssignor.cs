@@ -1,10 +1,10 @@
 namespace ActorBroker.Client;
 
-/// <summary>How a group shares out partitions. The group takes what most of its members want, or, among classic ones, what all of them can. These are Kafka's, with the same
-/// results, so that Kafka clients may be members too.</summary>
+/// <summary>The partition assignment strategy, compatible with Kafka's. A group uses the one that most members prefer; in a classic group,
+/// all must support it.</summary>
 public enum GroupAssignor
 {
-    /// <summary>The broker's usual one: shares of the same size, and partitions stay where they are if they can. Among classic members: <see cref="Range"/>.</summary>
+    /// <summary>The broker's default: uniform and sticky. In a classic group, <see cref="Range"/>.</summary>
     Automatic,
 
     /// <summary>Of each topic, each member gets a range of partitions. Partitions of the same number in topics of the same size meet in

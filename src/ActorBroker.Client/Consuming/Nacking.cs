@@ -2,13 +2,13 @@ using ActorBroker.Client.Retrying;
 
 namespace ActorBroker.Client;
 
-/// <summary>What an application says of a record that it has in hand and could not process, where its consumer has <see cref="ConsumerOptions{TKey, TValue}.Retry"/>.</summary>
-/// <remarks>The record is handed back when the application is through with it: when it asks for the next one or commits, or when its handler returns. Its position
-/// is not passed before the broker has it. The first word about a record counts. Each method fails with <see cref="InvalidOperationException"/> if the consumer
-/// has no retries, or the record is no longer in hand.</remarks>
+/// <summary>Negative acknowledgements, for consumers with <see cref="ConsumerOptions{TKey, TValue}.Retry"/>.</summary>
+/// <remarks>The record is sent for retry when the application requests the next one, commits, or returns from its handler. Its offset is
+/// committed only after that. The first call per record wins. Throws <see cref="InvalidOperationException"/> without retries, or if the
+/// record is no longer current.</remarks>
 public static class Nacking
 {
-    /// <summary>The record is to come again later; after its last attempt it is a dead letter.</summary>
+    /// <summary>Retries the record later. After its last attempt it becomes a dead letter.</summary>
     /// <param name="reason">For the dead letter: 1,000 characters are kept.</param>
     /// <param name="after">Instead of the delay that the settings have for this attempt; one above the retry topic's <c>delivery.delay.max.ms</c> counts as that.</param>
     public static void Nack<TKey, TValue>(this ConsumeResult<TKey, TValue> record, string reason = "", TimeSpan? after = null) =>
@@ -22,7 +22,7 @@ public static class Nacking
         Fail(record, RecordFailure.Of(exception) with { Delay = after });
     }
 
-    /// <summary>No other attempt would help: the record is a dead letter now.</summary>
+    /// <summary>Makes the record a dead letter without further attempts.</summary>
     public static void Reject<TKey, TValue>(this ConsumeResult<TKey, TValue> record, string reason, Exception? exception = null) =>
         Fail(record, new RecordFailure(reason ?? "", exception is null ? null : TextHeaders.TextOf(exception), IsFinal: true));
 

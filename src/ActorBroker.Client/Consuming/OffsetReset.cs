@@ -1,6 +1,6 @@
 namespace ActorBroker.Client;
 
-/// <summary>Where reading goes on when the group has no position in a partition, or the partition no longer has the record there.</summary>
+/// <summary>Where to start without a valid committed offset, like <c>auto.offset.reset</c>.</summary>
 public enum OffsetReset
 {
     /// <summary>At the first record that is still there.</summary>
@@ -9,6 +9,6 @@ public enum OffsetReset
     /// <summary>At the next record to come.</summary>
     Latest,
 
-    /// <summary>Nowhere: the enumeration fails with <see cref="OffsetOutOfRangeException"/>, until somebody seeks.</summary>
+    /// <summary>Enumeration throws <see cref="OffsetOutOfRangeException"/> until the application seeks.</summary>
     Error,
 }

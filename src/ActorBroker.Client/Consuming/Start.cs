@@ -17,7 +17,7 @@ public readonly record struct Start
     /// <summary>At the next record to come.</summary>
     public static Start Latest { get; } = new(StartKind.Latest, 0);
 
-    /// <summary>Where the group has come to; where it has no position, as <see cref="OffsetReset"/> says. The default of this type.</summary>
+    /// <summary>At the committed offset, or otherwise by <see cref="OffsetReset"/>. The default.</summary>
     public static Start Committed { get; }
 
     internal StartKind Kind { get; }

@@ -26,16 +26,16 @@ public sealed record DeadLetter(string Topic, DeadLetterId Id, long TimestampMs,
     /// <summary><see cref="Origin"/>, where that is a place in a topic.</summary>
     public RecordOrigin? Source => RecordOrigin.Parse(Origin);
 
-    /// <summary>The group that has given it up.</summary>
+    /// <summary>The group that failed to process it.</summary>
     public string? Group { get; init; }
 
     /// <summary>How often it was tried.</summary>
     public int? Attempts { get; init; }
 
-    /// <summary>When it was given up.</summary>
+    /// <summary>When it became a dead letter.</summary>
     public DateTimeOffset? Time { get; init; }
 
-    /// <summary>It was sent on its way again. If that has failed, too, there is another letter.</summary>
+    /// <summary>Whether it was replayed. A replay that fails creates another dead letter.</summary>
     public bool IsReplayed { get; init; }
 
     /// <summary>The headers of a letter that is written after one attempt: the record's own, then where it failed and why.</summary>

@@ -6,20 +6,21 @@ using ActorBroker.Messages.Delivery;
 
 namespace ActorBroker.Client;
 
-/// <summary>What <see cref="BrokerAdmin"/> does about dead letters: those of groups (<c>GROUP.dead-letters</c>), of streams and of connectors (<c>NAME-dead-letters</c>).</summary>
-/// <remarks>Each question to a broker has the timeout of the options. A topic that does not exist is an <see cref="UnknownTopicOrPartitionException"/>.</remarks>
+/// <summary>Dead-letter operations of <see cref="BrokerAdmin"/>, for groups (<c>GROUP.dead-letters</c>), streams and connectors
+/// (<c>NAME-dead-letters</c>).</summary>
+/// <remarks>The options' timeout applies per request. A missing topic throws <see cref="UnknownTopicOrPartitionException"/>.</remarks>
 public static class DeadLetterAdmin
 {
-    /// <summary>So many letters of a topic are read to count them.</summary>
+    /// <summary>Maximum number of dead letters counted per topic.</summary>
     public const int CountedMax = 100_000;
 
     private const int TopicsAtOnce = 16;
     private const int ReasonLengthMax = 200;
 
-    /// <summary>Whether a topic is called as those with dead letters are.</summary>
+    /// <summary>Whether the name is that of a dead-letter topic.</summary>
     public static bool IsDeadLetterTopic(string topic) => ReplayTopicOf(topic) is not null || topic.EndsWith(OwnNames.DeadLettersSuffix, StringComparison.Ordinal);
 
-    /// <summary>Where the letters of a topic are replayed to if nothing else is said: the retry topic of their group, so that nobody else sees them again.</summary>
+    /// <summary>The default replay target: the group's retry topic, which other groups do not read.</summary>
     /// <returns>Null: they are not a group's.</returns>
     public static string? ReplayTopicOf(string topic) =>
         topic.EndsWith(RetryTopics.DeadLettersSuffix, StringComparison.Ordinal) ? RetryTopics.RetryOf(topic[..^RetryTopics.DeadLettersSuffix.Length]) : null;
@@ -53,7 +54,7 @@ public static class DeadLetterAdmin
     public static async Task<DeadLetter?> FindDeadLetterAsync(this BrokerAdmin admin, string topic, DeadLetterId id, CancellationToken ct = default) =>
         await admin.ReadDeadLettersAsync(topic, new DeadLetterFilter { Ids = [id], WithReplayed = true }, ct).FirstOrDefaultAsync(ct).ConfigureAwait(false);
 
-    /// <summary>Why the first <see cref="CountedMax"/> letters that fit were given up, the most frequent reason first.</summary>
+    /// <summary>Counts the first <see cref="CountedMax"/> matching dead letters by reason, most frequent first.</summary>
     /// <param name="filter">Null: all that were not replayed.</param>
     public static async Task<IReadOnlyList<DeadLetterReason>> DeadLetterReasonsAsync(
         this BrokerAdmin admin, string topic, DeadLetterFilter? filter = null, CancellationToken ct = default)
@@ -69,11 +70,11 @@ public static class DeadLetterAdmin
         return [.. reasons.Values.OrderByDescending(reason => reason.Count).ThenBy(reason => reason.Reason, StringComparer.Ordinal)];
     }
 
-    /// <summary>Sends letters on their way again, with their own key, value and headers, and marks them as replayed. They stay in their topic. A call that is
-    /// interrupted goes on where it was when it is repeated, and may send the last few twice. Letters that come meanwhile are not part of it.</summary>
+    /// <summary>Replays the existing dead letters and marks them as replayed; they stay in their topic. Repeating an interrupted call
+    /// resumes it, and may duplicate the last few.</summary>
     /// <param name="filter">Null: all that were not replayed.</param>
-    /// <param name="to">Null: see <see cref="ReplayTopicOf"/>; all attempts are theirs again there. Everybody who reads another topic sees them, also
-    /// who has processed them before.</param>
+    /// <param name="to">The target topic, all of whose consumers receive the records. Default: <see cref="ReplayTopicOf"/>, with the
+    /// attempts reset.</param>
     /// <param name="progress">Told how many were replayed so far.</param>
     /// <returns>How many were replayed.</returns>
     /// <exception cref="ArgumentException">They are not a group's and no topic is named, or that is their own.</exception>

@@ -17,7 +17,7 @@ public readonly record struct DeadLetterId(int Partition, Offset Offset)
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Partition}@{Offset}");
 }
 
-/// <summary>Which letters are meant: those that fit all that is set. With nothing set: all that were not replayed.</summary>
+/// <summary>Selects the dead letters that match all given conditions. By default, all that were not replayed.</summary>
 public sealed record DeadLetterFilter
 {
     /// <summary>Only these; null: any.</summary>
@@ -31,7 +31,7 @@ public sealed record DeadLetterFilter
 
     public byte[]? Key { get; init; }
 
-    /// <summary>Given up at that time or later.</summary>
+    /// <summary>Only records that failed at or after this time.</summary>
     public DateTimeOffset? Since { get; init; }
 
     /// <summary>Only those behind this one, by partition and offset: the next page.</summary>

@@ -1,6 +1,6 @@
 
 namespace ActorBroker.Client;
 
-/// <summary>No outcome in time: whether it was done is not known. The message says what was tried, how often and what went wrong last. Retriable.</summary>
+/// <summary>A request timed out, and its outcome is unknown. The message has the attempts and the last error. Retriable.</summary>
 public sealed class BrokerTimeoutException(string message, SessionError lastError = SessionError.TimedOut, Exception? innerException = null)
     : BrokerException(lastError, true, message, innerException);

@@ -1,6 +1,6 @@
 
 namespace ActorBroker.Client;
 
-/// <summary>A group, or its coordinator, refused.</summary>
+/// <summary>The group coordinator rejected a request.</summary>
 public class GroupException(SessionError error, string message)
     : BrokerException(error, message);

@@ -1,10 +1,10 @@
 namespace ActorBroker.Client;
 
-/// <summary>The producer can write no more: another instance has begun to use its transactional id, or its transaction took longer than transaction-timeout.
-/// What it had not committed is aborted, unless <see cref="MayBeCommitted"/> says otherwise.</summary>
+/// <summary>Another producer took the transactional ID, or the transaction timed out. The open transaction is aborted, unless
+/// <see cref="MayBeCommitted"/> is true.</summary>
 public class ProducerFencedException(string message, Exception? innerException = null)
     : BrokerException(SessionError.ProducerFenced, false, message, innerException)
 {
-    /// <summary>Whether the transaction in hand was committed before that is not known, as the broker's answer was lost.</summary>
+    /// <summary>The commit's response was lost, so the transaction may have been committed before the fencing.</summary>
     public bool MayBeCommitted { get; init; }
 }

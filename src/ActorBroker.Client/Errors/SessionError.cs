@@ -1,6 +1,6 @@
 namespace ActorBroker.Client;
 
-/// <summary>Why a node did not do what a client asked for. The numbers are the protocol: they never change.</summary>
+/// <summary>The reason that a request failed. The numeric values never change.</summary>
 public enum SessionError
 {
     None = 0,
@@ -16,7 +16,7 @@ public enum SessionError
     /// <summary>The sender broke the protocol's credit rules; its session is over.</summary>
     CreditExceeded = 7,
 
-    /// <summary>The client's user has no right to it, or the client has not said who it is.</summary>
+    /// <summary>Authorization failed, or the client is not authenticated.</summary>
     NotAllowed = 8,
 
     UnknownTopicOrPartition = 20,
@@ -58,16 +58,16 @@ public enum SessionError
     /// <summary>Another node coordinates the group: ask the next one.</summary>
     NotCoordinator = 95,
 
-    /// <summary>A transaction that is not decided yet holds positions of the group.</summary>
+    /// <summary>An open transaction has pending offsets for the group.</summary>
     UnstableOffsets = 96,
 
-    /// <summary>The member has reached another epoch, and has not heard of it yet.</summary>
+    /// <summary>The member's epoch is out of date.</summary>
     StaleMemberEpoch = 97,
 
     /// <summary>Another member of the group has this instance id, and has not left.</summary>
     UnreleasedInstance = 98,
 
-    /// <summary>The transaction before is still being ended.</summary>
+    /// <summary>The previous transaction is still completing.</summary>
     ConcurrentTransactions = 100,
 
     /// <summary>Another instance has taken over the transactional id, or the transaction took longer than it may.</summary>
@@ -76,10 +76,10 @@ public enum SessionError
     /// <summary>There is no such transaction, or it was ended in the other way.</summary>
     InvalidTransactionState = 102,
 
-    /// <summary>Only aborting the transaction helps.</summary>
+    /// <summary>The transaction must be aborted.</summary>
     TransactionAbortable = 103,
     InvalidTransactionTimeout = 104,
 
-    /// <summary>The transactional id was forgotten, as nobody has used it for long.</summary>
+    /// <summary>The transactional ID has expired.</summary>
     UnknownTransactionalId = 105,
 }

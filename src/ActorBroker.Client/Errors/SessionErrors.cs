@@ -1,10 +1,10 @@
 
 namespace ActorBroker.Client;
 
-/// <summary>What a client makes of the broker's errors.</summary>
+/// <summary>Classifies broker errors.</summary>
 public static class SessionErrors
 {
-    /// <summary>The same request may succeed later, perhaps at another node, without anybody changing anything.</summary>
+    /// <summary>Whether the same request may succeed later, possibly on another broker.</summary>
     /// <remarks>Groups have rules of their own: a consumer rejoins where this says no (UnknownMember, IllegalGeneration, RebalanceInProgress).</remarks>
     public static bool IsRetriable(SessionError error) => error switch
     {
@@ -18,7 +18,7 @@ public static class SessionErrors
         _ => false,
     };
 
-    /// <summary>The client's view of the cluster may be out of date: renew it before the next attempt.</summary>
+    /// <summary>Whether to refresh the metadata before retrying.</summary>
     public static bool NeedsNewView(SessionError error) => error is SessionError.UnknownTopicOrPartition or SessionError.NotLeader
         or SessionError.LeaderNotAvailable or SessionError.FencedLeaderEpoch or SessionError.UnknownLeaderEpoch or SessionError.StorageFailed;
 

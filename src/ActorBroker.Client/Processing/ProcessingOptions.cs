@@ -5,22 +5,22 @@ namespace ActorBroker.Client;
 /// <summary>What <see cref="BrokerClient.ProcessAsync"/> reads, and how much of it at a time.</summary>
 public sealed record ProcessingOptions<TKey, TValue>
 {
-    /// <summary>To subscribe to.</summary>
+    /// <summary>Topics to subscribe to.</summary>
     public required ImmutableArray<string> Topics { get; init; }
 
     /// <summary>The consumer, with its group id and, if records may fail, <see cref="ConsumerOptions{TKey, TValue}.Retry"/>. It delivers at least once, commits
     /// periodically, and has no callbacks of the application.</summary>
     public required ConsumerOptions<TKey, TValue> Consumer { get; init; }
 
-    /// <summary>Records that are processed at a time, each of another key, however few partitions there are: 1 to 100,000. Records without a key have no order.</summary>
+    /// <summary>Number of keys processed concurrently, from 1 to 100,000. Records without a key are unordered.</summary>
     public int ConcurrencyByKey { get; init; } = 1;
 
-    /// <summary>True: the later records of a key wait until one that has failed has succeeded or is a dead letter; other keys go on. Such a record waits in its
-    /// partition, whose committed position stays before it. False: it waits in the retry topic, and its key goes on.</summary>
+    /// <summary>If true, a failed record blocks its key and holds back the committed offset until it succeeds or becomes a dead letter. If
+    /// false, it goes to the retry topic and its key continues.</summary>
     public bool KeepsKeyOrder { get; init; }
 
-    /// <summary>Records in memory, and keys that have records which are not done: at either, reading pauses. At least twice <see cref="ConcurrencyByKey"/>.
-    /// Their bytes are bounded by the consumer's <see cref="ConsumerOptions{TKey, TValue}.BufferBytes"/>.</summary>
+    /// <summary>Reading pauses at this many buffered records or unfinished keys. At least twice <see cref="ConcurrencyByKey"/>.
+    /// <see cref="ConsumerOptions{TKey, TValue}.BufferBytes"/> bounds their size.</summary>
     public int MaxPending { get; init; } = 10_000;
 
     /// <exception cref="ArgumentException">One cannot be used.</exception>

@@ -8,7 +8,7 @@ namespace ActorBroker.Client;
 /// <c>delivery.delay.max.ms</c> fails the batch with a <see cref="ProduceException"/>.</remarks>
 public static class DelayedRecords
 {
-    /// <summary>The record, to be seen so long after the broker has it; in a transaction, after the commit.</summary>
+    /// <summary>Returns the record with a delay that counts from its arrival at the broker, or from its transaction's commit.</summary>
     /// <exception cref="ArgumentOutOfRangeException">The delay is negative.</exception>
     public static ProducerRecord<TKey, TValue> DeliverAfter<TKey, TValue>(this ProducerRecord<TKey, TValue> record, TimeSpan delay)
     {
@@ -20,17 +20,17 @@ public static class DelayedRecords
     public static ProducerRecord<TKey, TValue> DeliverAt<TKey, TValue>(this ProducerRecord<TKey, TValue> record, DateTimeOffset time) =>
         record.With(TextHeaders.Of(DeliveryHeaders.At, Math.Max(0, time.ToUnixTimeMilliseconds())));
 
-    /// <summary>As <see cref="DeliverAfter"/>, in the place of all records of its key that still wait: a timeout that begins anew.</summary>
+    /// <summary>Like <see cref="DeliverAfter"/>, and cancels the key's pending records.</summary>
     /// <exception cref="ArgumentException">It has no key.</exception>
     public static ProducerRecord<TKey, TValue> RescheduleAfter<TKey, TValue>(this ProducerRecord<TKey, TValue> record, TimeSpan delay) =>
         record.DeliverAfter(delay).Cancelling();
 
-    /// <summary>As <see cref="DeliverAt"/>, in the place of all records of its key that still wait.</summary>
+    /// <summary>Like <see cref="DeliverAt"/>, and cancels the key's pending records.</summary>
     /// <exception cref="ArgumentException">It has no key.</exception>
     public static ProducerRecord<TKey, TValue> RescheduleAt<TKey, TValue>(this ProducerRecord<TKey, TValue> record, DateTimeOffset time) =>
         record.DeliverAt(time).Cancelling();
 
-    /// <summary>Records of a key that still wait are never seen. Nor is anything else, if there are none.</summary>
+    /// <summary>Cancels a key's pending delayed records, if there are any.</summary>
     /// <param name="partition">That they were sent to; null: the partitioner has chosen it.</param>
     /// <exception cref="ArgumentException">The key is null.</exception>
     public static Task CancelDelayedAsync<TKey, TValue>(

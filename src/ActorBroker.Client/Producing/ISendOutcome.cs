@@ -1,7 +1,7 @@
 namespace ActorBroker.Client;
 
-/// <summary>Who is told what became of a record; exactly one of the two, once for each record. One object can be told of many.</summary>
-/// <remarks>Called in the producer's engine: must return at once, and throw nothing.</remarks>
+/// <summary>A delivery callback. Exactly one method is called per record, and an instance can serve many records.</summary>
+/// <remarks>Runs inside the producer's actor, so it must not block or throw.</remarks>
 public interface ISendOutcome
 {
     /// <summary>Milliseconds since 1970, UTC; kept here from the moment the record is in a batch, for its <see cref="RecordMetadata"/>.</summary>

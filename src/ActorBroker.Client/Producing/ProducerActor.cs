@@ -10,10 +10,10 @@ public sealed record Produce<TKey, TValue>(ProducerRecord<TKey, TValue> Record, 
 /// <summary>Reply: the record is acknowledged.</summary>
 public sealed record Produced(object? Correlation, RecordMetadata Metadata);
 
-/// <summary>Reply: the record was not written, or perhaps not.</summary>
+/// <summary>Reply: the write failed, or its outcome is unknown.</summary>
 /// <param name="Error">The broker's reason; <see cref="SessionError.Overloaded"/> also when too much is pending here; None when it is the client's own.</param>
-/// <param name="IsRetriable">The same record may be written later without anybody changing anything.</param>
-/// <param name="Message">For people.</param>
+/// <param name="IsRetriable">Whether sending the record again may succeed.</param>
+/// <param name="Message">A human-readable message.</param>
 public sealed record ProduceFailed(object? Correlation, SessionError Error, bool IsRetriable, string Message);
 
 /// <summary>A producer as an actor.</summary>
@@ -22,7 +22,7 @@ public static class ProducerActor
     /// <summary>An actor that takes <see cref="Produce{TKey, TValue}"/>. Records of one sender to one partition are written in their order.
     /// When it stops, it still writes what it has taken, for close-timeout at most, and answers.</summary>
     /// <param name="options">Null: all as the configuration says.</param>
-    /// <exception cref="ArgumentException">There is a TransactionalId: nobody could say to an actor which records belong together.</exception>
+    /// <exception cref="ArgumentException">A TransactionalId is set. Producer actors do not support transactions.</exception>
     public static Props Props<TKey, TValue>(ProducerOptions<TKey, TValue>? options = null) => options?.TransactionalId is { } id
         ? throw new ArgumentException($"A producer actor has no transactions: use a Producer for '{id}'.", nameof(options))
         : Akka.Actor.Props.Create(() => new ProducerActor<TKey, TValue>(options ?? new ProducerOptions<TKey, TValue>()));

@@ -2,7 +2,7 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Client;
 
-/// <summary>What one producer does differently from <c>actorbroker.client.producer</c>, where each of these is described; null: nothing.</summary>
+/// <summary>Options of a producer. Null values come from <c>actorbroker.client.producer</c>.</summary>
 public sealed record ProducerOptions<TKey, TValue>
 {
     /// <summary>Null: the default one of the type, see <see cref="Serializers.Default{T}"/>.</summary>
@@ -38,11 +38,11 @@ public sealed record ProducerOptions<TKey, TValue>
 
     public CompressionCodec? Compression { get; init; }
 
-    /// <summary>Makes it a transactional producer: what it writes counts when its transaction is committed. Whoever begins to use the same id takes the place of the one before, which can
-    /// write no more: give each instance of an application one that it keeps over restarts. Null: no transactions.</summary>
+    /// <summary>Enables transactions. A new producer with the same ID fences the old one, so give each application instance its own stable
+    /// ID.</summary>
     public string? TransactionalId { get; init; }
 
-    /// <summary>After which the broker aborts an open transaction, and shuts its producer out.</summary>
+    /// <summary>Time after which the broker aborts an open transaction and fences the producer.</summary>
     public TimeSpan? TransactionTimeout { get; init; }
 
     /// <summary>Gives records their timestamps. Null: the client's.</summary>

@@ -5,8 +5,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Client;
 
-/// <summary>An open transaction of a <see cref="Producer{TKey, TValue}"/>: what the producer sends until its end counts as a whole, or not at all. Disposing aborts it, unless it is
-/// committed.</summary>
+/// <summary>An open transaction of a <see cref="Producer{TKey, TValue}"/>. Disposing it without a commit aborts it.</summary>
 /// <remarks>Await each call before the next one. Records may be sent from any thread, before <see cref="CommitAsync"/> is called.</remarks>
 public sealed class ProducerTransaction : IAsyncDisposable
 {
@@ -39,17 +38,17 @@ public sealed class ProducerTransaction : IAsyncDisposable
 
     internal bool WasEndAsked { get; set; }
 
-    /// <summary>Commits with the transaction how far a consumer has come: the positions after everything that it has given out, the record in hand included.</summary>
+    /// <summary>Adds the offsets of all records that the consumer has delivered, including the current one, to the transaction.</summary>
     /// <param name="consumer">Of a group, with <see cref="CommitMode.Manual"/>.</param>
     /// <exception cref="InvalidOperationException">It commits its positions itself, or the transaction is not open.</exception>
-    /// <exception cref="TransactionException">The group has given the partitions to somebody else. Abort; the records come again, to whoever has the partitions now.</exception>
+    /// <exception cref="TransactionException">The partitions were reassigned. Abort; their new owner receives the records.</exception>
     public Task SendOffsetsAsync<TKey, TValue>(Consumer<TKey, TValue> consumer, CancellationToken ct = default)
     {
         ArgumentNullException.ThrowIfNull(consumer);
         return _owner.CommitAsync(this, consumer.Progress(), ct);
     }
 
-    /// <summary>Commits with the transaction how far a consumer has come, where that is not as far as it has given out.</summary>
+    /// <summary>Adds the given offsets of a consumer to the transaction.</summary>
     /// <param name="consumer">Of a group, with <see cref="CommitMode.Manual"/>.</param>
     /// <param name="offsets">Of the next records to read, in partitions that the consumer has. <see cref="ConsumerOptions{TKey, TValue}.OnRevoked"/> is the last occasion for those that it gives up.</param>
     /// <inheritdoc cref="SendOffsetsAsync{TKey, TValue}(Consumer{TKey, TValue}, CancellationToken)"/>
@@ -59,7 +58,7 @@ public sealed class ProducerTransaction : IAsyncDisposable
         return _owner.CommitAsync(this, consumer.Progress(offsets), ct);
     }
 
-    /// <summary>Commits with the transaction how far a group has come that has no members: its partitions are assigned by hand.</summary>
+    /// <summary>Adds offsets to the transaction, for a group whose partitions are assigned manually.</summary>
     /// <param name="offsets">Of the next records to read.</param>
     /// <exception cref="TransactionException">The group does not take them.</exception>
     public Task SendOffsetsAsync(string groupId, IEnumerable<KeyValuePair<TopicPartition, Offset>> offsets, CancellationToken ct = default)
@@ -70,18 +69,18 @@ public sealed class ProducerTransaction : IAsyncDisposable
 
     internal Task SendOffsetsAsync(GroupProgress progress, CancellationToken ct) => _owner.CommitAsync(this, progress, ct);
 
-    /// <summary>Waits for all records, then makes them count. Asked again, where an answer is lost, for delivery-timeout at most.</summary>
+    /// <summary>Flushes all records and commits, retrying for up to delivery-timeout.</summary>
     /// <exception cref="TransactionException">A record was not written, or the broker has refused: abort it. Another one may succeed.</exception>
     /// <exception cref="ProducerFencedException">A newer producer has taken over, or the transaction took too long: this producer is at its end.</exception>
     /// <exception cref="BrokerTimeoutException">Whether it is committed is not known yet. Call it again; the next transaction does not begin before it is known.</exception>
     public Task CommitAsync(CancellationToken ct = default) => _owner.CommitAsync(this, ct);
 
-    /// <summary>Has none of its records count. Sends that are not acknowledged fail.</summary>
+    /// <summary>Aborts the transaction, and fails unacknowledged sends.</summary>
     /// <exception cref="InvalidOperationException">It is committed, or may be.</exception>
     /// <exception cref="BrokerTimeoutException">The broker could not be told. It aborts by itself after transaction-timeout.</exception>
     public Task AbortAsync(CancellationToken ct = default) => _owner.AbortAsync(this, ct);
 
-    /// <summary>Aborts what is open. An error is not told: the next transaction begins when this one has ended.</summary>
+    /// <summary>Aborts the transaction if it is open, ignoring errors. The next transaction waits until this one has ended.</summary>
     public async ValueTask DisposeAsync()
     {
         if (_stage is not (TransactionStage.Open or TransactionStage.Closed))

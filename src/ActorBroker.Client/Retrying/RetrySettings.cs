@@ -4,21 +4,21 @@ using ActorBroker.Messages.Delivery;
 
 namespace ActorBroker.Client;
 
-/// <summary>When, and how often, a group sees a record again that it has handed back. The cluster keeps them, as settings of the topic <c>GROUP.retry</c>.</summary>
+/// <summary>A group's retry policy, stored in the settings of <c>GROUP.retry</c>.</summary>
 public sealed record RetrySettings
 {
     private RetrySettings(ImmutableArray<TimeSpan> delays) => (Delays, Attempts) = (delays, delays.Length);
 
-    /// <summary>For a consumer: those that the group has been given, as by <c>actorbroker groups retry</c>. It changes nothing, and fails if there are none.</summary>
+    /// <summary>Uses the group's existing policy, as set by <c>actorbroker groups retry</c>. The consumer fails if there is none.</summary>
     public static RetrySettings OfGroup { get; } = new([]);
 
     /// <summary>Before the first retry, the second one, and so on; whole milliseconds.</summary>
     public ImmutableArray<TimeSpan> Delays { get; }
 
-    /// <summary>How often a record comes again before it is a dead letter: 0 to 1,000. If nothing is said, once for each of the delays.</summary>
+    /// <summary>Retries before a record becomes a dead letter: 0 to 1,000. Default: one per delay.</summary>
     public int Attempts { get; init; }
 
-    /// <summary>By which each delay behind the last of <see cref="Delays"/> is longer than the one before: 1 to 100.</summary>
+    /// <summary>Multiplier for delays after the last of <see cref="Delays"/>: 1 to 100.</summary>
     public double Backoff { get; init; } = 1;
 
     /// <summary>A record comes again after each of these, and is a dead letter if it fails then, too.</summary>

@@ -4,12 +4,14 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Connect.Testing;
 
-/// <summary>Holds a connector to what the frame counts on. For any test framework: what is wrong is a <see cref="ConnectorException"/>.</summary>
+/// <summary>Checks a connector against the framework's contract, in any test framework. A violation throws
+/// <see cref="ConnectorException"/>.</summary>
 public static class Conformance
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
-    /// <summary>A source that is ended after each batch and started from its positions gives the same as one that runs through, and is not behind then.</summary>
+    /// <summary>Checks that a source restarted after each batch emits the same records as an uninterrupted one, and ends without
+    /// lag.</summary>
     /// <param name="create">Makes it anew, on a source that stays as it is.</param>
     /// <param name="recordCount">How many the source has: enough for several batches.</param>
     public static async Task CheckSourceAsync(Func<SourceConnector> create, int recordCount)

@@ -2,13 +2,13 @@ using Akka.Configuration;
 
 namespace ActorBroker.Messages.Door;
 
-/// <summary>Where any actor system that reaches a node's Akka port may write and read records, in the messages of this namespace.</summary>
+/// <summary>The Akka gateway, through which a remote actor system produces and reads records with this namespace's messages.</summary>
 public static class BrokerDoor
 {
-    /// <summary>Behind a node's address: <c>akka.tcp://ActorBroker@host:port/user/broker/door</c>. Any node of the cluster will do.</summary>
+    /// <summary>The gateway's path on any node, as in <c>akka.tcp://ActorBroker@host:port/user/broker/door</c>.</summary>
     public const string Path = "/user/broker/door";
 
-    /// <summary>What an actor system needs to send the messages: to be put before, or behind, its own configuration.</summary>
+    /// <summary>Serializer configuration that the sending actor system must include.</summary>
     public static Config Config { get; } = ConfigurationFactory.ParseString("""
         akka.remote.dot-netty.tcp.maximum-frame-size = 8m    # as nodes have it: Akka drops a larger message, with a line in its log
         akka.actor {

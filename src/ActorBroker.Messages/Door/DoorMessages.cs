@@ -11,7 +11,7 @@ public interface IDoorMessage;
 /// <param name="Correlation">Comes back with the answer.</param>
 public sealed record Produce(string Topic, ReadOnlyMemory<byte>? Key, ReadOnlyMemory<byte>? Value, long Correlation = 0) : IDoorMessage
 {
-    /// <summary>Of texts, as UTF-8.</summary>
+    /// <summary>Encodes the key and value as UTF-8.</summary>
     public Produce(string topic, string? key, string? value, long correlation = 0)
         : this(topic, Bytes(key), Bytes(value), correlation)
     {
@@ -38,12 +38,12 @@ public sealed record DoorHeader(string Name, ReadOnlyMemory<byte>? Value);
 /// <summary>Reply: the record is in the log, as safe as the topic's settings say.</summary>
 public sealed record Produced(string Topic, int Partition, long Offset, long Correlation) : IDoorMessage;
 
-/// <summary>Reply: the record was not written; with a timeout: perhaps.</summary>
-/// <param name="Reason">For people.</param>
-/// <param name="IsRetriable">The same command may succeed later without anybody changing anything.</param>
+/// <summary>Reply: the write failed. After a timeout it may still have succeeded.</summary>
+/// <param name="Reason">A human-readable message.</param>
+/// <param name="IsRetriable">Whether the same request may succeed later.</param>
 public sealed record ProduceFailed(string Topic, string Reason, bool IsRetriable, long Correlation) : IDoorMessage;
 
-/// <summary>Question: what stands in a partition from an offset on? Answered by <see cref="Records"/> or <see cref="ReadFailed"/>.</summary>
+/// <summary>Request: read a partition from an offset. The reply is <see cref="Records"/> or <see cref="ReadFailed"/>.</summary>
 /// <param name="Offset">Or <see cref="Earliest"/>, or <see cref="Latest"/>.</param>
 /// <param name="BytesMax">The answer holds at most so many, but for its first record, which comes whole. It travels in one frame (<c>akka.remote.dot-netty.tcp.maximum-frame-size</c> of both systems).
 /// 0 with <see cref="Latest"/>: only the end is wanted; a partition that sleeps goes on sleeping.</param>
@@ -63,7 +63,7 @@ public sealed record Read(string Topic, int Partition, long Offset, int BytesMax
 }
 
 /// <summary>Reply: the records from there on, perhaps none.</summary>
-/// <param name="Next">Where to go on reading.</param>
+/// <param name="Next">The next offset to read.</param>
 /// <param name="End">The offset of the next record to come.</param>
 public sealed record Records(string Topic, int Partition, long Next, long End, IReadOnlyList<DoorRecord> Items, long Correlation) : IDoorMessage;
 
@@ -81,10 +81,10 @@ public sealed record DoorRecord(long Offset, long TimestampMs, ReadOnlyMemory<by
 }
 
 /// <summary>Reply: nothing was read.</summary>
-/// <param name="Reason">For people.</param>
-/// <param name="IsRetriable">The same question may be answered later without anybody changing anything.</param>
+/// <param name="Reason">A human-readable message.</param>
+/// <param name="IsRetriable">Whether the same request may succeed later.</param>
 public sealed record ReadFailed(string Topic, int Partition, string Reason, bool IsRetriable, long Correlation) : IDoorMessage;
 
-/// <summary>From one node's door to that of the node that leads the partition.</summary>
+/// <summary>A request that a gateway forwards to the partition's leader.</summary>
 /// <param name="Message">A <see cref="Produce"/> or <see cref="Read"/>.</param>
 public sealed record PassedOn(IDoorMessage Message) : IDoorMessage;

@@ -1,6 +1,6 @@
 namespace ActorBroker.Streams;
 
-/// <summary>The value that a source of records materializes to: ends it in order.</summary>
+/// <summary>The materialized value of a source, for a graceful shutdown.</summary>
 /// <remarks>Safe from any thread.</remarks>
 public sealed class SourceControl
 {
@@ -19,7 +19,7 @@ public sealed class SourceControl
     /// <summary>For the source: it is to take no more records.</summary>
     internal CancellationToken Stopping { get; }
 
-    /// <summary>Takes no more records; those on their way through the stream go to its end.</summary>
+    /// <summary>Stops consuming, and lets the stream drain.</summary>
     /// <returns><see cref="Ended"/></returns>
     public async Task StopAsync()
     {

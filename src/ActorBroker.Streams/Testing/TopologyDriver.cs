@@ -120,7 +120,7 @@ public sealed class TopologyDriver
         return found;
     }
 
-    /// <summary>Goes on as another process would that takes over: with what is in the topics, and nothing else.</summary>
+    /// <summary>Simulates a failover: restores all state from the topics.</summary>
     /// <exception cref="InvalidOperationException">Events wait for a flow.</exception>
     public void Restart()
     {

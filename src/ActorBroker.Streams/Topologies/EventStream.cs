@@ -5,8 +5,8 @@ using Akka.Streams.Dsl;
 
 namespace ActorBroker.Streams;
 
-/// <summary>Events on their way through a <see cref="Topology"/>. Those of one key come one after the other, in the order of their partition. A key is changed by <see cref="KeyBy{T}"/> and <c>Via</c> alone, which send each event
-/// to the partition of its new one: so whatever counts, joins or collects by key finds all of that key.</summary>
+/// <summary>A stream of events in a <see cref="Topology"/>, ordered per key. Only <see cref="KeyBy{T}"/> and <c>Via</c> change keys, and
+/// both repartition.</summary>
 public sealed class EventStream<TKey, TValue>
 {
     private readonly List<Func<TaskScope, Step<TKey, TValue>>> _next = [];
@@ -21,7 +21,7 @@ public sealed class EventStream<TKey, TValue>
 
     internal Lineage Lineage { get; }
 
-    /// <summary>Leaves out the others.</summary>
+    /// <summary>Keeps the events that match.</summary>
     public EventStream<TKey, TValue> Where(Func<Event<TKey, TValue>, bool> predicate) => Then<TValue>("where", (next, e) =>
     {
         if (predicate(e))
@@ -30,10 +30,10 @@ public sealed class EventStream<TKey, TValue>
         }
     });
 
-    /// <summary>Makes another value of each.</summary>
+    /// <summary>Maps each event to a new value.</summary>
     public EventStream<TKey, T> Select<T>(Func<Event<TKey, TValue>, T> select) => Then<T>("select", (next, e) => next(e.With(select(e))));
 
-    /// <summary>Makes none, one or many values of each, in their order.</summary>
+    /// <summary>Maps each event to any number of values.</summary>
     public EventStream<TKey, T> SelectMany<T>(Func<Event<TKey, TValue>, IEnumerable<T>> select) => Then<T>("select-many", (next, e) =>
     {
         foreach (var value in select(e))
@@ -42,14 +42,14 @@ public sealed class EventStream<TKey, TValue>
         }
     });
 
-    /// <summary>Looks at each, and changes nothing. What it does outside happens again when a transaction is aborted, or a member dies.</summary>
+    /// <summary>Runs a side effect for each event. It can repeat after a failure.</summary>
     public EventStream<TKey, TValue> Peek(Action<Event<TKey, TValue>> look) => Then<TValue>("peek", (next, e) =>
     {
         look(e);
         next(e);
     });
 
-    /// <summary>Those for which it holds, and the others.</summary>
+    /// <summary>Splits the stream into matching and other events.</summary>
     public (EventStream<TKey, TValue> Yes, EventStream<TKey, TValue> No) Split(Func<Event<TKey, TValue>, bool> predicate) => (Where(predicate), Where(e => !predicate(e)));
 
     /// <summary>The events of both, as they come.</summary>
@@ -65,7 +65,7 @@ public sealed class EventStream<TKey, TValue>
         return merged;
     }
 
-    /// <summary>Gives each event another key, and sends it to that key's partition, by way of a topic of the topology's own. A null key goes to any.</summary>
+    /// <summary>Changes the key, and repartitions through an internal topic. A null key goes to any partition.</summary>
     /// <param name="name">Of that topic, TOPOLOGY-NAME-repartition: one that stays when the topology grows. Null: its number.</param>
     public EventStream<T, TValue> KeyBy<T>(Func<Event<TKey, TValue>, T> key, string? name = null)
     {
@@ -107,7 +107,7 @@ public sealed class EventStream<TKey, TValue>
         return Behind<TOutKey, TOut>(topic, outKey);
     }
 
-    /// <summary>Puts to each event what a table has of its key, at that time; events without leave here.</summary>
+    /// <summary>Inner join with the table's value for the event's key, at the event's time.</summary>
     public EventStream<TKey, TOut> Join<TTable, TOut>(EventTable<TKey, TTable> table, Func<TValue, TTable, TOut> join) =>
         With<TTable, TOut>(table, "join", (next, e, found) =>
         {
@@ -117,12 +117,12 @@ public sealed class EventStream<TKey, TValue>
             }
         });
 
-    /// <summary>Puts to each event what a table has of its key, at that time.</summary>
+    /// <summary>Left join with the table's value for the event's key, at the event's time.</summary>
     /// <param name="join">Gets <c>default</c> where the table has nothing.</param>
     public EventStream<TKey, TOut> LeftJoin<TTable, TOut>(EventTable<TKey, TTable> table, Func<TValue, TTable?, TOut> join) =>
         With<TTable, TOut>(table, "left join", (next, e, found) => next(e.With(join(e.Value, found is null ? default : table.Value.Read(found)))));
 
-    /// <summary>Puts to each event what a global table has of any key, now; events without leave here.</summary>
+    /// <summary>Inner join with a global table's current value for any key.</summary>
     /// <param name="key">To be looked up.</param>
     public EventStream<TKey, TOut> Join<TTableKey, TTable, TOut>(GlobalTable<TTableKey, TTable> table, Func<Event<TKey, TValue>, TTableKey> key, Func<TValue, TTable, TOut> join) =>
         With<TTableKey, TTable, TOut>(table, key, (next, e, found) =>
@@ -133,7 +133,7 @@ public sealed class EventStream<TKey, TValue>
             }
         });
 
-    /// <summary>Puts to each event what a global table has of any key, now.</summary>
+    /// <summary>Left join with a global table's current value for any key.</summary>
     /// <param name="key">To be looked up.</param>
     /// <param name="join">Gets <c>default</c> where the table has nothing.</param>
     public EventStream<TKey, TOut> LeftJoin<TTableKey, TTable, TOut>(GlobalTable<TTableKey, TTable> table, Func<Event<TKey, TValue>, TTableKey> key, Func<TValue, TTable?, TOut> join) =>
@@ -143,35 +143,35 @@ public sealed class EventStream<TKey, TValue>
     /// <inheritdoc cref="Aggregate{TState}(string, TState, Func{TState, TValue, TState})"/>
     public EventTable<TKey, long> Count(string name) => Aggregate(name, static (count, _) => count + 1, static _ => 1L, isCount: true);
 
-    /// <summary>Brings all values of a key together in one.</summary>
+    /// <summary>Reduces each key's values to one.</summary>
     /// <inheritdoc cref="Aggregate{TState}(string, TState, Func{TState, TValue, TState})"/>
     public EventTable<TKey, TValue> Reduce(string name, Func<TValue, TValue, TValue> reduce) => Aggregate(name, reduce, static value => value);
 
-    /// <summary>Collects the events of each key, one after the other.</summary>
+    /// <summary>Aggregates each key's events, in order.</summary>
     /// <param name="name">Of the store, which keeps its content when the topology changes.</param>
     /// <param name="seed">Of a key that comes for the first time.</param>
     /// <param name="add">A null result deletes the key.</param>
     public EventTable<TKey, TState> Aggregate<TState>(string name, TState seed, Func<TState, TValue, TState> add) =>
         Aggregate(name, add, Topology.SerdeOf<TState>().First(seed, add));
 
-    /// <summary>Collects by windows of time, and not for ever.</summary>
+    /// <summary>Groups events into time windows.</summary>
     public WindowedStream<TKey, TValue> Window(TimeWindow window) => new(this, window);
 
-    /// <summary>Collects by sessions: what follows each other closely.</summary>
+    /// <summary>Groups events into session windows.</summary>
     public SessionStream<TKey, TValue> Window(SessionWindow window) => new(this, window);
 
-    /// <summary>Puts together events of both streams that have the same key, and happened within a time of each other: each pair that there is.</summary>
+    /// <summary>Inner join of two streams: every pair with the same key within the window.</summary>
     /// <param name="name">Of the stores, NAME-left and NAME-right, where events wait for each other. What comes after its time goes to the topic TOPOLOGY-NAME-late.</param>
     public EventStream<TKey, TOut> Join<TOther, TOut>(string name, EventStream<TKey, TOther> other, JoinWindow window, Func<TValue, TOther, TOut> join) =>
         Join<TOther, TOut>(name, other, window, (one, another) => join(one!, another!), false, false);
 
-    /// <summary>As <see cref="Join{TOther, TOut}(string, EventStream{TKey, TOther}, JoinWindow, Func{TValue, TOther, TOut})"/>; and events of this stream that find none, when their time is over.</summary>
+    /// <summary>Left join of two streams. Unmatched events of this stream are emitted when their window closes.</summary>
     /// <param name="join">Gets <c>default</c> where there is no other.</param>
     /// <inheritdoc cref="Join{TOther, TOut}(string, EventStream{TKey, TOther}, JoinWindow, Func{TValue, TOther, TOut})"/>
     public EventStream<TKey, TOut> LeftJoin<TOther, TOut>(string name, EventStream<TKey, TOther> other, JoinWindow window, Func<TValue, TOther?, TOut> join) =>
         Join<TOther, TOut>(name, other, window, (one, another) => join(one!, another), true, false);
 
-    /// <summary>As <see cref="Join{TOther, TOut}(string, EventStream{TKey, TOther}, JoinWindow, Func{TValue, TOther, TOut})"/>; and events of either stream that find none, when their time is over.</summary>
+    /// <summary>Outer join of two streams. Unmatched events are emitted when their window closes.</summary>
     /// <param name="join">Gets <c>default</c> where there is none.</param>
     /// <inheritdoc cref="Join{TOther, TOut}(string, EventStream{TKey, TOther}, JoinWindow, Func{TValue, TOther, TOut})"/>
     public EventStream<TKey, TOut> OuterJoin<TOther, TOut>(string name, EventStream<TKey, TOther> other, JoinWindow window, Func<TValue?, TOther?, TOut> join) =>

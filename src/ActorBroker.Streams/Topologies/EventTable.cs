@@ -55,25 +55,25 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
         return topology;
     }
 
-    /// <summary>A table of the keys that both have. It changes with either.</summary>
+    /// <summary>Inner join of two tables, updated when either changes.</summary>
     /// <param name="name">Of its store.</param>
     /// <param name="join">A null result leaves the key out.</param>
     public EventTable<TKey, TOut> Join<TOther, TOut>(string name, EventTable<TKey, TOther> other, Func<TValue, TOther, TOut> join) =>
         Join<TOther, TOut>(name, other, (one, another) => join(one!, another!), static (isHere, isThere) => isHere && isThere);
 
-    /// <summary>A table of this one's keys, with what the other has of them. It changes with either.</summary>
+    /// <summary>Left join of two tables, updated when either changes.</summary>
     /// <param name="name">Of its store.</param>
     /// <param name="join">Gets <c>default</c> where the other has nothing. A null result leaves the key out.</param>
     public EventTable<TKey, TOut> LeftJoin<TOther, TOut>(string name, EventTable<TKey, TOther> other, Func<TValue, TOther?, TOut> join) =>
         Join<TOther, TOut>(name, other, (one, another) => join(one!, another), static (isHere, _) => isHere);
 
-    /// <summary>A table of the keys that either has. It changes with either.</summary>
+    /// <summary>Outer join of two tables, updated when either changes.</summary>
     /// <param name="name">Of its store.</param>
     /// <param name="join">Gets <c>default</c> where one has nothing. A null result leaves the key out.</param>
     public EventTable<TKey, TOut> OuterJoin<TOther, TOut>(string name, EventTable<TKey, TOther> other, Func<TValue?, TOther?, TOut> join) =>
         Join(name, other, join, static (isHere, isThere) => isHere || isThere);
 
-    /// <summary>Joins a table by a key that is in the values of this one: orders with their customers. It changes with either.</summary>
+    /// <summary>Foreign-key join of two tables, updated when either changes.</summary>
     /// <param name="name">Of its store, and of the topics by which the two find each other.</param>
     /// <param name="key">Of the other table; null: the value has none.</param>
     /// <param name="join">A null result leaves the key out.</param>
@@ -86,7 +86,7 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
     public EventTable<TKey, TOut> LeftJoin<TOtherKey, TOther, TOut>(string name, EventTable<TOtherKey, TOther> other, Func<TValue, TOtherKey?> key, Func<TValue, TOther?, TOut> join) =>
         Join(name, other, key, join, isLeft: true);
 
-    /// <summary>Brings its values together by another key, by way of a topic of the topology's own: users by their city, who may move.</summary>
+    /// <summary>Regroups the table's values by another key, through an internal topic.</summary>
     /// <param name="group">Of a key and its value, the same each time; null: they are in none.</param>
     /// <param name="name">Of that topic, TOPOLOGY-NAME-repartition: one that stays when the topology grows. Null: its number.</param>
     public GroupedTable<TGroup, TValue> GroupBy<TGroup>(Func<TKey, TValue, TGroup?> group, string? name = null)
@@ -118,7 +118,7 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
         byte[]? GroupOf(TKey key, byte[]? value) => value is null ? null : moves.Key.Write(group(key, Value.Read(value))!);
     }
 
-    /// <summary>Deletes keys that have not changed for so long, by the time of the events, or a little later: a table of what comes and goes does not grow for ever.</summary>
+    /// <summary>Deletes keys that have not changed for at least this long, in event time.</summary>
     /// <exception cref="InvalidOperationException">The table is a topic: it has what that has.</exception>
     public EventTable<TKey, TValue> Expire(TimeSpan after)
     {

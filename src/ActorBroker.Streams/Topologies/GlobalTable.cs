@@ -2,7 +2,7 @@ using ActorBroker.Streams.Tasks;
 
 namespace ActorBroker.Streams;
 
-/// <summary>A whole topic in the memory of everybody who runs the topology: the newest value of each key, to be looked up by any. For what is small and changes seldom.</summary>
+/// <summary>A table that every instance holds completely in memory, for small and rarely changing data.</summary>
 public sealed class GlobalTable<TKey, TValue>
 {
     internal GlobalTable(Topology topology, StoreNode store) => (Topology, Store, Key, Value) = (topology, store, topology.SerdeOf<TKey>(), topology.SerdeOf<TValue>());

@@ -3,8 +3,9 @@ using ActorBroker.Streams.Windows;
 namespace ActorBroker.Streams;
 
 /// <summary>Events that are collected by key and session.</summary>
-/// <remarks>A session tells its result once, when it is over; as its <see cref="Windowed{TKey}.End"/> it has the time of its last event. With <see cref="Emit.OnUpdate"/> it tells
-/// one with each event instead, which replaces all earlier ones of the key that lie within its time. For time and late events, see <see cref="WindowedStream{TKey, TValue}"/>.</remarks>
+/// <remarks>A session emits once, when it closes; <see cref="Windowed{TKey}.End"/> is its last event's time. With
+/// <see cref="Emit.OnUpdate"/>, each event emits a result that replaces the key's earlier results within that span. See
+/// <see cref="WindowedStream{TKey, TValue}"/> for late events.</remarks>
 public sealed class SessionStream<TKey, TValue>
 {
     private readonly EventStream<TKey, TValue> _events;
@@ -21,7 +22,7 @@ public sealed class SessionStream<TKey, TValue>
     public EventStream<Windowed<TKey>, long> Count(string name, Emit emit = Emit.OnClose) =>
         Aggregate(name, static (count, _) => count + 1, static (one, other) => one + other, static _ => 1L, emit, isCount: true);
 
-    /// <summary>Brings all values of a session together in one.</summary>
+    /// <summary>Reduces each session's values to one.</summary>
     /// <inheritdoc cref="Aggregate{TState}(string, TState, Func{TState, TValue, TState}, Func{TState, TState, TState}, Emit)"/>
     public EventStream<Windowed<TKey>, TValue> Reduce(string name, Func<TValue, TValue, TValue> reduce, Emit emit = Emit.OnClose) => Aggregate(name, reduce, reduce, static value => value, emit);
 

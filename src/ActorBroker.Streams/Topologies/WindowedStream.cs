@@ -21,7 +21,7 @@ public sealed class WindowedStream<TKey, TValue>
     /// <inheritdoc cref="Aggregate{TState}(string, TState, Func{TState, TValue, TState}, Emit)"/>
     public EventStream<Windowed<TKey>, long> Count(string name, Emit emit = Emit.OnUpdate) => Aggregate(name, static (count, _) => count + 1, static _ => 1L, emit, isCount: true);
 
-    /// <summary>Brings all values of a key and window together in one.</summary>
+    /// <summary>Reduces the values of each key and window to one.</summary>
     /// <inheritdoc cref="Aggregate{TState}(string, TState, Func{TState, TValue, TState}, Emit)"/>
     public EventStream<Windowed<TKey>, TValue> Reduce(string name, Func<TValue, TValue, TValue> reduce, Emit emit = Emit.OnUpdate) =>
         Aggregate(name, reduce, static value => value, emit);

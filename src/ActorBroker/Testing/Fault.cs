@@ -5,8 +5,8 @@ using ActorBroker.Sessions;
 
 namespace ActorBroker.Testing;
 
-/// <summary>What <see cref="NodeFaults"/> does to some requests, until it has been felt as often as it was ordered, or is disposed.</summary>
-/// <remarks>Any thread.</remarks>
+/// <summary>A fault injected by <see cref="NodeFaults"/>, active until its count is used up or it is disposed.</summary>
+/// <remarks>Thread-safe.</remarks>
 public sealed class Fault : IDisposable
 {
     private readonly Func<PendingRequest, IRequest, bool> _concerns;
@@ -24,13 +24,13 @@ public sealed class Fault : IDisposable
 
     public ApiKey Kind { get; }
 
-    /// <summary>Requests that have felt it so far.</summary>
+    /// <summary>Number of requests affected so far.</summary>
     public int Felt => Math.Min(Volatile.Read(ref _felt), _times);
 
     /// <summary>What becomes of the request instead.</summary>
     internal Action<RequestHandler, PendingRequest, IRequest> Handle { get; }
 
-    /// <summary>Lifts it: requests are served as before.</summary>
+    /// <summary>Removes the fault.</summary>
     public void Dispose() => Volatile.Write(ref _isOver, 1);
 
     /// <summary>Whether it is this request's lot.</summary>
@@ -40,7 +40,7 @@ public sealed class Fault : IDisposable
 }
 
 /// <summary>The faults that are in force, the oldest first.</summary>
-/// <remarks>Any thread.</remarks>
+/// <remarks>Thread-safe.</remarks>
 internal sealed class FaultList
 {
     private ImmutableArray<Fault> _all = [];

@@ -8,10 +8,9 @@ using Akka.Actor;
 
 namespace ActorBroker.Testing;
 
-/// <summary>What a test can have go wrong between a node and its Kafka clients.
-/// <code>node.Faults.Refuse(ApiKey.Produce, ErrorCode.NotEnoughReplicas, times: 2);</code></summary>
-/// <remarks>Any thread. Where several faults fit a request, it feels the one that was ordered first. A fault that names a topic takes every request that
-/// names it, with all that the request is about. Actors that use the node's door feel only lost leaders.</remarks>
+/// <summary>Injects faults between a node and its Kafka clients.</summary>
+/// <remarks>Thread-safe. The oldest matching fault applies. A topic filter affects the whole of any request that names the topic. Only lost
+/// leaders affect the Akka gateway.</remarks>
 public sealed class NodeFaults
 {
     private const string Reason = "a test has it refused";
@@ -34,8 +33,8 @@ public sealed class NodeFaults
     /// <summary>The node's partitions as clients are to see them.</summary>
     internal PartitionDirectory Partitions { get; }
 
-    /// <summary>Requests of a kind are not carried out, and are answered with an error, as by a cluster that has it.</summary>
-    /// <param name="times">So many requests feel it; by default all until the fault is disposed.</param>
+    /// <summary>Rejects requests of a kind with an error, without executing them.</summary>
+    /// <param name="times">Number of requests to affect. Default: all until the fault is disposed.</param>
     /// <param name="topic">Only requests that name this topic.</param>
     /// <param name="clientId">Only those of this client (<c>client.id</c>).</param>
     /// <exception cref="ArgumentException">The node does not serve that kind, or it cannot be refused, or cannot name a topic.</exception>
@@ -49,7 +48,7 @@ public sealed class NodeFaults
         return Add(kind, times, topic, clientId, (_, request, body) => request.Refuse(body, error, Reason));
     }
 
-    /// <summary>Requests of a kind are carried out, and answered so much later. What the connection asks behind them is answered behind them.</summary>
+    /// <summary>Executes requests of a kind and delays their responses, and thereby later ones on the same connection.</summary>
     /// <inheritdoc cref="Refuse(ApiKey, ErrorCode, int, string?, string?)"/>
     public Fault Delay(ApiKey kind, TimeSpan by, int times = int.MaxValue, string? topic = null, string? clientId = null)
     {
@@ -61,13 +60,12 @@ public sealed class NodeFaults
         });
     }
 
-    /// <summary>Requests of a kind are not carried out and never answered; nor is anything that the same connection asks behind them.</summary>
+    /// <summary>Discards requests of a kind. Later requests on the same connection get no response either.</summary>
     /// <inheritdoc cref="Refuse(ApiKey, ErrorCode, int, string?, string?)"/>
     public Fault Drop(ApiKey kind, int times = int.MaxValue, string? topic = null, string? clientId = null) =>
         Add(kind, times, topic, clientId, (_, _, _) => { });
 
-    /// <summary>Requests of a kind are carried out, and their answers are lost, with all behind them on the same connection: the client cannot know, and
-    /// asks again.</summary>
+    /// <summary>Executes requests of a kind and discards their responses, and all later ones on the same connection.</summary>
     /// <inheritdoc cref="Refuse(ApiKey, ErrorCode, int, string?, string?)"/>
     public Fault DropAnswer(ApiKey kind, int times = int.MaxValue, string? topic = null, string? clientId = null) =>
         Add(kind, times, topic, clientId, (handler, request, body) =>
@@ -76,15 +74,14 @@ public sealed class NodeFaults
             handler.Handle(request, body);
         });
 
-    /// <summary>Ends connections, at once and without a word. Clients may connect again.</summary>
+    /// <summary>Closes client connections immediately. Clients may reconnect.</summary>
     /// <param name="clientId">Only those of this client (<c>client.id</c>); null: all.</param>
     public void CutConnections(string? clientId = null) => _system.ActorSelection("/user/broker/kafka/*").Tell(new CutConnection(clientId), ActorRefs.NoSender);
 
-    /// <summary>A partition has no leader, until what is returned is disposed: producers and consumers hear <c>NOT_LEADER_OR_FOLLOWER</c>, and who asks for
-    /// metadata <c>LEADER_NOT_AVAILABLE</c>. Then this node leads it in a new term (leader epoch). Groups are without coordinator while their partition of
-    /// <c>__consumer_offsets</c> is.</summary>
-    /// <param name="duration">Given back by itself after this time; null: not.</param>
-    /// <returns>Once all that was acknowledged is on the disk.</returns>
+    /// <summary>Leaves a partition without a leader until the result is disposed, then starts a new leader epoch. Clients get
+    /// <c>NOT_LEADER_OR_FOLLOWER</c> and <c>LEADER_NOT_AVAILABLE</c>. On <c>__consumer_offsets</c> this removes a coordinator.</summary>
+    /// <param name="duration">Restores the leader after this time; null to wait for disposal.</param>
+    /// <returns>A task that completes when all acknowledged records are flushed.</returns>
     /// <exception cref="ArgumentException">This node does not lead the partition, or other nodes have it, too.</exception>
     public async Task<IDisposable> LoseLeaderAsync(string topic, int partition = 0, TimeSpan? duration = null)
     {
