@@ -35,11 +35,11 @@ export const href = (page, parameters) => `/console/${page}${queryOf(parameters)
 async function ask(method, route, body, signal) {
   const headers = { 'X-ActorBroker-Console': '1', ...(body === undefined ? {} : { 'Content-Type': 'application/json' }) };
   const answer = await fetch(`/api/v1/${route}`, { method, headers, signal, body: JSON.stringify(body) }).catch(cause => {
-    throw signal?.aborted ? cause : new Refusal(0, 'The node does not answer.');
+    throw signal?.aborted ? cause : new Refusal(0, 'The node is not responding.');
   });
   if (answer.ok) return answer;
 
-  const problem = await answer.json().catch(() => ({ message: `The node has answered ${answer.status}.` }));
+  const problem = await answer.json().catch(() => ({ message: `The node returned status ${answer.status}.` }));
   if (answer.status === 401 && route !== 'session') dispatchEvent(new Event('login-needed'));
   throw new Refusal(answer.status, problem.message);
 }

@@ -65,7 +65,7 @@ function namesOfAddress() {
   }
 }
 
-const missingPage = view => [heading(view, 'No such page'), empty('This address leads nowhere.', h('a', { href: href('') }, 'Go to the overview'))];
+const missingPage = view => [heading(view, 'No such page'), empty('Check the address.', h('a', { href: href('') }, 'Go to the overview'))];
 
 function show(isFirst) {
   leaving.abort();

@@ -16,7 +16,7 @@ export const connectorsPage = view => [
   heading(view, 'Connectors'),
   live(view, () => get('connectors', {}, view.signal), connectors => connectors.length
     ? h('div.cards', connectors.map(connector => connectorCard(view, connector)))
-    : card(null, empty('No connectors yet.', 'Databases, files and other clusters come in and go out by ', h('code', 'actorbroker connect'), '.'))),
+    : card(null, empty('No connectors yet.', 'Create a source or sink with ', h('code', 'actorbroker connect'), '.'))),
 ];
 
 function connectorCard(view, connector) {
@@ -31,8 +31,8 @@ function connectorCard(view, connector) {
       status?.error && notice('error', shorten(status.error, 1000)),
       status?.lag?.alarm && status.lag.alarm !== status.error && notice('warning', shorten(status.lag.alarm, 1000)),
       connector.mayControl && goal !== 'delete' && h('div.chips', goal === 'pause'
-        ? order('Resume', 'It goes on where it has stopped.')
-        : [order('Pause', 'It stops, and keeps its position.'), order('Restart', 'It stops, and goes on at once where it was.')])));
+        ? order('Resume', 'The connector resumes from its offsets.')
+        : [order('Pause', 'The connector stops and keeps its offsets.'), order('Restart', 'The connector restarts from its offsets.')])));
 }
 
 const control = (view, { workers, name }, verb, what) => ask(view, {
@@ -41,6 +41,6 @@ const control = (view, { workers, name }, verb, what) => ask(view, {
   content: h('p', what),
   async act() {
     await send('POST', path`connectors/${workers}/${name}`, { action: verb.toLowerCase() });
-    return `The worker of ${name} is told.`;
+    return `Request sent to the worker of ${name}.`;
   },
 });

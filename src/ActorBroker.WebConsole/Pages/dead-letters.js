@@ -11,7 +11,7 @@ import { badge, bar, button, card, empty, facts, heading, live, muted, table } f
 const everyMs = 5000;
 
 export const deadLetterTopicsPage = view => [
-  heading(view, 'Dead letters', { about: 'Records that groups, streams and connectors have given up.' }),
+  heading(view, 'Dead letters', { about: 'Records that groups, streams and connectors could not process.' }),
   live(view, () => get('dead-letters', {}, view.signal), topics => card(null, !topics.length
     ? empty('No dead letters.', 'They are in topics called GROUP.dead-letters, or NAME-dead-letters.')
     : table('Dead letters', [
@@ -56,10 +56,10 @@ function letters(place) {
   return h('section.card',
     h('div.card-bar',
       h('h2', view.query.reason ? `Letters with the reason “${shorten(view.query.reason, 80)}”` : 'Letters'),
-      h('div.toolbar', check('With replayed ones', { checked: !!view.query.replayed, onchange }), view.query.reason && h('a', { href: href(path`dead-letters/${topic}`) }, 'All reasons'))),
-    !told.letters.length ? empty('No letter waits here.') : h('div.records', table('Letters', [
+      h('div.toolbar', check('Include replayed', { checked: !!view.query.replayed, onchange }), view.query.reason && h('a', { href: href(path`dead-letters/${topic}`) }, 'All reasons'))),
+    !told.letters.length ? empty('No dead letters to replay.') : h('div.records', table('Letters', [
       { title: 'Letter', look: 'whole', cell: letter => [link(letter), ' ', letter.isReplayed && badge('replayed', 'ok')] },
-      { title: 'Given up', look: 'whole', cell: letter => muted(moment(letter.time)) },
+      { title: 'Failed at', look: 'whole', cell: letter => muted(moment(letter.time)) },
       { title: 'Reason', look: 'line third', cell: letter => letter.reason ?? none },
       { title: 'Key', look: 'line key', cell: letter => preview(letter.record.key, 'none', 100) },
       { title: 'Value', look: 'line third', cell: letter => preview(letter.record.value, 'tombstone') },
@@ -78,7 +78,7 @@ function showLetter(place, id) {
     };
     return [
       h('p.strong', letter.reason ?? 'No reason is given.', ' ', letter.isReplayed && badge('replayed', 'ok')),
-      facts(['From', letter.origin ?? none], ['Attempts', number(letter.attempts)], ['Given up', moment(letter.time)]),
+      facts(['From', letter.origin ?? none], ['Attempts', number(letter.attempts)], ['Failed at', moment(letter.time)]),
       contentOf(letter.record),
       letter.exception && h('details', h('summary', 'Exception'), h('pre', { tabindex: 0, role: 'group', 'aria-label': 'Exception' }, letter.exception)),
       told.mayReplay && !isEditable(letter.record.value) && h('p', muted('Its value cannot be edited here without changing it: it is too large, has a schema, or has carriage returns.')),
@@ -88,8 +88,8 @@ function showLetter(place, id) {
 }
 
 const targetField = (told, letter) => field('To topic', input('target', { required: true, value: told.replayTopic ?? letter?.sourceTopic }), told.replayTopic
-  ? 'In its retry topic only the group sees it again, and has all its attempts.'
-  : 'Everybody who reads that topic sees it, also who has processed it before.');
+  ? 'Only this group reads the retry topic. The attempt count starts again.'
+  : 'All consumers of that topic receive it, even if they processed it before.');
 
 const replayOne = ({ view, topic, told }, letter, isEdited) => ask(view, {
   title: `Replay ${letter.id}`,
@@ -99,7 +99,7 @@ const replayOne = ({ view, topic, told }, letter, isEdited) => ask(view, {
   async act(values) {
     const edit = isEdited ? { value: valueOf(values), isTombstone: !!values.isMissing } : {};
     await send('POST', path`dead-letters/${topic}/letters/${letter.id}/replay/${values.target}`, { ...edit, isAgain: letter.isReplayed });
-    return `Letter ${letter.id} is on its way again.`;
+    return `Dead letter ${letter.id} was replayed.`;
   },
 });
 

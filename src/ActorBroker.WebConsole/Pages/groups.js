@@ -15,7 +15,7 @@ export const groupsPage = view => [
   heading(view, 'Groups'),
   h('div.toolbar', filterField(view, 'Filter groups')),
   live(view, () => get('groups', view.query, view.signal), page => card(null,
-    page.total ? groupTable(view, page) : empty(view.query.filter ? 'No group has that in its name.' : 'No consumer groups yet.'),
+    page.total ? groupTable(view, page) : empty(view.query.filter ? 'No matching groups.' : 'No consumer groups yet.'),
     pager(view, page))),
 ];
 
@@ -56,7 +56,7 @@ function partitions(view, told) {
   };
   const waiting = each => href(path`topics/${each.topic}`, { partition: each.partition, offset: each.committed, order: 'oldest' });
   return card('Partitions', !told.partitions.total ? empty('It has no partitions, and no offsets.') : table('Partitions', [
-    { title: 'Partition', look: 'grow', cell: each => h('a', { href: waiting(each), title: 'The records that it reads next' }, `${each.topic}-${each.partition}`) },
+    { title: 'Partition', look: 'grow', cell: each => h('a', { href: waiting(each), title: 'Records from the committed offset' }, `${each.topic}-${each.partition}`) },
     { title: 'Read by', look: 'wide whole', cell: readerOf },
     { title: 'Committed', look: 'number wide', cell: each => number(each.committed) },
     { title: 'End', look: 'number wide', cell: each => number(each.end) },
@@ -65,7 +65,7 @@ function partitions(view, told) {
   ], told.partitions.items), pager(view, told.partitions));
 }
 
-const members = told => card('Members', !told.memberCount ? empty('No consumer is in this group now.') : table('Members', [
+const members = told => card('Members', !told.memberCount ? empty('The group has no members.') : table('Members', [
   { title: 'Client', look: 'third', cell: member => [shorten(member.instance ?? member.client, 100), h('small.below', shorten(member.id, 100))] },
   { title: 'Address', look: 'wide whole', cell: member => member.host },
   { title: 'Partitions', look: 'grow', cell: member => member.partitionCount > 12 ? count(member.partitionCount, 'partition') : member.partitions.join(', ') || none },
@@ -73,9 +73,9 @@ const members = told => card('Members', !told.memberCount ? empty('No consumer i
 
 const remove = (view, name) => ask(view, {
   title: 'Delete the group',
-  verb: 'Delete for good',
+  verb: 'Delete permanently',
   isDangerous: true,
-  content: h('p', 'Its offsets are gone then: consumers that come again begin as those of a new group do.'),
+  content: h('p', 'This deletes its committed offsets. Its consumers will start as a new group.'),
   async act() {
     await send('DELETE', path`groups/${name}`);
     view.go(href('groups'));

@@ -18,7 +18,7 @@ export function diskOf({ disk, id }) {
 function roleOf(place, node) {
   if (place.leader === node) return ['leader', 'leader'];
   if (!place.replicas.includes(node)) return ['coming', 'being copied'];
-  return place.leader == null ? ['lost', 'offline'] : place.inSync.includes(node) ? ['follower', 'in sync'] : ['behind', 'behind or away'];
+  return place.leader == null ? ['lost', 'offline'] : place.inSync.includes(node) ? ['follower', 'in sync'] : ['behind', 'out of sync or offline'];
 }
 
 const nodesOf = place => place.movingTo == null || place.replicas.includes(place.movingTo) ? place.replicas : [...place.replicas, place.movingTo];
@@ -46,22 +46,22 @@ const nodeCard = (view, node) => h('section.card.node',
     facts(['Leads', number(node.leaders)], ['Replicas', number(node.replicas)], ['Data', size(node.bytes)],
       ['In', node.rates ? byteRate(node.rates.bytesIn) : none], ['Out', node.rates ? byteRate(node.rates.bytesOut) : none], ['Connections', number(node.connections)]),
     diskOf(node),
-    node.state === 'draining' && h('p.strong', `${count(node.left, 'partition')} left to hand over`),
+    node.state === 'draining' && h('p.strong', `${count(node.left, 'partition')} left to transfer`),
     view.session.may.includes('alter-configs') && h('div', node.isToDrain
       ? button('Use again', () => drain(view, node, false), 'small', `Use again node ${node.id}`)
       : button('Drain', () => drain(view, node, true), 'small', `Drain node ${node.id}`))));
 
 const wayOf = ({ from, to }) => from == null ? `a new replica on node ${to}` : to == null ? `off node ${from}` : `node ${from} → node ${to}`;
 
-const moves = (view, told) => card(`${count(told.moveCount, 'move')} under way`, table('Moves', [
+const moves = (view, told) => card(`${count(told.moveCount, 'reassignment')} in progress`, table('Reassignments', [
   { title: 'Partition', look: 'third', cell: each => `${each.topic}-${each.partition}` },
-  { title: 'Way', look: 'wide whole', cell: wayOf },
-  { title: 'Copied', look: 'third', cell: each => h('div.gauge', bar(`Move of ${each.topic}-${each.partition}`, each.copiedBytes, each.bytes), h('small', `${size(each.copiedBytes)} of ${size(each.bytes)}`)) },
-  view.session.may.includes('alter') && { look: 'number', cell: each => button('Cancel', () => cancel(view, each), 'small', `Cancel the move of ${each.topic}-${each.partition}`) },
+  { title: 'Change', look: 'wide whole', cell: wayOf },
+  { title: 'Copied', look: 'third', cell: each => h('div.gauge', bar(`Reassignment of ${each.topic}-${each.partition}`, each.copiedBytes, each.bytes), h('small', `${size(each.copiedBytes)} of ${size(each.bytes)}`)) },
+  view.session.may.includes('alter') && { look: 'number', cell: each => button('Cancel', () => cancel(view, each), 'small', `Cancel the reassignment of ${each.topic}-${each.partition}`) },
 ], told.moves));
 
 function map(view, nodes, page) {
-  if (!page.total) return card(null, empty(view.query.filter ? 'No topic has that in its name.' : 'No topics yet.'));
+  if (!page.total) return card(null, empty(view.query.filter ? 'No matching topics.' : 'No topics yet.'));
   const mayMove = view.session.may.includes('alter');
   const chip = (topic, place, node) => {
     const [look, words] = roleOf(place, node);
@@ -70,9 +70,9 @@ function map(view, nodes, page) {
       ? h('button.chip', { type: 'button', class: look, title, 'aria-label': title, onclick: () => move(view, topic, place) }, place.number)
       : h('span.chip', { class: look, title }, place.number, h('span.unseen', ` (${words})`));
   };
-  const legend = [['leader', 'leader'], ['follower', 'in sync'], ['behind', 'behind or away'], ['coming', 'being copied'], ['lost', 'offline']];
+  const legend = [['leader', 'leader'], ['follower', 'in sync'], ['behind', 'out of sync or offline'], ['coming', 'being copied'], ['lost', 'offline']];
   return h('section.card.map',
-    h('div.card-bar', h('div.chips', legend.map(([look, words]) => h('span.chip', { class: look }, words))), mayMove && muted('Choose a partition to move it.')),
+    h('div.card-bar', h('div.chips', legend.map(([look, words]) => h('span.chip', { class: look }, words))), mayMove && muted('Choose a partition to reassign it.')),
     table('Partitions and leaders', [
       { title: 'Topic', cell: each => [topicLink(each.topic), each.partitionCount > each.partitions.length && h('small.below', `the first of ${number(each.partitionCount)}`)] },
       ...nodes.map(({ id }) => ({
@@ -87,33 +87,33 @@ const drain = (view, node, isDrained) => ask(view, {
   title: isDrained ? `Drain node ${node.id}` : `Use node ${node.id} again`,
   verb: isDrained ? 'Drain' : 'Use again',
   content: h('p', isDrained
-    ? `It leads ${count(node.leaders, 'partition')} and has ${count(node.replicas, 'replica')}. It hands over all that other nodes can take, and gets no new ones. Clients go on meanwhile.`
+    ? `It leads ${count(node.leaders, 'partition')} and has ${count(node.replicas, 'replica')}. They move to other nodes where possible, and it gets no new ones. Clients keep running.`
     : 'It gets its share of partitions again.'),
   async act() {
     await send('PUT', path`nodes/${node.id}/drain`, { isDrained });
-    return isDrained ? `Node ${node.id} is being drained.` : `Node ${node.id} is used again.`;
+    return isDrained ? `Node ${node.id} is being drained.` : `Node ${node.id} is back in service.`;
   },
 });
 
 const cancel = (view, { topic, partition }) => ask(view, {
-  title: `Cancel the move of ${topic}-${partition}`,
-  verb: 'Cancel the move',
-  content: h('p', 'The cluster places the partition by itself again.'),
+  title: `Cancel the reassignment of ${topic}-${partition}`,
+  verb: 'Cancel the reassignment',
+  content: h('p', 'The partition returns to automatic placement.'),
   async act() {
     await send('DELETE', path`topics/${topic}/partitions/${partition}/replicas`);
-    return 'The move is cancelled.';
+    return 'The reassignment was cancelled.';
   },
 });
 
 export async function move(view, topic, place) {
   const known = await get('nodes', {}, view.signal).then(told => told.nodes, () => place.replicas.map(id => ({ id, state: 'unknown' })));
   ask(view, {
-    title: `Move ${topic}-${place.number}`,
-    verb: 'Move',
+    title: `Reassign ${topic}-${place.number}`,
+    verb: 'Reassign',
     content: [
-      h('fieldset', h('legend', 'Nodes that shall have it'), known.map(node => check(
+      h('fieldset', h('legend', 'Target replicas'), known.map(node => check(
         [`Node ${node.id}`, node.state !== 'online' && stateOf(node)], { name: 'nodes', value: node.id, checked: place.replicas.includes(node.id) }))),
-      field('Preferred leader', select('leader', known.map(node => [node.id, `Node ${node.id}`]), place.replicas[0]), 'Where that node is not chosen above, the first one that is.'),
+      field('Preferred leader', select('leader', known.map(node => [node.id, `Node ${node.id}`]), place.replicas[0]), 'If this node is not selected above, the first selected node is used.'),
     ],
     async act({ leader }, form) {
       const nodes = new FormData(form).getAll('nodes').sort((a, b) => (b === leader) - (a === leader)).map(Number);

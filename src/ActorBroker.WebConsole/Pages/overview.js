@@ -33,7 +33,7 @@ const lags = ({ worstLags, groups }) => card('Worst lags', !worstLags.length
   ], worstLags));
 
 const busiest = overview => card('Busiest topics', !overview.busiest.length
-  ? empty('Nothing is written or read just now.', h('a', { href: href('topics') }, overview.topics ? 'See all topics' : 'Create the first topic'))
+  ? empty('No traffic at the moment.', h('a', { href: href('topics') }, overview.topics ? 'See all topics' : 'Create the first topic'))
   : table('Busiest topics', [
     { title: 'Topic', look: 'grow', cell: topic => topicLink(topic.name) },
     { title: 'In', look: 'number', cell: topic => rate(topic.rates.recordsIn) },

@@ -51,7 +51,7 @@ export function payloadView(title, payload, missing) {
       badge(names[payload.format]),
       muted(size(payload.bytes), payload.schemaId && ` · schema ${payload.schemaId}`, payload.isCut && ' · only the beginning is shown'),
       navigator.clipboard && button('Copy', copy, 'small', `Copy the ${title.toLowerCase()}`)),
-    payload.problem && h('small', `Not shown by a schema: ${payload.problem}`),
+    payload.problem && h('small', `Could not decode with its schema: ${payload.problem}`),
     h('pre', { tabindex: 0, role: 'group', 'aria-label': title, class: payload.format }, contentOf(payload)));
 }
 

@@ -72,6 +72,6 @@ export const produce = (view, topic, like) => ask(view, {
       headers: pairs(values.headers).map(([name, text]) => ({ name, value: { text } })),
       partition: numberOrNull(values.partition),
     });
-    return stored.offset < 0 ? 'Stored: it comes when it is due.' : `Stored in partition ${stored.partition} at offset ${stored.offset}.`;
+    return stored.offset < 0 ? 'Stored for delayed delivery.' : `Stored in partition ${stored.partition} at offset ${stored.offset}.`;
   },
 });

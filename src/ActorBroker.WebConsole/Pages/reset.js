@@ -5,7 +5,7 @@ import { count, fromField, number, numberOrNull } from './format.js';
 import { ask, field, input, row, select } from './forms.js';
 import { empty, notice, table } from './widgets.js';
 
-const targets = [['beginning', 'The beginning'], ['end', 'The end'], ['time', 'A time'], ['offset', 'An offset'], ['shift', 'So many forward or back']];
+const targets = [['beginning', 'The beginning'], ['end', 'The end'], ['time', 'A time'], ['offset', 'An offset'], ['shift', 'A relative shift']];
 
 const effectOf = ({ from, to }) => from == null ? 'begins there'
   : to < from ? `reads ${number(from - to)} again`
@@ -15,12 +15,12 @@ const effectOf = ({ from, to }) => from == null ? 'begins there'
 const planView = plan => [
   !plan.steps.length ? empty('Nothing would change.') : table('What the reset would do', [
     { title: 'Partition', cell: step => step.partition },
-    { title: 'Now', look: 'number', cell: step => number(step.from) },
-    { title: 'Then', look: 'number', cell: step => h('span.strong', number(step.to)) },
-    { title: 'Lag then', look: 'number wide', cell: step => number(step.end - step.to) },
+    { title: 'Current offset', look: 'number', cell: step => number(step.from) },
+    { title: 'New offset', look: 'number', cell: step => h('span.strong', number(step.to)) },
+    { title: 'New lag', look: 'number wide', cell: step => number(step.end - step.to) },
     { title: 'The group', look: 'whole', cell: effectOf },
   ], plan.steps),
-  plan.offline.length > 0 && notice('warning', `These have no leader, and stay as they are: partitions ${plan.offline.join(', ')}.`),
+  plan.offline.length > 0 && notice('warning', `Skipped partitions without a leader: ${plan.offline.join(', ')}.`),
   plan.members > 0 && notice('warning', `The group has ${count(plan.members, 'member')}. Offsets can be reset only when it has none: stop its consumers first.`),
 ];
 
@@ -38,7 +38,7 @@ export function resetOffsets(view, group) {
       row(
         field('Topic', group.topics.length ? select('topic', group.topics.map(topic => [topic, topic])) : input('topic', { required: true })),
         field('Partition', input('partition', { type: 'number', min: 0, placeholder: 'all' }))),
-      row(field('Go on at', select('to', targets)), time, amount),
+      row(field('Reset to', select('to', targets)), time, amount),
       shown,
     ],
     async act(values) {

@@ -161,11 +161,11 @@ class Results {
     update(this.status, this.#running ? this.#working() : this.#done());
     update(this.element,
       h('div', this.#failure && notice('error', this.#failure.message)),
-      h('div', end?.offline.length > 0 && notice('warning', `Left out, as they have no leader: partitions ${end.offline.join(', ')}.`)),
-      records.length > 0 ? this.#table() : end?.stop === 'end' && empty(this.#before.records ? 'No record fits.' : 'No records here.'),
+      h('div', end?.offline.length > 0 && notice('warning', `Skipped partitions without a leader: ${end.offline.join(', ')}.`)),
+      records.length > 0 ? this.#table() : end?.stop === 'end' && empty(this.#before.records ? 'No matching records. Search matches the stored bytes, not the decoded view.' : 'No records here.'),
       end?.next && h('div.pager',
-        end.stop === 'work' && muted('The search has had its share of the node.'),
-        button(end.stop === 'work' ? 'Search on' : 'More', () => this.#more(end.next))));
+        end.stop === 'work' && muted('The search reached its time or size limit.'),
+        button(end.stop === 'work' ? 'Continue' : 'More', () => this.#more(end.next))));
   }
 
   #more(next) {
@@ -209,7 +209,7 @@ function copy(view, topic) {
     title: 'Copy records to another topic',
     verb: 'Copy',
     content: [
-      h('p', 'All records that fit the search are copied, the oldest first, with their keys, headers and times.'),
+      h('p', 'All matching records are copied, the oldest first, with their keys, headers and times.'),
       field('To topic', input('target', { required: true }), 'It has to exist.'),
       progress,
     ],
@@ -228,7 +228,7 @@ function copy(view, topic) {
           if (line.end) [query, copied, offline] = [line.end.next, copied + found, [...offline, ...line.end.offline]];
         }
       }
-      if (offline.length) throw new Error(`Copied, but for partitions without a leader: ${[...new Set(offline)].join(', ')}.`);
+      if (offline.length) throw new Error(`Copied, except for partitions without a leader: ${[...new Set(offline)].join(', ')}.`);
       return `${count(copied, 'record')} copied to ${target}.`;
     },
   });

@@ -15,7 +15,7 @@ const figures = [
 export const streamsPage = view => [
   heading(view, 'Streams'),
   live(view, () => get('streams', view.query, view.signal), page => card(null, !page.total
-    ? empty('No stream topologies yet.', 'One is here as soon as an application runs it with ActorBroker.Streams.')
+    ? empty('No stream topologies yet.', 'A topology appears when an application runs it with ActorBroker.Streams.')
     : table('Streams', [
       { title: 'Topology', look: 'grow', cell: stream => h('a', { href: href(path`streams/${stream.name}`) }, stream.name) },
       { title: 'State', cell: stateOf },
@@ -27,7 +27,7 @@ export const streamPage = (view, name) => [
   heading(view, name, { crumb: ['Streams', 'streams'], actions: h('a.button', { href: href(path`groups/${name}`) }, 'Its group') }),
   live(view, () => get(path`streams/${name}`, {}, view.signal), ({ stream, parts, members }) => [
     facts(['State', stateOf(stream)], ['Reads', rate(stream.readRate)], ['Writes', rate(stream.writeRate)], ['Lag', number(stream.lag)]),
-    card('Topology', parts.length ? graphOf(parts) : empty('No member has told how it is built.')),
+    card('Topology', parts.length ? graphOf(parts) : empty('No member has reported its topology yet.')),
     members.length > 0 && card('Members', table('Members', [
       { title: 'Member', look: 'grow', cell: member => shorten(member.name, 200) },
       { title: 'Stores at', look: 'wide whole', cell: member => shorten(member.address ?? none, 100) },

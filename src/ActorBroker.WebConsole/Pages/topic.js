@@ -57,7 +57,7 @@ function partitionsTab(view, topic) {
       { title: 'First offset', look: 'number wide', cell: each => number(each.start) },
       { title: 'End', look: 'number', cell: each => number(each.end) },
       { title: 'Size', look: 'number wide', cell: each => size(each.bytes) },
-      mayMove && { cell: ({ place }) => button('Move', () => move(view, topic.name, place), 'small', `Move partition ${place.number}`) },
+      mayMove && { cell: ({ place }) => button('Reassign', () => move(view, topic.name, place), 'small', `Reassign partition ${place.number}`) },
     ], page.items), pager(view, page)),
     topic.may('alter') && h('div', button('Add partitions', () => addPartitions(view, topic))),
   ]);
@@ -95,7 +95,7 @@ const change = (view, topic, setting) => ask(view, {
   title: `Change ${setting.name}`,
   verb: 'Save',
   content: [
-    field('Value', input('value', { value: setting.value }), `Holds for ${topic.name} at once.`),
+    field('Value', input('value', { value: setting.value }), `Applies to ${topic.name} immediately.`),
     setting.source === 'topic' && check('Use the cluster’s default again', { name: 'isDefault' }),
   ],
   async act({ value, isDefault }) {
@@ -107,8 +107,8 @@ const change = (view, topic, setting) => ask(view, {
 const addPartitions = (view, topic) => ask(view, {
   title: 'Add partitions',
   verb: 'Add',
-  content: field('Partitions in all', input('total', { type: 'number', required: true, min: topic.partitions + 1, value: topic.partitions + 1 }),
-    'Keys go to other partitions from then on, and partitions cannot be taken away again.'),
+  content: field('Total partitions', input('total', { type: 'number', required: true, min: topic.partitions + 1, value: topic.partitions + 1 }),
+    'This changes the partition of existing keys, and cannot be undone.'),
   async act({ total }) {
     await send('POST', path`topics/${topic.name}/partitions`, { total: Number(total) });
     return `${topic.name} has ${total} partitions.`;
@@ -117,9 +117,9 @@ const addPartitions = (view, topic) => ask(view, {
 
 const remove = (view, topic) => ask(view, {
   title: `Delete ${topic.name}`,
-  verb: 'Delete for good',
+  verb: 'Delete permanently',
   isDangerous: true,
-  content: [h('p', `All its records, ${size(topic.bytes)}, are gone then. This cannot be undone.`), field('Type its name', input('name', { required: true }))],
+  content: [h('p', `All its records, ${size(topic.bytes)}, will be deleted. This cannot be undone.`), field('Type its name', input('name', { required: true }))],
   async act({ name }) {
     if (name !== topic.name) throw new Error(`That is not its name, which is ${topic.name}.`);
     await send('DELETE', path`topics/${name}`);

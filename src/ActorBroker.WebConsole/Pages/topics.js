@@ -18,7 +18,7 @@ export const healthOf = topic => topic.offline ? badge(`${number(topic.offline)}
   : null;
 
 const nothing = view => view.query.filter
-  ? empty('No topic has that in its name.')
+  ? empty('No matching topics.')
   : empty('No topics yet.', 'Create one here, or let a producer write to it.');
 
 const list = (view, page) => table('Topics', [

@@ -34,7 +34,7 @@ export function whyPage(view) {
       h('button', { hidden: true }, 'Filter')),
     live(view, () => get('events', query, view.signal), told => {
       if (kinds.length <= 2) update(kinds, [...select('kind', [['', 'All kinds'], ...told.kinds.map(kind => [kind, wordsOf(kind)])], query.kind).options]);
-      return told.events.length ? days(view, told) : card(null, empty('Nothing of that kind has happened.', 'Elections, rebalances, moves and refusals are told here as they happen.'));
+      return told.events.length ? days(view, told) : card(null, empty('No matching events.', 'Elections, rebalances, reassignments and rejected requests appear here.'));
     }, 3000),
   ];
 }
@@ -43,7 +43,7 @@ function days(view, { events, hasOlder }) {
   const more = events.length < takeMax && button('Show older events', () => view.change({ take: Math.min(takeMax, events.length + 200) }));
   return [
     [...Map.groupBy(events, event => day(event.time))].map(([date, ofDay]) => card(date, h('ol.events', ofDay.map(eventView)))),
-    hasOlder && h('div', more || muted('There are older ones: choose a time until which to look.')),
+    hasOlder && h('div', more || muted('Set “Until” to see older events.')),
   ];
 }
 

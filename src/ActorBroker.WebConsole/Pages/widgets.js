@@ -83,7 +83,7 @@ export function live(view, load, render, everyMs = 2000) {
     if (!failure) update(content, render(data));
     else if (isFinal || !hasContent) update(content);
     hasContent = !failure || (hasContent && !isFinal);
-    update(trouble, failure && notice('error', failure.message, hasContent && ' What is shown is from before.'));
+    update(trouble, failure && notice('error', failure.message, hasContent && ' The data shown may be stale.'));
     if (failure?.status !== 403) timer = setTimeout(() => document.hidden || refresh(), everyMs);
   }
 

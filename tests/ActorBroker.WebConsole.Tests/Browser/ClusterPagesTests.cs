@@ -59,7 +59,7 @@ public sealed partial class ClusterPagesTests(Stage stage)
         await tab.FillAsync("Value", """{"price":1.5}""");
         await tab.PressAsync("Replay");
 
-        await tab.SeeAsync("No letter waits here.");
+        await tab.SeeAsync("No dead letters to replay.");
         Assert.Equal(["tea", "figs", """{"price":1.5}"""], await cluster.ValuesAsync("prices"));
     }
 
@@ -112,7 +112,7 @@ public sealed partial class ClusterPagesTests(Stage stage)
 
         await tab.Page.GotoAsync("groups/billing");
         await tab.PressAsync("Reset offsets");
-        await tab.Field("Go on at").SelectOptionAsync("shift");
+        await tab.Field("Reset to").SelectOptionAsync("shift");
         await tab.FillAsync("Number", "5");
         await tab.PressAsync("Preview");
         await tab.SeeRowsAsync("What the reset would do", [.. Enumerable.Repeat("skips 5", 6)]);
@@ -150,7 +150,7 @@ public sealed partial class ClusterPagesTests(Stage stage)
         await tab.PressAsync("alone-0 on node 2: leader");
         await tab.Field("Node 2").UncheckAsync();
         await tab.Field("Node 3").CheckAsync();
-        await tab.PressAsync("Move");
+        await tab.PressAsync("Reassign");
         await Expect(tab.Button("alone-0 on node 3: leader")).ToBeVisibleAsync();
         await tab.InspectAsync("nodes");
 

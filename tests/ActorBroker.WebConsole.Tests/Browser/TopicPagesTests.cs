@@ -131,7 +131,7 @@ public sealed class TopicPagesTests(Stage stage)
 
         await tab.PressAsync("Delete");
         await tab.FillAsync("Type its name", "parcels");
-        await tab.PressAsync("Delete for good");
+        await tab.PressAsync("Delete permanently");
         await tab.SeeAsync("Topic parcels is deleted.");
         Assert.Null(await cluster.Admin.FindTopicAsync("parcels"));
     }
