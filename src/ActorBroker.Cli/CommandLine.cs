@@ -94,7 +94,10 @@ internal static class CommandLine
             WhyCommand.Create(io),
             new Command("quotas", "Manage client quotas.") { QuotasListCommand.Create(io), QuotasSetCommand.Create(io), QuotasRemoveCommand.Create(io) },
             new Command("users", "Manage SASL users and their passwords.") { UsersListCommand.Create(io), UsersSetCommand.Create(io), UsersRemoveCommand.Create(io), UsersHashCommand.Create(io) },
-            new Command("access", "Manage access control lists (ACLs).") { AccessListCommand.Create(io), AccessChangeCommand.Allow(io), AccessChangeCommand.Deny(io), AccessChangeCommand.Remove(io) },
+            new Command("acls", "Manage access control lists (ACLs).")
+            {
+                AccessListCommand.Create(io), AccessChangeCommand.Allow(io), AccessChangeCommand.Deny(io), AccessChangeCommand.Remove(io),
+            }.AlsoNamed("acl", "access"),
             new Command("security", "Set up TLS, authentication and authorization.") { SecurityInitCommand.Create(io) },
             new Command("cluster", "Inspect the cluster; drain and decommission nodes.")
             {
@@ -102,7 +105,7 @@ internal static class CommandLine
                 ClusterNodesCommand.Create(io),
                 ClusterImageCommand.Create(io),
                 ClusterDrainCommand.Create(io),
-                ClusterRemoveCommand.Create(io),
+                ClusterRemoveCommand.Create(io).AlsoNamed("remove"),
             },
             TopCommand.Create(io),
             DoctorCommand.Create(io),
@@ -127,7 +130,7 @@ internal static class CommandLine
         TopicsDescribeCommand.Create(io),
         TopicsAlterCommand.Create(io),
         TopicsAddPartitionsCommand.Create(io),
-        TopicsMoveCommand.Create(io),
+        TopicsMoveCommand.Create(io).AlsoNamed("move"),
         TopicsElectCommand.Create(io),
         TopicsDeleteCommand.Create(io),
     };

@@ -11,6 +11,18 @@ internal static class NodeCommand
 
     public static async Task<int> RunAsync(string[] args, TextWriter output, TextWriter errors)
     {
+        var parsed = Root(output, errors).Parse(args);
+        if (parsed.Action is ParseErrorAction)
+        {
+            await errors.WriteLineAsync($"actorbroker-node: {string.Join(' ', parsed.Errors.Select(error => error.Message))} --help lists all options.").ConfigureAwait(false);
+            return 1;
+        }
+
+        return await parsed.InvokeAsync(new InvocationConfiguration { Output = output, Error = errors, ProcessTerminationTimeout = null }).ConfigureAwait(false);
+    }
+
+    internal static RootCommand Root(TextWriter output, TextWriter errors)
+    {
         var config = new Option<string?>("--config") { Description = $"Configuration file (HOCON). Default: {DefaultConfigFile} in the working directory, if present.", HelpName = "FILE" };
         var nodeId = new Option<int?>("--node-id") { Description = "ID of this node (broker.node-id).", HelpName = "N" };
         var data = new Option<string?>("--data") { Description = "Data directory (broker.data-dir).", HelpName = "DIR" };
@@ -45,14 +57,7 @@ internal static class NodeCommand
         root.SetAction((parsed, cancellation) => StartAsync(Options(parsed), output, errors));
         root.Add(RescueCommand.Create(Options, output, errors));
         root.Add(ConnectCommand.Create(Options, output, errors));
-        var parsed = root.Parse(args);
-        if (parsed.Action is ParseErrorAction)
-        {
-            await errors.WriteLineAsync($"actorbroker-node: {string.Join(' ', parsed.Errors.Select(error => error.Message))} --help lists all options.").ConfigureAwait(false);
-            return 1;
-        }
-
-        return await parsed.InvokeAsync(new InvocationConfiguration { Output = output, Error = errors, ProcessTerminationTimeout = null }).ConfigureAwait(false);
+        return root;
     }
 
     private static async Task<int> StartAsync(BrokerNodeOptions options, TextWriter output, TextWriter errors)

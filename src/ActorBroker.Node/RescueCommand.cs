@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace ActorBroker.Node;
 
-/// <summary><c>go-on-without NODE …</c>: lets the cluster go on from this node when most others are lost for good.</summary>
+/// <summary><c>force-new-quorum NODE …</c>: lets the cluster go on from this node when most others are lost for good.</summary>
 internal static class RescueCommand
 {
     /// <param name="options">What the node is started with.</param>
@@ -10,7 +10,8 @@ internal static class RescueCommand
     {
         var lost = new Argument<int[]>("NODE") { Description = "ID of a permanently lost node.", Arity = ArgumentArity.OneOrMore };
         var yes = new Option<bool>("--yes") { Description = "Skip the confirmation." };
-        var command = new Command("go-on-without", "Unsafe recovery after losing most nodes: continue from this stopped node's data. Lists the losses first.") { lost, yes };
+        var command = new Command("force-new-quorum", "Unsafe recovery after losing most nodes: continue from this stopped node's data. Lists the losses first.") { lost, yes };
+        command.Aliases.Add("go-on-without");
         command.SetAction(async (parsed, _) =>
         {
             try

@@ -33,7 +33,7 @@ internal static class NodeConfig
     /// <summary>reference.conf.</summary>
     public static readonly Config Defaults = Reference();
     private static readonly Config EmbeddedDefaults = ConfigurationFactory.ParseString(Embedded).WithFallback(Defaults);
-    private static readonly KnownSettings Known = new(Defaults);
+    private static readonly KnownSettings Known = new(Defaults, ServerProperties.EquivalentOf);
 
     /// <exception cref="NodeStartException">What was set is not HOCON, or no setting; the message says where.</exception>
     public static Config Build(BrokerNodeOptions options)
@@ -83,15 +83,15 @@ internal static class NodeConfig
     {
         if (!options.IsEmbedded)
         {
-            yield return new HoconDocument(new HoconSource("environment", Surroundings), Defaults);
+            yield return Parse(new HoconSource("environment", Surroundings));
         }
 
         if (options.ConfigFile is { } file)
         {
-            yield return new HoconDocument(HoconSource.Read(file, file), Defaults);
+            yield return ReadFile(HoconSource.Read(file, file), isAlone: !options.IsEmbedded);
         }
 
-        yield return new HoconDocument(new HoconSource("configuration", options.Config ?? ""), Defaults);
+        yield return Parse(new HoconSource("configuration", options.Config ?? ""));
         foreach (var setting in options.Set)
         {
             var at = setting.IndexOf('=', StringComparison.Ordinal);
@@ -102,12 +102,29 @@ internal static class NodeConfig
 
             // A shell takes quotes away: what is no list, section, reference or quoted text is text.
             var value = setting[(at + 1)..].Trim();
-            yield return new HoconDocument(new HoconSource("--set", $"{setting[..at]} = {(value is ['[' or '{' or '"' or '$', ..] ? value : Quote(value))}"), Defaults);
+            yield return Parse(new HoconSource("--set", $"{setting[..at]} = {(value is ['[' or '{' or '"' or '$', ..] ? value : Quote(value))}"));
         }
 
         foreach (var (name, key, value) in Given(options))
         {
-            yield return new HoconDocument(new HoconSource(name, $"{key} = {value}"), Defaults);
+            yield return Parse(new HoconSource(name, $"{key} = {value}"));
+        }
+    }
+
+    private static HoconDocument Parse(HoconSource source) => new(source, Defaults, SettingAliases.ToReleased);
+
+    /// <summary>Only a file that would be rejected anyway is taken for a <c>server.properties</c>.</summary>
+    private static HoconDocument ReadFile(HoconSource file, bool isAlone)
+    {
+        try
+        {
+            var document = Parse(file);
+            Known.Check(document, isAlone);
+            return document;
+        }
+        catch (NodeStartException) when (ServerProperties.Explain(file) is { } equivalents)
+        {
+            throw new NodeStartException(equivalents);
         }
     }
 

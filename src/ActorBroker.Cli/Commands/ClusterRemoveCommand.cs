@@ -5,7 +5,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Cli.Commands;
 
-/// <summary><c>cluster remove NODE</c></summary>
+/// <summary><c>cluster decommission NODE</c></summary>
 internal static class ClusterRemoveCommand
 {
     public static Command Create(CliIo io)
@@ -13,7 +13,7 @@ internal static class ClusterRemoveCommand
         var node = new Argument<int>("NODE") { Description = "ID of the offline node." };
         var accept = Opt.Flag("--accept-loss", "Accept data loss: partitions that lose their majority continue from a surviving replica, or empty.");
         var wait = Opt.Flag("--wait", "Wait until the node is removed.");
-        return new Command("remove", "Rebuild a lost node's replicas elsewhere, then remove it.") { node, accept, wait }.Does(io, async context =>
+        return new Command("decommission", "Rebuild a lost node's replicas elsewhere, then remove it.") { node, accept, wait }.Does(io, async context =>
         {
             var number = context.Get(node);
             var lost = await context.Admin.RemoveNodeAsync(new NodeId(number), context.Get(accept), ct: context.Cancellation);

@@ -4,6 +4,13 @@ namespace ActorBroker.Cli.Commands;
 
 internal static class CommandActions
 {
+    /// <summary>Adds other names of a command, such as the one that it was released under.</summary>
+    public static Command AlsoNamed(this Command command, params string[] aliases)
+    {
+        Array.ForEach(aliases, command.Aliases.Add);
+        return command;
+    }
+
     /// <summary>Gives a command what it does. Its output is flushed when it is done.</summary>
     public static Command Does(this Command command, CliIo io, Func<CommandContext, Task> run)
     {

@@ -7,7 +7,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Cli.Commands;
 
-/// <summary><c>topics move TOPIC[-PARTITION]</c></summary>
+/// <summary><c>topics reassign TOPIC[-PARTITION]</c></summary>
 internal static class TopicsMoveCommand
 {
     public static Command Create(CliIo io)
@@ -17,7 +17,7 @@ internal static class TopicsMoveCommand
         var to = Opt.Nodes("--to", "Target nodes, one per replica. The first is the preferred leader.");
         var cancel = Opt.Flag("--cancel", "Cancel reassignments and return to automatic placement.");
         var wait = Opt.Flag("--wait", "Wait until the reassignment completes.");
-        return new Command("move", "Reassign partitions to other nodes.") { name, one, to, cancel, wait }.Does(io, async context =>
+        return new Command("reassign", "Reassign partitions to other nodes.") { name, one, to, cancel, wait }.Does(io, async context =>
         {
             var nodes = context.Get(to) is [_, ..] given ? given : null;    // a list that is not given is empty
             if (nodes is null == !context.Get(cancel)) throw new UsageException("where to? give --to NODE, or --cancel");

@@ -48,7 +48,7 @@ internal static class Completer
         {
             if (open is not null) open = null;
             else if (word.StartsWith('-')) open = OptionsOf(root, command).FirstOrDefault(each => each.Arity.MinimumNumberOfValues > 0 && (each.Name == word || each.Aliases.Contains(word)));
-            else if (command.Subcommands.FirstOrDefault(each => each.Name == word) is { } below) command = below;
+            else if (command.Subcommands.FirstOrDefault(each => each.Aliases.Append(each.Name).Contains(word)) is { } below) command = below;
             else arguments++;
         }
 

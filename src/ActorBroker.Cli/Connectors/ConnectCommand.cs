@@ -52,7 +52,8 @@ internal static class ConnectCommand
     private static Command Positions(CliIo io)
     {
         var (name, reset) = (Name(), Opt.Flag("--reset", "Reset the offsets, so that everything is delivered again."));
-        return new Command("positions", "Show or reset a connector's offsets.") { name, reset, ConnectorDesk.Set }.Does(io, async context =>
+        var command = new Command("offsets", "Show or reset a connector's offsets.") { name, reset, ConnectorDesk.Set };
+        return command.AlsoNamed("positions").Does(io, async context =>
         {
             if (!context.Get(reset) && context.Get(ConnectorDesk.Set) is [_, ..]) throw new UsageException("--set changes settings, together with --reset; single positions cannot be set");
             var desk = await ConnectorDesk.OpenAsync(context);

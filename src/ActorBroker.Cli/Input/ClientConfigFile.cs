@@ -37,7 +37,10 @@ internal static class ClientConfigFile
         }
         catch (Exception cause) when (cause is ArgumentException or IOException or UnauthorizedAccessException)
         {
-            throw new CliException($"{path}: {cause.Message}");
+            var hint = settings.ContainsKey("sasl.jaas.config")
+                ? ". Java's sasl.jaas.config is not read: use librdkafka's sasl.username, sasl.password and ssl.ca.location"
+                : "";
+            throw new CliException($"{path}: {cause.Message}{hint}");
         }
     }
 

@@ -5,7 +5,8 @@ using Akka.Configuration.Hocon;
 namespace ActorBroker.Configuration;
 
 /// <summary>The settings that there are: those of reference.conf. What Akka reads, it knows alone.</summary>
-internal sealed class KnownSettings(Config reference)
+/// <param name="equivalentOf">Our setting for one of Kafka's; null for any other key.</param>
+internal sealed class KnownSettings(Config reference, Func<string, string?> equivalentOf)
 {
     /// <summary>Of nodes and of clients, which may share an actor system.</summary>
     private static readonly string[] Sections = ["broker", "akka", "actorbroker"];
@@ -22,7 +23,8 @@ internal sealed class KnownSettings(Config reference)
             }
             else if (isAlone && !Sections.Contains(name) && !document.Used.Contains(name))
             {
-                throw Wrong(document, [name], $"is unknown, and nothing refers to it. Did you mean {Nearest(name, [.. Sections[..2], .. Paths("broker", reference.GetValue("broker"))])}?");
+                throw KafkaSetting(document, name, value)
+                    ?? Wrong(document, [name], $"is unknown, and nothing refers to it. Did you mean {Nearest(name, [.. Sections[..2], .. Paths("broker", reference.GetValue("broker"))])}?");
             }
         }
     }
@@ -53,9 +55,14 @@ internal sealed class KnownSettings(Config reference)
         {
             string[] inner = [.. path, name];
             var shape = section.GetKey(name) ?? section.GetKey(SettingsReader.AnyName) ?? RemovedSettings.ShapeOf(inner);
-            Check(document, inner, value, shape ?? throw Unknown(document, inner));
+            Check(document, inner, value, shape ?? throw KafkaSetting(document, string.Join('.', inner), value) ?? Unknown(document, inner));
         }
     }
+
+    private NodeStartException? KafkaSetting(HoconDocument document, string path, HoconValue value) =>
+        Paths(path, value).FirstOrDefault(key => equivalentOf(key) is not null) is { } found
+            ? Wrong(document, found.Split('.'), $"is a Kafka setting. Here: {equivalentOf(found)}. See docs/coming-from-kafka.md")
+            : null;
 
     private NodeStartException Unknown(HoconDocument document, string[] path) => Wrong(
         document, path, $"is unknown. Did you mean {Nearest(string.Join('.', path), Paths("broker", reference.GetValue("broker")))}?");

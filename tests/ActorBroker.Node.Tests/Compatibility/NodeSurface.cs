@@ -26,7 +26,7 @@ internal static class NodeSurface
             $"command {name}",
             .. Regex.Matches(sections[0], @"(?m)(?<=^  (\S+, )*)--[a-z-]+").Select(flag => $"flag {name} {flag.Value}"),
         ];
-        foreach (var child in sections.Skip(1).SelectMany(section => Regex.Matches(section, @"(?m)(?<=^  )[a-z-]+")))
+        foreach (var child in sections.Skip(1).SelectMany(section => Regex.Matches(section, @"(?m)(?<=^  (\S+, )*)[a-z-]+")))
         {
             lines.AddRange(await OptionsAsync([.. command, child.Value]));
         }
