@@ -1,4 +1,4 @@
-# When a person has to look at the cluster. Each job is a cluster. What the metrics mean: src/ActorBroker/Observability/README.md
+# Alerts for operators. Each job is one cluster. docs/monitoring.md describes the metrics.
 groups:
   - name: actorbroker
     rules:

@@ -5,7 +5,7 @@ global:
 rule_files: [alerts.yml]
 scrape_configs:
   - job_name: actorbroker
-    # A closed cluster: actorbroker users set prometheus; actorbroker access allow prometheus describe --cluster
+    # A secured cluster: actorbroker users set prometheus; actorbroker acls allow prometheus describe --cluster
     # basic_auth: { username: prometheus, password_file: /etc/prometheus/actorbroker.password }
     # With broker.http.tls = on:
     # scheme: https

@@ -9,7 +9,7 @@ using Confluent.Kafka;
 
 namespace ActorBroker.Clients.Acceptance;
 
-/// <summary>A cluster that is in use is closed as config/README.md says, node by node, while Confluent.Kafka writes and reads.</summary>
+/// <summary>A cluster that is in use is secured as docs/security.md says, node by node, while Confluent.Kafka writes and reads.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class ClosingTests : IAsyncLifetime, IDisposable
 {

@@ -8,7 +8,7 @@ namespace ActorBroker.Connect.Postgres;
 /// <param name="Transaction">Null: a snapshot.</param>
 internal readonly record struct ChangeOrigin(ChangePosition Position, uint? Transaction, long TimeMs);
 
-/// <summary>Makes records of rows, in the form that README.md tells. A row is its columns as the server prints them.</summary>
+/// <summary>Makes records of rows, in the form of docs/connectors/postgres.md. A row is its columns as the server prints them.</summary>
 internal sealed class ChangeRecords : IDisposable
 {
     /// <summary>Stands in a row for a large value that the server has not sent again. No text of PostgreSQL has this letter.</summary>

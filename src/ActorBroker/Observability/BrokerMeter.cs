@@ -3,7 +3,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Observability;
 
-/// <summary>All instruments of a node, by OpenTelemetry's conventions. What they mean together: the README of this folder.</summary>
+/// <summary>All instruments of a node, by OpenTelemetry's conventions. What they mean together: docs/monitoring.md.</summary>
 /// <remarks>But for <see cref="Requests"/> they are read when somebody asks, so that what is gone from the node is gone from them.</remarks>
 internal sealed class BrokerMeter : IDisposable
 {

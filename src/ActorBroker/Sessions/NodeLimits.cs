@@ -2,7 +2,7 @@ using ActorBroker.Limits;
 
 namespace ActorBroker.Sessions;
 
-/// <summary>What all clients of a node share. What it bounds and how: the README of this folder.</summary>
+/// <summary>What all clients of a node share. What it bounds and how: docs/development/networking.md.</summary>
 internal sealed class NodeLimits(KafkaSettings settings, TimeProvider clock)
 {
     /// <summary>A request counts with its bytes and so many more, for what is made of it: small ones are not free.</summary>

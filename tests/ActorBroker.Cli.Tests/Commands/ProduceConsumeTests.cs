@@ -18,7 +18,7 @@ public sealed class ProduceConsumeTests(BrokerFixture broker) : IClassFixture<Br
         (await broker.RunAsync(Records, ["produce", topic, "--key-separator", ":"])).Ok();
 
         Assert.Equal(Printed, (await broker.RunAsync("consume", topic, "--format", @"%p/%o %k = %v\n")).Ok().Output);
-        var readme = await File.ReadAllTextAsync(Path.Combine(Folder(), "../../../src/ActorBroker.Cli/README.md"));
+        var readme = await File.ReadAllTextAsync(Path.Combine(Folder(), "../../../README.md"));
         Assert.Contains($"printf '{Records.Replace("\n", @"\n", StringComparison.Ordinal)}' | ", readme, StringComparison.Ordinal);
         Assert.Contains($"\n{Printed}", readme, StringComparison.Ordinal);
 

@@ -21,7 +21,7 @@ public sealed class ListsTests
     public void Each_kind_of_event_can_be_asked_for_and_is_explained()
     {
         var kinds = typeof(EventKinds).GetFields(BindingFlags.Public | BindingFlags.Static).Select(field => (string)field.GetValue(null)!);
-        var page = Repository.Read("src/ActorBroker/History/README.md").Text;
+        var page = Repository.Read("docs/event-history.md").Text;
 
         Assert.Equal(kinds.Order(StringComparer.Ordinal), EventKinds.All.Order(StringComparer.Ordinal));
         Assert.All(EventKinds.All, kind => Assert.Contains($"`{kind}`", page, StringComparison.Ordinal));

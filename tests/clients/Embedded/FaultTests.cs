@@ -156,7 +156,7 @@ public sealed class FaultTests
     {
         var folder = Path.GetDirectoryName(Here())!;
         var test = await File.ReadAllTextAsync(Path.Combine(folder, "OrdersTests.cs"));
-        Assert.Contains(test, await File.ReadAllTextAsync(Path.Combine(folder, "../../../src/ActorBroker/Testing/README.md")), StringComparison.Ordinal);
+        Assert.Contains(test, await File.ReadAllTextAsync(Path.Combine(folder, "../../../docs/testing.md")), StringComparison.Ordinal);
 
         static string Here([CallerFilePath] string path = "") => path;
     }

@@ -31,7 +31,7 @@ import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
-/** Kafka's own Java client as the acceptance suite drives it; see README.md beside this folder for the commands. */
+/** Kafka's own Java client as the acceptance suite drives it; see docs/development/client-tests.md for the commands. */
 final class Jkc {
     private static final int TRANSACTION_RECORDS = 100;
 

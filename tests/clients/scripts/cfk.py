@@ -1,4 +1,4 @@
-"""confluent-kafka (librdkafka) as the acceptance suite drives it; see README.md beside this folder."""
+"""confluent-kafka (librdkafka) as the acceptance suite drives it; see docs/development/client-tests.md."""
 import os
 import sys
 import time

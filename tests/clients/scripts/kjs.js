@@ -1,4 +1,4 @@
-// kafkajs as the acceptance suite drives it; see README.md beside this folder for the commands.
+// kafkajs as the acceptance suite drives it; see docs/development/client-tests.md for the commands.
 const fs = require('fs')
 const { Kafka, CompressionTypes, logLevel } = require('kafkajs')
 

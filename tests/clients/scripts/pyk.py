@@ -1,4 +1,4 @@
-"""kafka-python as the acceptance suite drives it; see README.md beside this folder for the commands."""
+"""kafka-python as the acceptance suite drives it; see docs/development/client-tests.md for the commands."""
 import sys
 import time
 

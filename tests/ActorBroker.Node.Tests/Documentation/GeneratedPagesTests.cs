@@ -1,0 +1,44 @@
+using ActorBroker.Kafka;
+using ActorBroker.Tests.Conventions;
+
+namespace ActorBroker.Node.Tests.Documentation;
+
+/// <summary>Keeps the generated part of each reference page equal to the code.</summary>
+public sealed class GeneratedPagesTests
+{
+    private const string Marker = "<!-- generated -->\n";
+
+    [Theory]
+    [InlineData("docs/reference/settings.md", "src/ActorBroker/reference.conf")]
+    [InlineData("docs/reference/client-settings.md", "src/ActorBroker.Client/reference.conf")]
+    public void Settings_are_current(string page, string conf) => AssertCurrent(page, SettingsReference.Render(Repository.Read(conf).Text));
+
+    [Fact]
+    public void Commands_are_current() => AssertCurrent("docs/reference/commands.md",
+        CommandReference.Render("actorbroker", CommandReference.Tool) + CommandReference.Render("actorbroker-node", CommandReference.Node));
+
+    [Fact]
+    public void Protocol_versions_are_current() => AssertCurrent("docs/reference/protocol.md",
+        "\n| Key | Request | From | To |\n| ---: | --- | ---: | ---: |\n" + string.Concat(ApiVersions.Served.OrderBy(api => api.Key)
+            .Select(api => $"| {(int)api.Key} | {api.Key} | {api.Value.Min} | {api.Value.Max} |\n")));
+
+    [Fact]
+    public void Equivalents_of_server_properties_are_current() => AssertCurrent("docs/coming-from-kafka.md",
+        "\n| Kafka | ActorBroker |\n| --- | --- |\n"
+        + string.Concat(ServerProperties.Equivalents.Select(row => $"| {AsCode(row.Kafka)} | {AsCode(row.Ours)} |\n")));
+
+    private static string AsCode(string names) =>
+        names == ServerProperties.NotNeeded ? names : $"`{names.Replace(", ", "`, `", StringComparison.Ordinal)}`";
+
+    private static void AssertCurrent(string page, string generated)
+    {
+        var expected = Repository.Read(page).Text.Split(Marker)[0] + Marker + generated;
+        if (Environment.GetEnvironmentVariable("ACTORBROKER_REGENERATE") == "1")
+        {
+            File.WriteAllText(Path.Combine(Repository.Root, page), expected);
+        }
+
+        Assert.True(expected == Repository.Read(page).Text,
+            $"{page} is out of date. Run: ACTORBROKER_REGENERATE=1 dotnet test tests/ActorBroker.Node.Tests --filter GeneratedPages");
+    }
+}
