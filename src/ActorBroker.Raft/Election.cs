@@ -103,6 +103,10 @@ internal sealed class Election
             _state.Rest(leader: null);
             StartWaiting();
         }
+        else if (_state.Options.RetriesSplitVotes && _state.Role == RaftRole.Candidate && request.Epoch == _state.Epoch && Outranks(request))
+        {
+            _timeout = Math.Min(_timeout, _waited + _state.Options.HeartbeatTicks);
+        }
 
         Answer(request, isGranted);
     }
@@ -209,6 +213,10 @@ internal sealed class Election
         _state.RegainTail();
         return true;
     }
+
+    /// <summary>True for one of two rivals: the one with the more complete log, or else with the lower node id.</summary>
+    private bool Outranks(VoteRequest rival) =>
+        (_state.Log.LastEpoch, _state.Log.End, rival.From.Node).CompareTo((rival.LastEpoch, rival.EndOffset, _state.Self.Node)) > 0;
 
     private bool IsUpToDate(VoteRequest request) =>
         request.LastEpoch > _state.Log.LastEpoch

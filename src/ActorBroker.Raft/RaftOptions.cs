@@ -10,6 +10,10 @@ public sealed record RaftOptions
     /// <summary>Exclusive. Each wait for a leader is drawn between the two, so that elections rarely tie.</summary>
     public int ElectionTicksMax { get; init; } = 20;
 
+    /// <summary>Of two candidates in one epoch, one stands again after <see cref="HeartbeatTicks"/> instead of a whole election timeout.
+    /// The pre-vote keeps it from unseating the other, should that one have won.</summary>
+    public bool RetriesSplitVotes { get; init; }
+
     /// <summary>A leader lets every follower hear from it this often.</summary>
     public int HeartbeatTicks { get; init; } = 2;
 

@@ -34,7 +34,8 @@ internal sealed record ControllerSettings(
 
     /// <summary>In ticks: a leader of the metadata that is silent for two to three seconds is replaced. Shorter, and a machine that has other things to do
     /// for a second costs an election. Only changes of topics wait for it: Akka.Cluster takes longer to miss the node, and with it its partitions.</summary>
-    public static readonly RaftOptions Raft = new() { ElectionTicksMin = 20, ElectionTicksMax = 32, HeartbeatTicks = 2 };
+    public static readonly RaftOptions Raft =
+        new() { ElectionTicksMin = 20, ElectionTicksMax = 27, HeartbeatTicks = 2, RetriesSplitVotes = true };
 
     /// <summary>A follower that has not heard its leader for so long knows of none. One without a vote stands for no election, so nothing else tells it.</summary>
     public static readonly TimeSpan LeaderSilence = TimeSpan.FromSeconds(4);
