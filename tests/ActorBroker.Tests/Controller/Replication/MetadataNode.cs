@@ -47,6 +47,8 @@ internal sealed class MetadataNode(MetadataWorld world, ReplicaId id, Raft.Membe
         try
         {
             _store = MetadataStore.Open(storage);
+            var state = JsonSerializer.Deserialize<ReplicaState>(_hardState)!.ToHardState();
+            _log = new MetadataLog(Id, state, _store, this, world.Time, new Random(world.Random.Next()), RecordsPerSnapshot);
         }
         catch (LogIOException failure) when (failure is not LogCorruptException)
         {
@@ -55,8 +57,6 @@ internal sealed class MetadataNode(MetadataWorld world, ReplicaId id, Raft.Membe
         }
 
         _fetcher = new SnapshotFetcher(SendFetch, () => TimeSpan.FromMilliseconds(world.Time.Now), (end, snapshot) => Log.SnapshotFetched(end, snapshot));
-        var state = JsonSerializer.Deserialize<ReplicaState>(_hardState)!.ToHardState();
-        _log = new MetadataLog(Id, state, _store, this, world.Time, new Random(world.Random.Next()), RecordsPerSnapshot);
         Live(() =>
         {
             world.CheckState(this, Log.State);
