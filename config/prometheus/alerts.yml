@@ -39,14 +39,14 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $value }} partitions of {{ $labels.instance }} are fenced after a storage error"
-          description: "/health and the node's log name them and the error. Make room, or mend the disk, and restart the node."
+          description: "/health and the node's log name them and the error. Free disk space, or fix the disk, and restart the node."
 
       - alert: BrokerPartitionsUnderReplicated
         expr: sum by (job) (actorbroker_partition_under_replicated) > 0
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value }} partitions of {{ $labels.job }} have replicas that are away or behind"
+          summary: "{{ $value }} partitions of {{ $labels.job }} have replicas that are offline or lagging"
           description: "One more loss may take them offline."
 
       - alert: BrokerDiskNearlyFull
@@ -62,7 +62,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} refuses producers: its disk is nearly full"
-          description: "Make room, or keep less (retention.ms, retention.bytes); it goes on by itself."
+          description: "Free disk space, or keep less (retention.ms, retention.bytes); it goes on by itself."
 
       - alert: BrokerClientsWaitForMemory
         expr: min_over_time(actorbroker_memory_waiting[5m]) > 0

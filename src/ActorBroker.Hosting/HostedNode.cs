@@ -57,7 +57,7 @@ internal sealed class HostedNode(BrokerNodeOptions options) : Setup
         while (await Task.WhenAny(node.Ended, system.WhenTerminated).ConfigureAwait(false) == node.Ended && node.WasExpelled)
         {
             Volatile.Write(ref _serving, Begin());
-            system.Log.Warning("The cluster went on without broker node {0}: it starts again.", node.NodeId);
+            system.Log.Warning("Broker node {0} was isolated from the cluster; restarting to rejoin.", node.NodeId);
             await node.DisposeAsync().ConfigureAwait(false);
             try
             {

@@ -69,13 +69,13 @@ public sealed record AccessRule(ResourceKind Resource, string Name, bool IsPrefi
 
     /// <summary>What is wrong with it, for people; null: nothing.</summary>
     public string? FindProblem() =>
-        !Operations.TryGetValue(Resource, out var operations) ? $"there are no rules for resources of kind {(sbyte)Resource}; use topic, group, cluster or transactional-id"
+        !Operations.TryGetValue(Resource, out var operations) ? $"there are no ACLs for resources of kind {(sbyte)Resource}; use topic, group, cluster or transactional-id"
         : Operation != AccessOperation.All && !operations.Contains(Operation) ? $"{Operation} cannot be done with a {Resource}; {string.Join(", ", operations)} can"
         : Resource == ResourceKind.Cluster && (IsPrefix || Name is not (ClusterName or Everything)) ? $"the cluster is called {ClusterName}"
-        : Name.Length is 0 or > LettersMax ? $"a resource's name has 1 to {LettersMax} letters"
+        : Name.Length is 0 or > LettersMax ? $"a resource's name has 1 to {LettersMax} characters"
         : !Principal.StartsWith(UserPrefix, StringComparison.Ordinal) || Principal.Length == UserPrefix.Length || Principal.Length > LettersMax
-            ? $"'{(Principal.Length > LettersMax ? Principal[..LettersMax] : Principal)}' is nobody: write {UserPrefix}NAME, or {Everybody} for everybody"
-        : Host != Everything && !IPAddress.TryParse(Host, out _) ? $"'{(Host.Length > LettersMax ? Host[..LettersMax] : Host)}' is no address: write it in numbers, or {Everything} for each"
+            ? $"'{(Principal.Length > LettersMax ? Principal[..LettersMax] : Principal)}' is not a principal: write {UserPrefix}NAME, or {Everybody} for all users"
+        : Host != Everything && !IPAddress.TryParse(Host, out _) ? $"'{(Host.Length > LettersMax ? Host[..LettersMax] : Host)}' is not an IP address: give one, or {Everything} for all hosts"
         : null;
 
     /// <summary>The same address is always written the same.</summary>

@@ -95,7 +95,7 @@ public sealed record BrokerSettings(
         RequireWholeSecurity(settings.Kafka.Listeners, settings.HttpUsesTls, settings.Security);
         if (settings.Security.Tls is { Authorities: null } && config.GetBoolean("akka.remote.dot-netty.tcp.enable-ssl", false))
         {
-            throw new SettingsException("broker.security.authorities", "broker.security.authorities is missing, and akka.remote.dot-netty.tcp.enable-ssl is on: whoever has a certificate of any public authority could be a node.");
+            throw new SettingsException("broker.security.authorities", "broker.security.authorities is missing, and akka.remote.dot-netty.tcp.enable-ssl is on: any holder of a certificate from a public CA could join as a node.");
         }
 
         return settings with { Kafka = settings.Kafka with { Described = [.. StaticNodeConfigs.Of(settings)], Groups = settings.Groups } };
@@ -107,19 +107,19 @@ public sealed record BrokerSettings(
         foreach (var listener in listeners)
         {
             var place = listener.Name.Length == 0 ? "broker.kafka" : $"broker.kafka.listeners.{listener.Name}";
-            Require(!listener.IsTls || security.Tls is not null, "broker.security.certificate", $"is missing, and {place}.protocol wants TLS: name the PEM file with the node's certificate.");
+            Require(!listener.IsTls || security.Tls is not null, "broker.security.certificate", $"is missing, and {place}.protocol requires TLS: name the PEM file with the node's certificate.");
             Require(
                 listener.Certificates == ClientCertificates.None || security.Tls?.Authorities is not null,
-                "broker.security.authorities", $"is missing, and {place}.client-certificates wants certificates of clients: name the PEM file with the authority that gives them.");
+                "broker.security.authorities", $"is missing, and {place}.client-certificates requires client certificates: name the PEM file with the CA that issues them.");
             Require(
                 !listener.Mechanisms.Contains(LoginDesk.Token) || security.Logins.Tokens is not null,
-                "broker.security.oauth.keys", $"is missing, and {place}.mechanisms has {LoginDesk.Token}: say whose tokens are taken.");
+                "broker.security.oauth.keys", $"is missing, and {place}.mechanisms has {LoginDesk.Token}: configure the token issuer.");
         }
 
         Require(!httpUsesTls || security.Tls is not null, "broker.security.certificate", "is missing, and broker.http.tls is on: name the PEM file with the node's certificate.");
         Require(
             !security.Access.IsOn || listeners.Any(listener => listener.KnowsUsers),
-            "broker.security.authorization", "is on, and nobody can say who they are: have a listener with protocol = sasl_ssl, or client-certificates = required.");
+            "broker.security.authorization", "is on, and no listener authenticates clients: configure a listener with protocol = sasl_ssl, or client-certificates = required.");
 
         static void Require(bool holds, string key, string what)
         {
@@ -141,14 +141,14 @@ public sealed record BrokerSettings(
         var seeds = config.GetValue(Seeds);
         if (!seeds.IsArray() && seeds.GetString() is { Length: > 0 } text)    // an empty list is none to Akka
         {
-            throw new SettingsException(Seeds, $"{Seeds} = {text} is no list. Write [\"{example}\"].");
+            throw new SettingsException(Seeds, $"{Seeds} = {text} is not a list. Write [\"{example}\"].");
         }
 
         foreach (var seed in seeds.GetStringList())
         {
             if (!ActorPath.TryParseAddress(seed, out var address) || address.System != NodeConfig.SystemName || address.Host is null || address.Port is null)
             {
-                throw new SettingsException(Seeds, $"{Seeds}: {seed} is no address of a node. Write {example}.");
+                throw new SettingsException(Seeds, $"{Seeds}: {seed} is not an address of a node. Write {example}.");
             }
         }
     }

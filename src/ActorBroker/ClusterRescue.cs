@@ -43,7 +43,7 @@ public sealed class ClusterRescue : IDisposable
         RequireNeed(StateOf(last), lost);    // after the ids are checked: a mistyped one is no reason to say that there is no need
         if (_lost.Contains(_self))
         {
-            throw new NodeStartException($"node {self} cannot go on without itself: name the nodes that are lost");
+            throw new NodeStartException($"node {self} cannot be listed as lost: name the nodes that are lost");
         }
 
         _left = [.. state.Image.Nodes.Values.Except(_lost).Where(node => node != _self && !node.IsGivenUp)];
@@ -57,9 +57,9 @@ public sealed class ClusterRescue : IDisposable
         Plan =
         [
             $"node {self} knows nodes {Names(state.Image.Nodes.Values)} and {Words.Count(state.Image.Topics.Count, "topic")}; its metadata ends at offset {store.End}",
-            $"the cluster goes on from there: what only node{(_lost.Length == 1 ? "" : "s")} {Names(_lost)} had of topics, settings and members is lost",
+            $"the cluster continues from there: changes to topics, settings and members known only to node{(_lost.Length == 1 ? "" : "s")} {Names(_lost)} are lost",
             losses.Count > 0 ? $"without them, {LossPlan.TextOf(losses)}"
-                : _lost.Any(node => node.IsGivenUp) ? "some of them have been given up before: what that has cost was said then, and is not in the metadata any more; nothing is lost besides"
+                : _lost.Any(node => node.IsGivenUp) ? "some of them were removed earlier: those losses were reported then, and are no longer in the metadata; nothing more is lost"
                 : "every partition has most of its replicas elsewhere: no records are lost",
             .. _left.Length == 0 ? Array.Empty<string>()
                 : [$"node{(_left.Length == 1 ? "" : "s")} {Names(_left)} follow{(_left.Length == 1 ? "s" : "")} when started after this one. If the metadata there ends at a higher offset, do this there instead"],
@@ -108,7 +108,7 @@ public sealed class ClusterRescue : IDisposable
 
             if (StateOf(last).StartingOver is not null)
             {
-                throw new NodeStartException("this node was about to get the metadata anew, and has none that is whole: go on with another node");
+                throw new NodeStartException("this node was about to resynchronize its metadata, and has no complete copy: recover from another node");
             }
 
             store = MetadataStore.Open(storage);
@@ -162,7 +162,7 @@ public sealed class ClusterRescue : IDisposable
         }
         catch (LogIOException refused)
         {
-            throw new NodeStartException($"the metadata in {_data.Path} cannot be written: {refused.Message}. Mend the disk, and begin again", refused);
+            throw new NodeStartException($"the metadata in {_data.Path} cannot be written: {refused.Message}. Fix the disk, and begin again", refused);
         }
     }
 
@@ -181,7 +181,7 @@ public sealed class ClusterRescue : IDisposable
         if (voters.Length > 1 && left.Length > voters.Length / 2)
         {
             throw new NodeStartException(
-                $"there is no need: nodes {string.Join(", ", left.Select(voter => voter.Node))} keep the metadata, and are enough. Start them; then `actorbroker cluster remove` forgets a lost node");
+                $"there is no need: nodes {string.Join(", ", left.Select(voter => voter.Node))} form a metadata quorum. Start them; then `actorbroker cluster remove` removes a lost node");
         }
     }
 

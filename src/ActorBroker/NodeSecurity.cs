@@ -123,7 +123,7 @@ internal sealed class NodeSecurity
     {
         foreach (var host in advertised.Distinct().Where(host => Certificates?.Certificate.MatchesHostname(host) == false))
         {
-            _system!.Log.Warning("Clients are told to dial {0}, and the node's certificate is for other names: they will refuse it (advertised-host, broker.security.certificate)", host);
+            _system!.Log.Warning("The advertised host is {0}, and the node's certificate is for other names: clients will reject it (advertised-host, broker.security.certificate)", host);
         }
     }
 
@@ -135,12 +135,12 @@ internal sealed class NodeSecurity
         var reached = settings.Kafka.Listeners.Select(listener => listener.Host).Append(akkaHost).Where(host => !HostAddress.IsLocal(host)).Distinct().ToArray();
         if (keepsRights && !tcp.GetBoolean("enable-ssl") && reached.Contains(akkaHost))
         {
-            yield return $"Whoever reaches the Akka port of this node at {akkaHost} can join the cluster, and do everything: set akka.remote.dot-netty.tcp.enable-ssl = on, or close it by a firewall";
+            yield return $"Any host that reaches the Akka port of this node at {akkaHost} can join the cluster with full access: set akka.remote.dot-netty.tcp.enable-ssl = on, or block the port with a firewall";
         }
 
         if (!keepsRights && reached.Length > 0)
         {
-            yield return $"Whoever reaches this node at {string.Join(", ", reached)} may read, write and delete everything: `actorbroker security init` makes what closes it (broker.security.authorization)";
+            yield return $"Any client that reaches this node at {string.Join(", ", reached)} may read, write and delete everything: `actorbroker security init` generates a secure configuration (broker.security.authorization)";
         }
         else if (!keepsRights && !settings.Security.Access.SuperUsers.IsEmpty)
         {
@@ -150,8 +150,8 @@ internal sealed class NodeSecurity
         if (settings.HttpPort >= 0 && !HostAddress.IsLocal(settings.HttpHost) && !(keepsRights && settings.HttpUsesTls))
         {
             yield return keepsRights
-                ? $"Passwords for the HTTP port at {settings.HttpHost} can be read on their way: set broker.http.tls = on"
-                : $"Whoever reaches the HTTP port at {settings.HttpHost} is served without a login: set broker.http.host = 127.0.0.1, or broker.security.authorization = on";
+                ? $"Passwords for the HTTP port at {settings.HttpHost} are sent unencrypted: set broker.http.tls = on"
+                : $"Any client that reaches the HTTP port at {settings.HttpHost} is served without authentication: set broker.http.host = 127.0.0.1, or broker.security.authorization = on";
         }
     }
 

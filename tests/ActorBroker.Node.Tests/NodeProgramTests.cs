@@ -54,7 +54,7 @@ public sealed class NodeProgramTests
             "--data", Path.Combine(kept.Path, $"node-{id}"), "--node-id", $"{id}", "--kafka-port", "0", "--http-port", "-1", "--akka-port", $"{port}",
             "--seed", $"akka.tcp://ActorBroker@127.0.0.1:{first}", "--seed", $"akka.tcp://ActorBroker@127.0.0.1:{second}");
         using var one = Start(1, first);
-        await one.SaidAsync($"Waits for a node of the cluster: 127.0.0.1:{second}");
+        await one.SaidAsync($"Waiting for a node of the cluster: 127.0.0.1:{second}");
         await one.SaidAsync("ready ");
 
         using (var two = Start(2, second))
@@ -83,7 +83,7 @@ public sealed class NodeProgramTests
         using var node = NodeProcess.Start(
             "--data", "{folder}/data", "--kafka-port", "0", "--akka-port", "0", "--http-port", $"{port}", "--seed", $"akka.tcp://ActorBroker@127.0.0.1:{missing}");
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
-        await node.SaidAsync("Waits for a node of the cluster");
+        await node.SaidAsync("Waiting for a node of the cluster");
         await Eventually.TrueAsync(() => IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Any(open => open.Port == port));
 
         Assert.Equal((HttpStatusCode.OK, HttpStatusCode.ServiceUnavailable), (await StatusAsync("/health/live"), await StatusAsync("/health/ready")));

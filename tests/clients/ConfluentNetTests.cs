@@ -77,7 +77,7 @@ public sealed class ConfluentNetTests(NodeFixture fixture) : IClassFixture<NodeF
         Assert.Equal(ConfigSource.DynamicBrokerConfig, (await admin.DescribeConfigsAsync([one])).Single().Entries["leader.replication.throttled.rate"].Source);
         var refusal = await Assert.ThrowsAsync<IncrementalAlterConfigsException>(() =>
             admin.IncrementalAlterConfigsAsync(new() { [one] = [new ConfigEntry { Name = "log.retention.ms", Value = "1", IncrementalOperation = AlterConfigOpType.Set }] }));
-        Assert.Contains("log.retention.ms is one for all nodes", refusal.Results.Single().Error.Reason, StringComparison.Ordinal);
+        Assert.Contains("log.retention.ms is cluster-wide", refusal.Results.Single().Error.Reason, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -52,7 +52,7 @@ public sealed class SecurityTests(ClosedNode closed) : IClassFixture<ClosedNode>
                 (new Login(closed.Node.Broker, mechanism, "guess"), "wrong user or password"),
             }),
             (new(closed.Node.Broker, "OAUTHBEARER", closed.Token()), "^ok$"),
-            (new(closed.Node.Broker, "OAUTHBEARER", closed.Token(audience: "others")), "not logged in"),
+            (new(closed.Node.Broker, "OAUTHBEARER", closed.Token(audience: "others")), "authentication failed: "),
             (new(closed.MutualBroker, "SSL", closed.Certificate("App@services", hours: 1)), "^ok$"),
             (new(closed.MutualBroker, "SSL", closed.Certificate("App@services", hours: -1)), "^(?!ok$)"),
             (new(closed.MutualBroker, "SSL", closed.Certificate("app", hours: 1)), "^(?!ok$)"),    // no rule fits

@@ -61,5 +61,5 @@ internal sealed class DoorReader(byte[] bytes)
         return bytes.AsSpan(_at - length, length);
     }
 
-    private static SerializationException Wrong(string what) => new($"A message to or from a broker's door is damaged: {what}.");
+    private static SerializationException Wrong(string what) => new($"A message to or from the Akka gateway is damaged: {what}.");
 }

@@ -22,7 +22,7 @@ public sealed class DoorSerializer(ExtendedActorSystem system) : SerializerWithS
         Records => "S1",
         ReadFailed => "E1",
         PassedOn => "N1",
-        _ => throw new ArgumentException($"[{o?.GetType()}] is no message of a broker's door."),
+        _ => throw new ArgumentException($"[{o?.GetType()}] is not a message of the Akka gateway."),
     };
 
     public override byte[] ToBinary(object obj)
@@ -51,7 +51,7 @@ public sealed class DoorSerializer(ExtendedActorSystem system) : SerializerWithS
             "N1" => new PassedOn(from.Text() is var inner && inner is "P1" or "R1"
                 ? (IDoorMessage)FromBinary(from.Rest(), inner)
                 : throw new SerializationException($"a message [{inner}] is not passed on")),
-            _ => throw new SerializationException($"The manifest [{manifest}] is not known to this version of a broker's door. Is the other side newer?"),
+            _ => throw new SerializationException($"The manifest [{manifest}] is not known to this version of the Akka gateway. Is the other side newer?"),
         };
     }
 
@@ -101,7 +101,7 @@ public sealed class DoorSerializer(ExtendedActorSystem system) : SerializerWithS
                 Write(to, m.Message);
                 break;
             default:
-                throw new ArgumentException($"[{message?.GetType()}] is no message of a broker's door.");
+                throw new ArgumentException($"[{message?.GetType()}] is not a message of the Akka gateway.");
         }
     }
 

@@ -33,7 +33,7 @@ public sealed record QuotaEntity(string Type, string? Name)
     {
         UserAndClientId => Parts().Select(part => part.FindProblem()).FirstOrDefault(problem => problem is not null),
         not (User or ClientId or Ip) => $"'{Type}' has no quotas; {User}, {ClientId} and {Ip} have",
-        _ when Name?.Length > NameLettersMax => $"a name of {Name.Length} letters; there can be {NameLettersMax}",
+        _ when Name?.Length > NameLettersMax => $"a name of {Name.Length} characters; the limit is {NameLettersMax}",
         Ip when Name is not null && !IPAddress.TryParse(Name, out _) => $"'{Name}' is not an address: write it in numbers, as 10.0.0.7 or fd00::7",
         _ => null,
     };

@@ -16,8 +16,8 @@ internal static class RetryPartner
         }
 
         var name = RetryTopics.DeadLettersOf(group);
-        return image.Topic(name) is not { } partner ? $"its partner {name} does not exist, where records go after the last attempt: create that topic."
-            : defaults.With(image.TopicDefaults).With(partner.Configs).IsCompacted ? $"its partner {name} is compacted, and would lose dead letters: set its cleanup.policy to delete."
+        return image.Topic(name) is not { } partner ? $"its dead-letter topic {name} does not exist, where records go after the last attempt: create that topic."
+            : defaults.With(image.TopicDefaults).With(partner.Configs).IsCompacted ? $"its dead-letter topic {name} is compacted, and would lose dead letters: set its cleanup.policy to delete."
             : null;
     }
 

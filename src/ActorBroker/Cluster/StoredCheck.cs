@@ -48,7 +48,7 @@ internal static class StoredCheck
         : snapshot.Topics.DistinctBy(topic => topic.Topic.Name).Count() < snapshot.Topics.Length ? "two topics have the same name"
         : snapshot.Topics.DistinctBy(topic => topic.Topic.TopicId).Count() < snapshot.Topics.Length ? "two topics have the same id"
         : snapshot.Quotas?.Contains(null!) == true ? "a quota is null"
-        : snapshot.Quotas?.DistinctBy(quota => quota.Entity).Count() < snapshot.Quotas?.Length ? "somebody has two quotas"
+        : snapshot.Quotas?.DistinctBy(quota => quota.Entity).Count() < snapshot.Quotas?.Length ? "an entity has two quotas"
         : snapshot.Groups?.Contains(null!) == true ? "a group is null"
         : snapshot.Groups?.DistinctBy(config => config.Group).Count() < snapshot.Groups?.Length ? "two groups have the same name"
         : snapshot.Users?.Contains(null!) == true ? "a user is null"

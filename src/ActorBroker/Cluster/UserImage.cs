@@ -21,7 +21,7 @@ public sealed record UserImage(string Name, ImmutableArray<ScramCredential> Cred
     public static string? ProblemOf(string name)
     {
         ArgumentNullException.ThrowIfNull(name);
-        return name.Length is 0 or > LettersMax ? $"a user's name has 1 to {LettersMax} letters, and this one {name.Length}"
+        return name.Length is 0 or > LettersMax ? $"a user's name has 1 to {LettersMax} characters, and this one {name.Length}"
             : name.Any(char.IsControl) || name.Trim() != name || name == "*" ? "a user's name has no control characters, does not begin or end with a blank, and is not *"
             : null;
     }

@@ -77,7 +77,7 @@ internal sealed class HoconReader
     {
         if (++_depth > DepthMax)
         {
-            throw Broken(_at, $"more than {DepthMax} sections and lists in one another");
+            throw Broken(_at, $"more than {DepthMax} nested sections and lists");
         }
 
         for (SkipLines(); _at < _text.Length && Next is not ('}' or ']'); SkipSeparator())
@@ -190,7 +190,7 @@ internal sealed class HoconReader
         var items = new List<HoconGiven>();
         if (++_depth > DepthMax)
         {
-            throw Broken(open, $"more than {DepthMax} sections and lists in one another");
+            throw Broken(open, $"more than {DepthMax} nested sections and lists");
         }
 
         for (SkipLines(); Next != ']'; SkipSeparator())
@@ -214,7 +214,7 @@ internal sealed class HoconReader
         var start = _at;
         if (!_text.AsSpan(_at).StartsWith("${"))
         {
-            throw Broken(start, "'$' is taken only in quotes, or as ${name}");
+            throw Broken(start, "'$' is allowed only in quotes, or as ${name}");
         }
 
         _at += 2;
@@ -240,7 +240,7 @@ internal sealed class HoconReader
 
         return _at > start
             ? Decoded(start, _text[start.._at])
-            : throw Broken(start, Next is '=' or ':' ? $"'{Next}' in a value is taken only in quotes. Or is a value, a comma or a line's end missing before it?" : $"'{Next}' is taken only in quotes");
+            : throw Broken(start, Next is '=' or ':' ? $"'{Next}' in a value is allowed only in quotes. Or is a value, a comma or a line's end missing before it?" : $"'{Next}' is allowed only in quotes");
     }
 
     private string ReadQuoted()

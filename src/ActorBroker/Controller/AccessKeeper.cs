@@ -30,7 +30,7 @@ internal sealed class AccessKeeper(IMetadataLeader leadership)
             user.Key, [.. user.Aggregate(image.Users.GetValueOrDefault(user.Key)?.Credentials ?? [], (known, change) => With(known, change))])).ToArray();
         if (image.Users.Count + events.Count(user => user.Credentials.Length > 0 && !image.Users.ContainsKey(user.Name)) > UsersMax)
         {
-            Refuse(sender, command.Id, ControllerError.InvalidUser, $"There can be {UsersMax} users: remove some, or let them log in with tokens or certificates.");
+            Refuse(sender, command.Id, ControllerError.InvalidUser, $"The limit is {UsersMax} users: remove some, or let them authenticate with tokens or certificates.");
             return;
         }
 
@@ -49,7 +49,7 @@ internal sealed class AccessKeeper(IMetadataLeader leadership)
         var changed = new AccessChanged([.. command.Added.Select(rule => rule.Normalized()).Where(rule => !rules.Contains(rule)).Distinct()], [.. command.Removed.Where(rules.Contains).Distinct()]);
         if (rules.Count + changed.Added.Length - changed.Removed.Length > RulesMax)
         {
-            Refuse(sender, command.Id, ControllerError.InvalidRule, $"There can be {RulesMax} rules: use prefixes of names instead of many names.");
+            Refuse(sender, command.Id, ControllerError.InvalidRule, $"The limit is {RulesMax} ACLs: use prefixes of names instead of many names.");
             return;
         }
 
@@ -76,7 +76,7 @@ internal sealed class AccessKeeper(IMetadataLeader leadership)
     {
         if (leadership.Peers.WhoReadsLess(leadership.Tip.Image, leadership.Settings.Node.Id, since) is { } node)
         {
-            Refuse(sender, id, ControllerError.NotAvailable, $"Node {node} runs a version of the broker without such users or ACLs, or has not been met yet: upgrade all nodes first, and try again.");
+            Refuse(sender, id, ControllerError.NotAvailable, $"Node {node} runs a version of the broker without such users or ACLs, or has not connected yet: upgrade all nodes first, and try again.");
         }
         else if (events.Length == 0)
         {
@@ -86,7 +86,7 @@ internal sealed class AccessKeeper(IMetadataLeader leadership)
         {
             leadership.Propose(events, isCommitted => leadership.Reply(sender, isCommitted
                 ? new SecurityChanged(id)
-                : new ControllerRefused(id, ControllerError.NotAvailable, "The metadata leader has changed; look whether users and rules are as they shall be.")));
+                : new ControllerRefused(id, ControllerError.NotAvailable, "The metadata leader has changed; check whether the change to users or ACLs was applied.")));
         }
     }
 

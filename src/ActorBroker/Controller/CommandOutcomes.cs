@@ -54,5 +54,5 @@ internal static class CommandOutcomes
     }
 
     public static ControllerRefused Unknown(IControllerCommand command) =>
-        new(command.Id, ControllerError.NotAvailable, "The metadata leader has changed; look whether the change was made.");
+        new(command.Id, ControllerError.NotAvailable, "The metadata leader has changed; check whether the change was made.");
 }

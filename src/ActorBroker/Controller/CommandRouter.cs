@@ -67,7 +67,7 @@ internal sealed class CommandRouter(Guid origin, IActorRef self, Func<LeaderLink
         ImageMoved(long.MaxValue);
         foreach (var call in _open.Values.ToArray())
         {
-            Refuse(call, "This node's controller has stopped; look whether the change was made.");
+            Refuse(call, "This node's controller has stopped; check whether the change was made.");
         }
     }
 

@@ -271,7 +271,7 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
     {
         if (_leader is null && _peers.IsUp && found.ClusterId == _clusterId && !_peers.Others.Contains(Sender.Path.Address))
         {
-            _log.Warning("Node {0} has been alone: the cluster goes on around {1}. It starts again to be part of it", _settings.Node.Id, Sender.Path.Address);
+            _log.Warning("Node {0} was isolated from the cluster at {1}; restarting to rejoin", _settings.Node.Id, Sender.Path.Address);
             _ = CoordinatedShutdown.Get(Context.System).Run(CoordinatedShutdown.ClusterDowningReason.Instance);
         }
     }
@@ -295,7 +295,7 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
 
         if (_admission.IsReminderDue())
         {
-            _log.Warning("No leader of the metadata has answered yet. There is one only while most voters run, with their data: start them. If they or their data are lost for good, see `actorbroker-node go-on-without --help`");
+            _log.Warning("No metadata leader has responded yet. A majority of the voters must be running, with their data: start them. If they or their data are lost for good, see `actorbroker-node go-on-without --help`");
         }
 
         if (_metadata is null && _admission.MayFound)
@@ -312,12 +312,12 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
         {
             // In a new cluster no topic would have them.
             Context.Parent.Tell(new NodeRejected(
-                $"its data folder has {count} partitions and no metadata, and no other node knows of a cluster: restore {_storage.MetadataFolder}, start the other nodes, "
-                + $"or move {_storage.PartitionsFolder} away to begin anew"));
+                $"its data folder has {count} partitions and no metadata, and no other node knows of a cluster: restore "
+                + $"{_storage.MetadataFolder}, start the other nodes, or move {_storage.PartitionsFolder} away to start empty"));
             return;
         }
 
-        _log.Info("No node knows of a cluster: node {0} founds one", _settings.Node.Id);
+        _log.Info("No existing cluster found: node {0} bootstraps a new one", _settings.Node.Id);
         Begin(_settings.NewId(), 0, HardState.New(new Raft.Membership([new ReplicaId(_settings.Node.Id.Value)])));
     }
 
@@ -448,7 +448,7 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
     {
         if (_leader is { } leader && !IsLeading && Now - _leaderHeard > ControllerSettings.LeaderSilence)
         {
-            _log.Warning("Node {0}, which leads the metadata, has not been heard for {1}", leader.Node, ControllerSettings.LeaderSilence);
+            _log.Warning("No contact with the metadata leader, node {0}, for {1}", leader.Node, ControllerSettings.LeaderSilence);
             FollowLeader(null);
         }
     }
@@ -562,7 +562,7 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
         {
             _leader = leader;
             _published.Leader = _settings.Node.Id;
-            _log.Info("Node {0} leads the metadata, epoch {1}", _settings.Node.Id, epoch);
+            _log.Info("Node {0} is the metadata leader, epoch {1}", _settings.Node.Id, epoch);
             _leadership = new MetadataLeader(_metadata, _settings, _peers, _log, () => Now, Self);
             _leadership.Begin(_clusterId);
             _router.LeaderChanged(Now);
@@ -571,7 +571,7 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
         {
             if (leader is { } other)
             {
-                _log.Info("Node {0} leads the metadata, epoch {1}", other.Node, epoch);
+                _log.Info("Node {0} is the metadata leader, epoch {1}", other.Node, epoch);
             }
 
             FollowLeader(leader);
@@ -585,5 +585,5 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
     }
 
     void IMetadataLogHost.SafetyViolated(string what) =>
-        _log.Error("The metadata log of this node contradicts what is committed and takes part no longer: {0}. Start the node with an empty data folder", what);
+        _log.Error("The metadata log of this node conflicts with committed data and has stopped replicating: {0}. Start the node with an empty data folder", what);
 }

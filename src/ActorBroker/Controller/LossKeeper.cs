@@ -27,10 +27,10 @@ internal sealed class LossKeeper(IMetadataLeader leadership)
             return;
         }
 
-        leadership.Log.Warning("The replicas that cannot be reached are given up, as somebody has asked for it: {0}", LossPlan.TextOf(losses));
+        leadership.Log.Warning("Dropping unreachable replicas at an operator's request: {0}", LossPlan.TextOf(losses));
         leadership.Propose([new ReplicasGivenUp([.. losses.Select(loss => loss.Remaining)])], reply, isCommitted => leadership.Reply(sender, isCommitted
             ? reply
-            : new ControllerRefused(command.Id, ControllerError.NotAvailable, "The metadata leader has changed; look whether the partitions have leaders.")));
+            : new ControllerRefused(command.Id, ControllerError.NotAvailable, "The metadata leader has changed; check whether the partitions have leaders.")));
     }
 
     /// <summary>A node does not come back: the others get its replicas, and then it is forgotten.</summary>
@@ -39,13 +39,13 @@ internal sealed class LossKeeper(IMetadataLeader leadership)
         var image = leadership.Tip.Image;
         if (!image.Nodes.TryGetValue(command.Node, out var node))
         {
-            Refuse(ControllerError.UnknownNode, $"There is no node {command.Node}. One that held nothing any more was forgotten when it ended.");
+            Refuse(ControllerError.UnknownNode, $"There is no node {command.Node}. A drained node is removed automatically when it stops.");
             return;
         }
 
         if (node.IsOnline)
         {
-            Refuse(ControllerError.NodeIsOnline, $"Node {node.Id} is online: drain it, and stop it. If it holds nothing by then it is forgotten without more; otherwise remove it then.");
+            Refuse(ControllerError.NodeIsOnline, $"Node {node.Id} is online: drain it, and stop it. If it holds nothing by then it is removed automatically; otherwise remove it then.");
             return;
         }
 
@@ -62,7 +62,7 @@ internal sealed class LossKeeper(IMetadataLeader leadership)
             return;
         }
 
-        leadership.Log.Warning("Node {0} is removed{1}", node.Id, losses.Count == 0 ? "" : $", and its data given up: {LossPlan.TextOf(losses)}");
+        leadership.Log.Warning("Node {0} is removed{1}", node.Id, losses.Count == 0 ? "" : $", and its data discarded: {LossPlan.TextOf(losses)}");
         List<IMetadataEvent> events = [new NodeStatusChanged(node.Id.Value, IsAlive: false, node.IsDrained, node.IsLeaving, IsGivenUp: true)];
         if (losses.Count > 0)
         {
@@ -72,7 +72,7 @@ internal sealed class LossKeeper(IMetadataLeader leadership)
         var reply = new NodeChanged(command.Id, node.Id, NodeStatus.Offline, losses.Count == 0 ? null : LossPlan.TextOf(losses));
         leadership.Propose(events, reply, isCommitted => leadership.Reply(sender, isCommitted
             ? reply
-            : new ControllerRefused(command.Id, ControllerError.NotAvailable, "The metadata leader has changed; look whether the node is still there.")));
+            : new ControllerRefused(command.Id, ControllerError.NotAvailable, "The metadata leader has changed; check whether the node is still there.")));
 
         void Refuse(ControllerError error, string message) => leadership.Reply(sender, new ControllerRefused(command.Id, error, message));
     }
@@ -85,7 +85,7 @@ internal sealed class LossKeeper(IMetadataLeader leadership)
         {
             if (node.IsGivenUp && !image.Topics.Values.Any(topic => topic.Partitions.Any(partition => partition.IsWith(node.Id))))
             {
-                leadership.Log.Info("Node {0} is forgotten: it held nothing any more", node.Id);
+                leadership.Log.Info("Node {0} was removed: it held no replicas", node.Id);
                 leadership.Propose([new NodeRemoved(node.Id.Value)]);
                 return;    // the next one with the next tick
             }
@@ -102,8 +102,8 @@ internal sealed class LossKeeper(IMetadataLeader leadership)
         if (LossPlan.Of(image, topic, partition, node => !image.IsOnline(node)) is not { } loss)
         {
             return partition.IsLeaderless
-                ? new MoveRefusal(ControllerError.NoReplicaLeft, "the nodes of most of its replicas are there, and have lost what they had of it. Stop those that came back empty, and try again")
-                : new MoveRefusal(ControllerError.LeaderIsThere, "most of its replicas are there, and have a leader or elect one by themselves");
+                ? new MoveRefusal(ControllerError.NoReplicaLeft, "the nodes of most of its replicas are online, but have lost its data. Stop those that came back empty, and try again")
+                : new MoveRefusal(ControllerError.LeaderIsThere, "most of its replicas are online, and have a leader or elect one by themselves");
         }
 
         if (loss.BeginsAnew)
@@ -117,6 +117,6 @@ internal sealed class LossKeeper(IMetadataLeader leadership)
 
     /// <summary>Nodes of an older version would not understand what is written to the metadata log.</summary>
     private string? WhyNotYet() => leadership.Peers.WhoReadsLess(leadership.Tip.Image, leadership.Settings.Node.Id, MetadataState.GivenUpSince) is { } node
-        ? $"Node {node} runs an older version of the broker, or has not been met yet: upgrade all nodes first, and try again."
+        ? $"Node {node} runs an older version of the broker, or has not connected yet: upgrade all nodes first, and try again."
         : null;
 }

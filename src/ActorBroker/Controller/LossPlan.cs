@@ -47,8 +47,8 @@ internal static class LossPlan
         var parts = losses.ToLookup(loss => loss.BeginsAnew);
         return string.Join(", ", new[]
         {
-            Part([.. parts[false]], "go on with what one node has, which may lack the latest records", "goes on with what one node has, which may lack the latest records"),
-            Part([.. parts[true]], "begin anew, empty", "begins anew, empty"),
+            Part([.. parts[false]], "continue from one surviving replica, which may lack the latest records", "continues from one surviving replica, which may lack the latest records"),
+            Part([.. parts[true]], "restart empty", "restarts empty"),
         }.OfType<string>());
 
         static string? Part(Loss[] losses, string many, string one) => losses.Length == 0 ? null

@@ -28,14 +28,14 @@ internal sealed class MetadataHistory(ClusterImage image, NodeId leader)
     };
 
     public static CausalEvent Cancelled(TopicPartition name, PartitionImage partition, PartitionMove move, string reason) =>
-        OfMove($"the cluster gave up {Doing(move.From, move.To)}", reason, name, partition, move.From, move.To);
+        OfMove($"the cluster cancelled {Doing(move.From, move.To)}", reason, name, partition, move.From, move.To);
 
     private IEnumerable<CausalEvent> Of(IMetadataEvent change, IReadOnlyList<IMetadataEvent> all) => change switch
     {
         NodeStatusChanged status when image.Nodes.Count > 1 && image.Nodes.TryGetValue(new NodeId(status.Node), out var node) =>
             OfStatus(node, status, isRegistered: all[0] is NodeRegistered),
         NodeRegistered back when image.Nodes.TryGetValue(new NodeId(back.Node), out var node) && node.FolderId != back.FolderId =>
-            [OfNode(node, "has lost what it had", "it was started with another data folder")],
+            [OfNode(node, "has lost its data", "it was started with another data folder")],
         InSyncChanged sync => sync.Partitions.SelectMany(OfLagging),
         MovesStarted started => started.Moves.SelectMany(OfStarted),
         MoveFinished finished when Find(finished.TopicId, finished.Partition) is (var name, { Move: { IsWithdrawal: false } move } partition) =>
@@ -48,17 +48,17 @@ internal sealed class MetadataHistory(ClusterImage image, NodeId leader)
     {
         if (status.IsGivenUp && !node.IsGivenUp)
         {
-            yield return OfNode(node, "is given up", "somebody has removed it from the cluster");
+            yield return OfNode(node, "is given up", "an operator removed it from the cluster");
         }
 
         if (status.IsDrained != node.IsDrained)
         {
-            yield return OfNode(node, status.IsDrained ? "is drained" : "is used again", "somebody has asked for that");
+            yield return OfNode(node, status.IsDrained ? "is drained" : "is back in service", "an operator requested it");
         }
 
         if (status.IsAlive && !node.IsOnline)
         {
-            yield return OfNode(node, "is back", isRegistered ? "it was started again" : $"node {leader}, which leads the metadata, reaches it again");
+            yield return OfNode(node, "is back", isRegistered ? "it was started again" : $"node {leader}, the metadata leader, reaches it again");
         }
 
         if (status.IsAlive || !node.IsOnline)
@@ -66,7 +66,7 @@ internal sealed class MetadataHistory(ClusterImage image, NodeId leader)
             yield break;
         }
 
-        yield return OfNode(node, "is offline", status.IsLeaving ? "it was stopped" : $"node {leader}, which leads the metadata, cannot reach it");
+        yield return OfNode(node, "is offline", status.IsLeaving ? "it was stopped" : $"node {leader}, the metadata leader, cannot reach it");
         TopicPartition[] stopped = [.. image.Topics.Values.SelectMany(topic => topic.Partitions
             .Where(partition => !partition.IsLeaderless)    // reported by its former leader
             .Where(partition => partition.HasMajority(image.IsOnline) && !partition.HasMajority(other => other != node.Id && image.IsOnline(other)))
@@ -95,14 +95,14 @@ internal sealed class MetadataHistory(ClusterImage image, NodeId leader)
                 return [];    // reported already, with the node that went offline
             }
 
-            return [Told(EventKinds.Election, $"nobody leads {Partitions}", $"node {partition.Leader}, which led before, does not hear most replicas, or these have lost what they had", partition.Leader.Value)];
+            return [Told(EventKinds.Election, $"nobody leads {Partitions}", $"node {partition.Leader}, the previous leader, cannot reach a majority of the replicas, or they have lost their data", partition.Leader.Value)];
         }
 
         int[] before = [.. (partition.OutOfSync ?? []).Select(node => node.Value)];
         return
         [
             .. lagging.Nodes.Except(before).Select(node =>
-                Told(EventKinds.InSync, $"node {node} fell out of sync in {Partitions}", $"it was silent, or behind node {partition.Leader}, which leads, for 5 s", node)),
+                Told(EventKinds.InSync, $"node {node} fell out of sync in {Partitions}", $"it was unresponsive, or lagged behind the leader, node {partition.Leader}, for 5 s", node)),
             .. before.Except(lagging.Nodes).Where(node => partition.Replicas.Contains(new NodeId(node))).Select(node =>
                 Told(EventKinds.InSync, $"node {node} is in sync again in {Partitions}", $"it has caught up with node {partition.Leader}", node)),
         ];
@@ -120,14 +120,14 @@ internal sealed class MetadataHistory(ClusterImage image, NodeId leader)
         var (from, to) = (new NodeId(move.From), new NodeId(move.To));
         var cause = image.Nodes.GetValueOrDefault(from) switch
         {
-            _ when from == to => $"node {from} has lost what it had",
+            _ when from == to => $"node {from} has lost its data",
             { IsGivenUp: true } => $"node {from} is given up",
             { IsDrained: true } => $"node {from} is drained",
             _ when Reassignment.Of(image, partition) is not null => partition.Placed is [var first, ..] placed && first != NodeId.None
-                ? $"somebody wants the replicas on {Words.Nodes(placed)}"
-                : $"there shall be {Words.Count(partition.Placed?.Length ?? 0, "replica")}",
-            { IsOnline: false } => $"node {from} has been away for too long (broker.cluster.replace-delay)",
-            null => "the broker's own topics get as many replicas as new topics do",
+                ? $"an operator assigned the replicas to {Words.Nodes(placed)}"
+                : $"the target is {Words.Count(partition.Placed?.Length ?? 0, "replica")}",
+            { IsOnline: false } => $"node {from} has been offline for too long (broker.cluster.replace-delay)",
+            null => "internal topics follow the default replication factor",
             _ => $"node {from} holds more replicas than node {to}",
         };
         return [OfMove($"the cluster began {Doing(from, to)}", cause, name, partition, from, to)];
@@ -137,8 +137,8 @@ internal sealed class MetadataHistory(ClusterImage image, NodeId leader)
     [
         new CausalEvent(
             EventKinds.Loss,
-            partition.IsWith(new NodeId(remaining.Node)) ? $"node {remaining.Node} goes on with what it has of {Partitions}" : $"node {remaining.Node} begins {Partitions} anew, empty",
-            "somebody has given up the replicas that cannot be reached, and what only these had")
+            partition.IsWith(new NodeId(remaining.Node)) ? $"node {remaining.Node} continues {Partitions} from its own replica" : $"node {remaining.Node} restarts {Partitions} empty",
+            "an operator dropped the unreachable replicas, accepting data loss")
         {
             Partitions = [name],
             Nodes = [remaining.Node],

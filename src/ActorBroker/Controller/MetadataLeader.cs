@@ -176,7 +176,7 @@ internal sealed class MetadataLeader : IMetadataLeader
     {
         if (_voters.Successor(_metadata.Replica) is { } successor)
         {
-            Log.Info("Node {0} hands the metadata over to node {1}", Settings.Node.Id, successor.Node);
+            Log.Info("Node {0} transfers metadata leadership to node {1}", Settings.Node.Id, successor.Node);
             _metadata.Do(replica => replica.Transfer(successor));
         }
     }
@@ -192,7 +192,7 @@ internal sealed class MetadataLeader : IMetadataLeader
         {
             if (replica.IsLeader && _voters.Next(replica) is { } change && replica.Change(change) == ChangeOutcome.Accepted)
             {
-                Log.Info("Metadata group: {0} {1}, it is {2} now", Text(change.Kind), change.Replica, replica.Membership);
+                Log.Info("Metadata quorum: {0} {1}; membership is now {2}", Text(change.Kind), change.Replica, replica.Membership);
             }
         });
     }
@@ -214,9 +214,9 @@ internal sealed class MetadataLeader : IMetadataLeader
 
     private static string Text(ChangeKind kind) => kind switch
     {
-        ChangeKind.AddLearner => "follows now: node",
-        ChangeKind.Promote => "has a vote now: node",
-        ChangeKind.Demote => "has no vote any more: node",
-        ChangeKind.Remove => "is no part any more: node",
+        ChangeKind.AddLearner => "added learner",
+        ChangeKind.Promote => "promoted to voter: node",
+        ChangeKind.Demote => "demoted to learner: node",
+        ChangeKind.Remove => "removed node",
     };
 }

@@ -41,7 +41,7 @@ internal sealed class MoveKeeper(IMetadataLeader leadership)
 
         leadership.Propose([new PartitionsPlaced([.. placed])], reply, isCommitted => leadership.Reply(sender, isCommitted
             ? reply
-            : new ControllerRefused(command.Id, ControllerError.NotAvailable, "The metadata leader has changed; look whether the partitions move.")));
+            : new ControllerRefused(command.Id, ControllerError.NotAvailable, "The metadata leader has changed; check whether the reassignment started.")));
         Plan();
     }
 
@@ -81,7 +81,7 @@ internal sealed class MoveKeeper(IMetadataLeader leadership)
         var node = new NodeId(lost.Node);
         if (Find(lost.TopicId, lost.Partition) is { Move: null, Replicas.Length: > 1 } partition && partition.Replicas.Contains(node))
         {
-            leadership.Log.Warning("Node {0} has lost what it had of {1}-{2}, and gets it anew", node, leadership.Tip.Image.Topic(lost.TopicId)!.Name, lost.Partition);
+            leadership.Log.Warning("Node {0} lost its replica of {1}-{2}; rebuilding it", node, leadership.Tip.Image.Topic(lost.TopicId)!.Name, lost.Partition);
             leadership.Propose([new MovesStarted([new StartedMove(lost.TopicId, lost.Partition, leadership.Tip.MoveNumbersEnd, lost.Node, lost.Node)])]);
         }
     }
@@ -117,12 +117,12 @@ internal sealed class MoveKeeper(IMetadataLeader leadership)
         {
             if (partition is { Move: null, Placed: null })
             {
-                return new MoveRefusal(ControllerError.NoMoveUnderWay, $"{name} does not move, and nobody has placed it.");
+                return new MoveRefusal(ControllerError.NoMoveUnderWay, $"{name} has no reassignment in progress and no manual placement.");
             }
 
             if (partition.Move is { } move)
             {
-                Cancel(topic.Id, partition.Number, move, "it was taken back");
+                Cancel(topic.Id, partition.Number, move, "an operator requested it");
             }
 
             placed.Add(new PlacedPartition(topic.Id, partition.Number, -1));
@@ -137,7 +137,7 @@ internal sealed class MoveKeeper(IMetadataLeader leadership)
         var replicas = WherePlaced(partition, target.Replicas);
         if (partition.Move is { } other && !IsPartOf(other, replicas))
         {
-            Cancel(topic.Id, partition.Number, other, $"it shall be on nodes [{string.Join(", ", replicas)}] instead");
+            Cancel(topic.Id, partition.Number, other, $"it was reassigned to nodes [{string.Join(", ", replicas)}] instead");
         }
 
         _failedUntil.Remove(name);
@@ -214,7 +214,7 @@ internal sealed class MoveKeeper(IMetadataLeader leadership)
             return;
         }
 
-        leadership.Log.Info("{0} shall be led by other nodes, which lead less: {1}", Words.Count(changes.Count, "partition"), string.Join(", ", changes.Select(change => $"{change.Partition} by {change.Replicas[0]}")));
+        leadership.Log.Info("Rebalancing leadership of {0} to less loaded nodes: {1}", Words.Count(changes.Count, "partition"), string.Join(", ", changes.Select(change => $"{change.Partition} by {change.Replicas[0]}")));
         leadership.Propose([Placed(change => [.. change.Replicas.Select(node => node.Value)]), Placed(_ => null)]);    // in that order, and not for good
 
         PartitionsPlaced Placed(Func<(TopicPartition Partition, ImmutableArray<NodeId> Replicas), int[]?> nodes) =>
@@ -304,9 +304,10 @@ internal sealed class MoveKeeper(IMetadataLeader leadership)
     {
         Loss[] waiting = [.. LossPlan.Of(image, other => !image.IsOnline(other)).Where(loss => image.Partition(loss.Partition)!.IsWith(node))];
         leadership.Log.Warning(
-            "Node {0} has been away for {1} (broker.cluster.replace-delay): others get its replicas{2}", node, leadership.Settings.Cluster.ReplaceDelay, waiting.Length == 0 ? ""
-            : $" of partitions that have most of theirs without it. {Words.Count(waiting.Length, "partition")} cannot do without it ({LossPlan.Names(waiting)}): start it again. "
-                + $"If it does not come back, `actorbroker cluster remove {node}` says what is lost, and with --accept-loss they go on");
+            "Node {0} has been offline for {1} (broker.cluster.replace-delay): reassigning its replicas{2}", node, leadership.Settings.Cluster.ReplaceDelay, waiting.Length == 0 ? ""
+            : $" of partitions that have a majority without it. {Words.Count(waiting.Length, "partition")} cannot form a majority without "
+                + $"it ({LossPlan.Names(waiting)}): start it again. If it does not come back, `actorbroker cluster remove {node}` says "
+                + "what is lost, and with --accept-loss recovers them");
     }
 
     private void Cancel(Guid topicId, int partition, PartitionMove move, string reason)
@@ -318,7 +319,7 @@ internal sealed class MoveKeeper(IMetadataLeader leadership)
 
         var topic = leadership.Tip.Image.Topic(topicId)!;
         var name = new TopicPartition(topic.Name, partition);
-        leadership.Log.Warning("{0} stays where it is: its move ({1}) ends, {2}", name, Text(move.From, move.To), reason);
+        leadership.Log.Warning("{0} stays where it is: its reassignment ({1}) is aborted: {2}", name, Text(move.From, move.To), reason);
         leadership.Settings.Events?.Add(MetadataHistory.Cancelled(name, topic.Partitions[partition], move, reason));
         _failedUntil[name] = leadership.Now + leadership.Settings.Cluster.MoveRetryDelay;
         leadership.Propose([new MoveCancelled(topicId, partition, move.Number, MustWithdraw: true)], _ => _ending.Remove(move.Number));

@@ -28,7 +28,7 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
         var id = new NodeId(command.Node);
         if (leadership.Tip.GivenUpFolders.Contains(command.FolderId))
         {
-            Reject(command, client, $"node {id} was given up with its data, and others have taken its place: start it with an empty data folder");
+            Reject(command, client, $"node {id} was removed with its data, and its replicas were reassigned: start it with an empty data folder");
             return;
         }
 
@@ -48,7 +48,7 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
         var incarnation = known is null ? IncarnationOfStranger(command) : isSameFolder ? known.Incarnation : known.Incarnation + 1;
         if (known is not null && !isSameFolder)
         {
-            leadership.Log.Warning("Node {0} is back with another data folder: what only its old one had is lost", id);
+            leadership.Log.Warning("Node {0} is back with another data folder: data held only in the old one is lost", id);
         }
 
         // Even when nothing changes: that the record is committed shows that this leader's image is not out of date.
@@ -89,7 +89,7 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
         if (command.IsDraining && !image.Nodes.Values.Any(other => other.Id != node.Id && other.Status == NodeStatus.Online))
         {
             leadership.Reply(sender, new ControllerRefused(
-                command.Id, ControllerError.NoOtherNode, $"Node {node.Id} cannot be drained: no other node is online and could take what it has."));
+                command.Id, ControllerError.NoOtherNode, $"Node {node.Id} cannot be drained: no other node is online to take its replicas."));
             return;
         }
 
@@ -103,7 +103,7 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
         {
             if (isCommitted && leadership.Committed.Nodes.TryGetValue(command.Node, out var changed))
             {
-                leadership.Log.Info("Node {0} {1}", node.Id, command.IsDraining ? "is drained: it hands over its partitions" : "is used again");
+                leadership.Log.Info("Node {0} {1}", node.Id, command.IsDraining ? "is drained: its partitions are being reassigned" : "is back in service");
                 leadership.Reply(sender, new NodeChanged(command.Id, node.Id, changed.Status));
             }
             else
@@ -181,12 +181,12 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
             {
                 var (stopped, held) = StoppedWithout(node.Id);
                 leadership.Log.Warning(
-                    "Node {0} at {1} cannot be reached: {2} partitions are offline until most of their nodes are back, {3} lack a replica", node.Id, node.AkkaAddress, stopped, held - stopped);
+                    "Node {0} at {1} cannot be reached: {2} partitions are offline until most of their nodes are back, {3} are under-replicated", node.Id, node.AkkaAddress, stopped, held - stopped);
                 events.Add(new NodeStatusChanged(node.Id.Value, IsAlive: false, node.IsDrained, node.IsLeaving));
             }
             else if (isAlive && !node.IsOnline && !node.IsLeaving)
             {
-                leadership.Log.Info("Node {0} at {1} is reached again", node.Id, node.AkkaAddress);
+                leadership.Log.Info("Node {0} at {1} is reachable again", node.Id, node.AkkaAddress);
                 events.Add(new NodeStatusChanged(node.Id.Value, IsAlive: true, node.IsDrained, IsLeaving: false));
             }
             else if (isAlive && node.IsLeaving && node.IsOnline && IsForgotten(node.Id))

@@ -46,5 +46,5 @@ internal sealed class PreferredElections(Action<NodeId, PreferLeader> tell, Acti
     private static MoveRefusal? RefusalOf(ClusterImage image, TopicPartition name) =>
         image.Partition(name) is not { } partition ? new MoveRefusal(ControllerError.UnknownPartition, $"There is no partition {name}.")
         : IsLed(image, name) ? null
-        : new MoveRefusal(ControllerError.PreferredLeaderMissing, $"node {image.PreferredLeaderOf(partition)} has not taken it over within {Patience.TotalSeconds} s");
+        : new MoveRefusal(ControllerError.PreferredLeaderMissing, $"node {image.PreferredLeaderOf(partition)} has not become the leader within {Patience.TotalSeconds} s");
 }

@@ -24,7 +24,7 @@ internal sealed class QuotaKeeper(IMetadataLeader leadership)
         var since = isNewKind ? MetadataState.WiderValuesSince : MetadataState.QuotasSince;
         if (leadership.Peers.WhoReadsLess(image, leadership.Settings.Node.Id, since) is { } node)
         {
-            Refuse(ControllerError.NotAvailable, $"Node {node} runs a version of the broker without such quotas, or has not been met yet: upgrade all nodes first, and try again.");
+            Refuse(ControllerError.NotAvailable, $"Node {node} runs a version of the broker without such quotas, or has not connected yet: upgrade all nodes first, and try again.");
             return;
         }
 
@@ -45,7 +45,7 @@ internal sealed class QuotaKeeper(IMetadataLeader leadership)
 
         leadership.Propose([new QuotaConfigured(entity, limits.ToDictionary())], isCommitted => leadership.Reply(sender, isCommitted
             ? new QuotaChanged(command.Id)
-            : new ControllerRefused(command.Id, ControllerError.NotAvailable, "The metadata leader has changed; look whether the quota was changed.")));
+            : new ControllerRefused(command.Id, ControllerError.NotAvailable, "The metadata leader has changed; check whether the quota was changed.")));
 
         void Refuse(ControllerError error, string message) => leadership.Reply(sender, new ControllerRefused(command.Id, error, message));
     }

@@ -76,7 +76,8 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
                 leadership.Log.Info("Topic {0} deleted, id {1}", topic.Name, topic.Id);
                 if (RetryPartner.RetryTopicOf(topic.Name, Tip) is { } retry)
                 {
-                    leadership.Log.Warning("Topic {0} takes no records until its partner {1} is created again", retry, topic.Name);
+                    leadership.Log.Warning(
+                        "Topic {0} takes no records until its dead-letter topic {1} is created again", retry, topic.Name);
                 }
 
                 leadership.Reply(sender, new TopicGone(command.Id, topic.Name, topic.Id));
@@ -98,7 +99,7 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
 
         if (topic.IsInternal)
         {
-            Refuse(sender, command.Id, ControllerError.InvalidTopicName, $"Topic {topic.Name}: the broker keeps it for itself, and what is in it belongs to this number of partitions.");
+            Refuse(sender, command.Id, ControllerError.InvalidTopicName, $"Topic {topic.Name}: the partition count of an internal topic cannot be changed.");
             return;
         }
 
@@ -106,7 +107,7 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
         if (added <= 0 || command.PartitionsTotal > Settings.PartitionsMax)
         {
             Refuse(sender, command.Id, ControllerError.InvalidPartitions,
-                $"Topic {topic.Name} has {topic.Partitions.Length} partitions and cannot have {command.PartitionsTotal}: the number only rises, to at most {Settings.PartitionsMax}.");
+                $"Topic {topic.Name} has {topic.Partitions.Length} partitions and cannot have {command.PartitionsTotal}: the count can only increase, to at most {Settings.PartitionsMax}.");
             return;
         }
 
@@ -197,7 +198,7 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
         : OnceFixed.TryGetValue(config.Key, out var known) && config.Value != known ? MetadataState.TopicDefaultsSince : TopicSetting.All[config.Key].Since).DefaultIfEmpty().Max();
 
     private string? WhyNotYet(int version) => version > 0 && leadership.Peers.WhoReadsLess(Tip, Settings.Node.Id, version) is { } node
-        ? $"Node {node} runs an older version of the broker, which does not know this setting, or has not been met yet: upgrade all nodes first, and try again."
+        ? $"Node {node} runs an older version of the broker, which does not know this setting, or has not connected yet: upgrade all nodes first, and try again."
         : null;
 
     private NodeId? WhoHasNoTransactions() => leadership.Peers.WhoReadsLess(Tip, Settings.Node.Id, MetadataState.TransactionsSince);
@@ -217,7 +218,7 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
     {
         if (replicas.IsEmpty)
         {
-            return "a partition has at least one replica.";
+            return "a partition needs at least one replica.";
         }
 
         foreach (var replica in replicas)
@@ -245,7 +246,7 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
 
         if (command.Name == TopicNames.ClusterMetadata || (TopicNames.IsInternal(command.Name) && !command.IsInternal))
         {
-            return (ControllerError.InvalidTopicName, $"Topic {command.Name}: the broker keeps this name for itself.");
+            return (ControllerError.InvalidTopicName, $"Topic {command.Name}: this name is reserved for an internal topic.");
         }
 
         if (Tip.Topics.ContainsKey(command.Name))
@@ -260,7 +261,7 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
 
         if (partitions < 1 || partitions > Settings.PartitionsMax)
         {
-            return (ControllerError.InvalidPartitions, $"Topic {command.Name}: {partitions} partitions; there can be 1 to {Settings.PartitionsMax} (broker.topics.partitions-max).");
+            return (ControllerError.InvalidPartitions, $"Topic {command.Name}: {partitions} partitions; the allowed range is 1 to {Settings.PartitionsMax} (broker.topics.partitions-max).");
         }
 
         if (TooManyInAll(partitions) is { } tooMany)
@@ -271,7 +272,7 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
         if (command.ReplicationFactor is 0 or < -1)
         {
             return (ControllerError.InvalidReplicationFactor,
-                $"Topic {command.Name}: replication factor {command.ReplicationFactor}; it is at least 1, or -1 for the cluster's default.");
+                $"Topic {command.Name}: replication factor {command.ReplicationFactor}; it must be at least 1, or -1 for the cluster's default.");
         }
 
         if (command.Assignment.Length > 0 && WrongAssignment(command.Assignment, command.Assignment[0].Length) is { } wrong)
@@ -283,7 +284,7 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
         return wrongConfig is not null ? (ControllerError.InvalidConfig, $"Topic {command.Name}: {wrongConfig}")
             : WhyNotYet(Since(command.Configs)) is { } reason ? (ControllerError.NotAvailable, reason)
             : command.Name == TopicNames.TransactionState && WhoHasNoTransactions() is { } node
-                ? (ControllerError.NotAvailable, $"Node {node} runs an older version of the broker, which has no transactions, or has not been met yet: upgrade all nodes first.")
+                ? (ControllerError.NotAvailable, $"Node {node} runs an older version of the broker, which has no transactions, or has not connected yet: upgrade all nodes first.")
             : null;
     }
 
@@ -291,7 +292,7 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
     {
         var total = Tip.PartitionCount + more;
         return total > Settings.PartitionsTotalMax
-            ? $"{total} partitions in all; there can be {Settings.PartitionsTotalMax} (broker.topics.partitions-total-max)."
+            ? $"{total} partitions in all; the limit is {Settings.PartitionsTotalMax} (broker.topics.partitions-total-max)."
             : null;
     }
 
@@ -382,7 +383,7 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
     }
 
     private void NotKnown(CommandSender sender, RequestId id, string topic) =>
-        Refuse(sender, id, ControllerError.NotAvailable, $"Topic {topic}: the metadata leader has changed; look whether the change was made.");
+        Refuse(sender, id, ControllerError.NotAvailable, $"Topic {topic}: the metadata leader has changed; check whether the change was made.");
 
     private void Refuse(CommandSender sender, RequestId id, ControllerError error, string message) =>
         leadership.Reply(sender, new ControllerRefused(id, error, message));

@@ -233,7 +233,7 @@ internal abstract class CoordinatorActor : ReceiveActor, IWithTimers, IWithUnbou
         // Who has lost the lead while it loads is about to be told so, and the next leader loads.
         if (refused.Error != FetchError.NotLeader)
         {
-            Log.Warning("{0}: what is stored cannot be read: {1}", Partition, refused.Error);
+            Log.Warning("{0}: the stored state cannot be read: {1}", Partition, refused.Error);
         }
 
         Timers.StartSingleTimer(nameof(LoadTick), new LoadTick(), RetryInterval);

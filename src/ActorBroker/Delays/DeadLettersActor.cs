@@ -69,7 +69,7 @@ internal sealed class DeadLettersActor : ReceiveActor, IWithTimers
         void Reply(string? problem) => node.Tell(new DeadLettersPassed(command.Call, problem));
         if (BatchCheck.Check(command.Batch, int.MaxValue, out _) is var error and not BatchError.None)
         {
-            Reply($"the batch came damaged to node {_node}: {error}");
+            Reply($"the batch arrived damaged at node {_node}: {error}");
             return;
         }
 

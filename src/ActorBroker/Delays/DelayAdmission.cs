@@ -50,7 +50,7 @@ internal readonly struct DelayAdmission(NodeId self, IClusterMetadata metadata, 
 
             if ((long)held.SizeInBytes + rest.SizeInBytes + record.SizeInBytes > bytesMax)
             {
-                return new DelayRefusal(ErrorCode.MessageTooLarge, $"{partition}: a batch with delayed records holds more than {bytesMax} bytes when it is unpacked; send smaller ones");
+                return new DelayRefusal(ErrorCode.MessageTooLarge, $"{partition}: a batch with delayed records holds more than {bytesMax} bytes when decompressed; send smaller ones");
             }
 
             if (hold is { } waits)
@@ -103,12 +103,12 @@ internal readonly struct DelayAdmission(NodeId self, IClusterMetadata metadata, 
             var version = node.Id == self ? MetadataState.EventsVersion : metadata.VersionOf(node.Id);
             if (version < MetadataState.DeliverySince)
             {
-                return new DelayRefusal(ErrorCode.InvalidRecord, $"{partition}: node {node.Id} runs an older version of the broker, which knows no delays: upgrade all nodes first");
+                return new DelayRefusal(ErrorCode.InvalidRecord, $"{partition}: node {node.Id} runs an older version of the broker, which does not support delays: upgrade all nodes first");
             }
 
             if (version is null && image.Partition(partition)?.Replicas.Contains(node.Id) == true)
             {
-                return new DelayRefusal(ErrorCode.NotEnoughReplicas, $"{partition}: node {node.Id} has not been met yet, and may know no delays");
+                return new DelayRefusal(ErrorCode.NotEnoughReplicas, $"{partition}: node {node.Id} has not connected yet, and may not support delays");
             }
         }
 

@@ -104,7 +104,7 @@ internal sealed class DeliveryRules
 
         if (wishes.DeadLetterOf.Span.SequenceEqual(_group))
         {
-            return $"is a dead letter of this group, and would go round for ever between it and {_topic}: to replay it, take off its {DeadLetterHeaders.Prefix}* headers";
+            return $"is a dead letter of this group, and would loop forever between it and {_topic}: to replay it, take off its {DeadLetterHeaders.Prefix}* headers";
         }
 
         if (wishes.GivesUp || attempt >= _retryDelaysMs.Length)

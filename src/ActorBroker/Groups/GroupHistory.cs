@@ -54,7 +54,7 @@ internal sealed class GroupHistory(string group, EventTrail trail, Func<int> epo
 
     public void Joined(MemberName member)
     {
-        Add(EventKinds.MemberJoined, $"{member} joined {_name}", $"it asked for that, from {member.Address}", member);
+        Add(EventKinds.MemberJoined, $"{member} joined {_name}", $"it sent a join request from {member.Address}", member);
         Because($"{member} joined");
     }
 
@@ -108,7 +108,7 @@ internal sealed class GroupHistory(string group, EventTrail trail, Func<int> epo
 
     /// <param name="partition">That keeps the group.</param>
     public void TakenOver(TopicPartition partition) => trail.Add(
-        new CausalEvent(EventKinds.Coordinator, $"node {trail.Node} coordinates {_name} from now on", $"it has begun to lead {partition}, which keeps the group")
+        new CausalEvent(EventKinds.Coordinator, $"node {trail.Node} coordinates {_name} from now on", $"it became the leader of {partition}, which stores the group")
         {
             Group = group,
             Epoch = epoch(),

@@ -68,7 +68,7 @@ internal sealed class EventTrail(IActorRef writer, NodeId node, TimeProvider clo
             return;
         }
 
-        var cause = $"{Words.Nodes(lost)} cannot be reached; what needs a majority with them stands still";
+        var cause = $"{Words.Nodes(lost)} cannot be reached; partitions that need them for a majority are unavailable";
         Add(_outage = Dated(new CausalEvent(EventKinds.Node, $"node {node} lost the majority", cause) { Nodes = [node.Value, .. lost] }));
     }
 
@@ -104,7 +104,7 @@ internal sealed class EventTrail(IActorRef writer, NodeId node, TimeProvider clo
     };
 
     private void AddOutageOver(CausalEvent? outage, string cause) =>
-        Add(new CausalEvent(EventKinds.Node, $"node {node} is with a majority again", cause) { Nodes = outage?.Nodes ?? [node.Value] });
+        Add(new CausalEvent(EventKinds.Node, $"node {node} rejoined the majority", cause) { Nodes = outage?.Nodes ?? [node.Value] });
 
     private static string? Printable(string? text, int lettersMax) => text is null || (text.Length <= lettersMax && !text.Any(char.IsControl))
         ? text

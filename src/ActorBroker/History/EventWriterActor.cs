@@ -100,7 +100,7 @@ internal sealed class EventWriterActor : ReceiveActor, IWithTimers
             return;
         }
 
-        var gap = new CausalEvent(EventKinds.Gap, $"node {_trail.Node} left {Words.Count(missing, "event")} out", "there were more than it takes down");
+        var gap = new CausalEvent(EventKinds.Gap, $"node {_trail.Node} left {Words.Count(missing, "event")} out", "there were more events than it can record");
         if (!TryEnqueue(_trail.Dated(gap)))
         {
             _trail.Waiting.Miss(missing);

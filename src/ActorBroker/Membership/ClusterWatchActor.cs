@@ -84,7 +84,7 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
 
     private void OnReachable(ClusterEvent.ReachableMember back)
     {
-        _log.Info("{0} is reached again", Name(back.Member));
+        _log.Info("{0} is reachable again", Name(back.Member));
         _unreachable.Remove(back.Member.Address);
         LookForMajority();
     }
@@ -121,8 +121,8 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
         if (removed.PreviousStatus == MemberStatus.Down)
         {
             Say(removed.Member, removed.Member.Address.Equals(_cluster.SelfAddress)
-                ? "(this one) has not reached others for too long: it starts again, to find them"
-                : "was away for too long: the cluster goes on without it until it is started again");
+                ? "(this one) was isolated for too long; restarting to rejoin"
+                : "was unreachable for too long: it is excluded from the cluster until it restarts");
         }
     }
 
@@ -135,7 +135,7 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
         }
 
         _isOut = true;
-        _log.Warning("The node at {0} went on without this one, which was away for too long: its part in the cluster ends and starts again", Place(refused.RemoteAddress));
+        _log.Warning("The node at {0} excluded this node, which was unreachable for too long; restarting to rejoin", Place(refused.RemoteAddress));
         _cluster.Down(_cluster.SelfAddress);
     }
 
@@ -153,7 +153,7 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
     {
         if (tick == SeedsTick.First)
         {
-            _log.Info("Waits for a node of the cluster: {0}", _seeds);
+            _log.Info("Waiting for a node of the cluster: {0}", _seeds);
         }
         else
         {

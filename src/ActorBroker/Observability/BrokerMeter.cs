@@ -43,16 +43,16 @@ internal sealed class BrokerMeter : IDisposable
 
     private void ShowPartitions(INodeReadings node)
     {
-        Gauge("actorbroker.partition.log_end", "{record}", "Offset that the next record of a partition gets. Told by its leader.", () => Of(node.Led, static figures => figures.End));
-        Gauge("actorbroker.partition.high_watermark", "{record}", "Offset before which a partition's records are committed and can be read. Told by its leader.", () => Of(node.Led, static figures => figures.HighWatermark));
-        Gauge("actorbroker.partition.replica_lag", "{record}", "Records that a partition's most belated follower lacks. Told by its leader.", () => Of(node.Led.Where(static each => each.Figures.ReplicaLag >= 0), static figures => figures.ReplicaLag));
+        Gauge("actorbroker.partition.log_end", "{record}", "Offset that the next record of a partition gets. Reported by its leader.", () => Of(node.Led, static figures => figures.End));
+        Gauge("actorbroker.partition.high_watermark", "{record}", "Offset before which a partition's records are committed and can be read. Reported by its leader.", () => Of(node.Led, static figures => figures.HighWatermark));
+        Gauge("actorbroker.partition.replica_lag", "{record}", "Records that a partition's slowest follower lacks. Reported by its leader.", () => Of(node.Led.Where(static each => each.Figures.ReplicaLag >= 0), static figures => figures.ReplicaLag));
         Gauge("actorbroker.partition.count", "{partition}", "Partitions that this node holds, by its role.", () =>
         {
             var counts = node.Partitions;
             return [new(counts.Led, new KeyValuePair<string, object?>("role", "leader")), new(counts.Followed, new KeyValuePair<string, object?>("role", "follower"))];
         });
-        Gauge("actorbroker.partition.fenced", "{partition}", "Partitions of this node that refuse producers, or everybody, after a storage error.", () => One(node.Partitions.Fenced));
-        Gauge("actorbroker.partition.under_replicated", "{partition}", "Partitions that this node leads with replicas that are away or behind.", () => One(node.Partitions.UnderReplicated));
+        Gauge("actorbroker.partition.fenced", "{partition}", "Partitions of this node that refuse producers, or all clients, after a storage error.", () => One(node.Partitions.Fenced));
+        Gauge("actorbroker.partition.under_replicated", "{partition}", "Partitions that this node leads with replicas that are offline or lagging.", () => One(node.Partitions.UnderReplicated));
         Gauge("actorbroker.partition.under_min_in_sync", "{partition}", "Partitions that this node leads with too few replicas in sync for producers with acks=all (min.insync.replicas).", () => One(node.Partitions.UnderMinInSync));
         Count("actorbroker.partition.elections", "{election}", "Elections that made this node the leader of a partition.", () => One(node.Partitions.Elections));
     }
@@ -60,7 +60,7 @@ internal sealed class BrokerMeter : IDisposable
     /// <summary>Most topics have no delays, and no series for them.</summary>
     private void ShowDelivery(INodeReadings node)
     {
-        Gauge("actorbroker.delivery.waiting", "{record}", "Records of a partition whose time has not come, where there are any. Told by its leader.",
+        Gauge("actorbroker.delivery.waiting", "{record}", "Delayed records of a partition that are not yet due, where there are any. Reported by its leader.",
             () => Of(node.Led.Where(static each => each.Figures.Waiting > 0), static figures => figures.Waiting));
         Count("actorbroker.delivery.released", "{record}", "Records of a topic that became visible after a delay.", () => Some(static traffic => traffic.Released));
         Count("actorbroker.delivery.cancelled", "{record}", "Records of a topic that were due, and had been cancelled.", () => Some(static traffic => traffic.Cancelled));
@@ -71,15 +71,15 @@ internal sealed class BrokerMeter : IDisposable
 
     private void ShowGroups(INodeReadings node)
     {
-        Gauge("actorbroker.consumer_group.offset", "{record}", "Offset that a consumer group has committed for a partition. Told by the group's coordinator.", () => node.Positions.Select(Of));
-        Gauge("actorbroker.consumer_group.lag", "{record}", "Records of a partition that a consumer group has not committed yet. Told by the group's coordinator.", () => node.Lags.Select(Of));
+        Gauge("actorbroker.consumer_group.offset", "{record}", "Offset that a consumer group has committed for a partition. Reported by the group's coordinator.", () => node.Positions.Select(Of));
+        Gauge("actorbroker.consumer_group.lag", "{record}", "Records of a partition that a consumer group has not committed yet. Reported by the group's coordinator.", () => node.Lags.Select(Of));
     }
 
     private void ShowCluster(INodeReadings node)
     {
         Gauge("actorbroker.metadata.leader", "{node}", "1 at the node that leads the cluster's metadata, 0 at all others.", () => One(node.Cluster is null ? 0 : 1));
-        Gauge("actorbroker.partition.offline", "{partition}", "Partitions of the cluster that no node leads. Told by the node that leads the metadata.", () => node.Cluster is { } cluster ? One(cluster.Offline) : []);
-        Gauge("actorbroker.node.count", "{node}", "Nodes of the cluster, by state. Told by the node that leads the metadata.", () => node.Cluster is { } cluster
+        Gauge("actorbroker.partition.offline", "{partition}", "Partitions of the cluster that no node leads. Reported by the node that leads the metadata.", () => node.Cluster is { } cluster ? One(cluster.Offline) : []);
+        Gauge("actorbroker.node.count", "{node}", "Nodes of the cluster, by state. Reported by the node that leads the metadata.", () => node.Cluster is { } cluster
             ? [new(cluster.NodesOnline, new KeyValuePair<string, object?>("state", "online")), new(cluster.NodesOffline, new KeyValuePair<string, object?>("state", "offline"))]
             : []);
     }

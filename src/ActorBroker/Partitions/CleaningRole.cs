@@ -58,7 +58,7 @@ internal sealed class CleaningRole(PartitionLog log, PartitionIdentity identity,
 
     public void OnFailed(CleaningFailed failed)
     {
-        logger.Warning("{0}: not compacted, tried again later: {1}", identity.Name, failed.Cause.Message);
+        logger.Warning("{0}: compaction failed, will retry: {1}", identity.Name, failed.Cause.Message);
         failed.Step.Dispose();
         End();
     }

@@ -202,7 +202,7 @@ internal sealed class DeliveryRole(WaitingRecords waiting, PartitionIdentity ide
         if (Now - _troubleSince >= WarningInterval)
         {
             _troubleSince = Now;
-            logger.Warning("{0}: {1} cannot be written, and go on waiting: {2}", identity.Name, what, problem);
+            logger.Warning("{0}: {1} cannot be written, and remain pending: {2}", identity.Name, what, problem);
         }
     }
 

@@ -34,7 +34,7 @@ internal sealed class FolderActor : ReceiveActor
             }
             catch (LogIOException cause)
             {
-                log.Warning("{0}: how much room is left cannot be told: {1}", storage.DataFolder, cause.Message);
+                log.Warning("{0}: could not determine free disk space: {1}", storage.DataFolder, cause.Message);
                 Sender.Tell(new DiskMeasured(command.Id, -1, -1, HasFailed: true));
             }
         });

@@ -56,7 +56,7 @@ internal static class FolderSweep
         var id = FolderIdentity.Read(files, folder);
         if (id is null && !HasRecords(files, folder))
         {
-            log.Info("{0}: deleted, it was being made when the node died or its disk was full", folder);
+            log.Info("{0}: deleted, it was being created when the node crashed or its disk was full", folder);
             LogFolders.Delete(files, folder);
         }
         else if (id is null || (id != had && image.Topic(id.Value)?.Partition(number) is null))

@@ -16,7 +16,7 @@ namespace ActorBroker.Partitions;
 /// Any other exception is a bug: the supervisor restarts the actor, which recovers as after a crash.</remarks>
 internal abstract class LogOwnerActor : UntypedPersistentActor
 {
-    private const string WhatToDo = "Make room, or mend the disk, and restart the node";
+    private const string WhatToDo = "Free disk space, or fix the disk, and restart the node";
 
     private Func<object, bool> _role;
     private CleaningRole? _cleaning;

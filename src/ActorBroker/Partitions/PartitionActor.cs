@@ -118,7 +118,7 @@ internal sealed class PartitionActor : LogOwnerActor
         var isSame = asleep.Epoch.Value == _term && log.Recovery.WasClean && asleep.End == log.Offsets.End;
         if (!isSame)
         {
-            Log.Warning("{0}: was left in term {1} with log end {2}, and is found in term {3} with log end {4}: begins a new one", Identity.Name, asleep.Epoch, asleep.End, _term, log.Offsets.End);
+            Log.Warning("{0}: was passivated in term {1} with log end {2}, but reopened in term {3} with log end {4}: starting a new term", Identity.Name, asleep.Epoch, asleep.End, _term, log.Offsets.End);
         }
 
         return isSame;
@@ -211,7 +211,7 @@ internal sealed class PartitionActor : LogOwnerActor
         }
         catch (LogIOException cause)
         {
-            Log.Warning("{0}: not closed cleanly, its next start looks through what was written last: {1}", Identity.Name, cause.Message);
+            Log.Warning("{0}: not closed cleanly, the next start runs log recovery: {1}", Identity.Name, cause.Message);
             Abandon(AppendError.DiskFailed, FetchError.DiskFailed);
             End();
         }

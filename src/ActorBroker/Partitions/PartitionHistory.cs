@@ -29,10 +29,10 @@ internal static class PartitionHistory
 
         var (leader, former) = (elected.Leader, succession.Former == NodeId.None ? partition.Leader : succession.Former);
         var isAnother = former != leader && former != NodeId.None;
-        var cause = !isAnother ? succession.Former == leader ? "it had lost touch with most replicas, and was elected again" : "its replica was started anew, and was elected"
-            : succession.IsHandedOver ? $"node {former} handed over, {WhyHandedOver(image, partition, former, leader)}"
-            : succession.Peers.Sessions.GetValueOrDefault(former.Value) == PeerSession.None ? $"the connection to node {former}, which led before, was lost"
-            : $"node {former}, which led before, was not heard as the leader for a second";
+        var cause = !isAnother ? succession.Former == leader ? "it had lost contact with the majority, and was elected again" : "its replica was restarted, and was elected"
+            : succession.IsHandedOver ? $"node {former} transferred leadership, {WhyHandedOver(image, partition, former, leader)}"
+            : succession.Peers.Sessions.GetValueOrDefault(former.Value) == PeerSession.None ? $"the connection to node {former}, the previous leader, was lost"
+            : $"node {former}, the previous leader, was silent for a second";
         trail.Add(new CausalEvent(EventKinds.Election, $"node {leader} took the lead of {Partitions}", cause)
         {
             Partitions = [elected.Partition],
@@ -54,6 +54,6 @@ internal static class PartitionHistory
         { IsDrained: true } => "as it is drained",
         _ when partition.Move?.From == former => "as its replica moves away",
         _ when image.PreferredLeaderOf(partition) == leader => $"as node {leader} is the preferred leader, and in sync",
-        _ => "as a node does that stops, or is short of disk",
+        _ => "probably because it is stopping or low on disk space",
     };
 }

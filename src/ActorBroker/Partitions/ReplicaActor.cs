@@ -92,7 +92,7 @@ internal sealed class ReplicaActor(PartitionIdentity identity) : LogOwnerActor(i
 
     void IReplicatedLogHost.StartOver(ReplicaId leader, long startOffset, int epochBefore)
     {
-        Log.Info("{0}: is behind the start of the leader's log, begins anew at offset {1}", Identity.Name, startOffset);
+        Log.Info("{0}: is behind the start of the leader's log, restarting the log at offset {1}", Identity.Name, startOffset);
         Store!.StartOver(new Offset(startOffset), new LeaderEpoch(epochBefore));
         _replica!.StartedOver();
     }
@@ -270,7 +270,7 @@ internal sealed class ReplicaActor(PartitionIdentity identity) : LogOwnerActor(i
         var isOtherBoot = _stored!.Boot is not { } before || before != Identity.Storage.Files.Boot;
         if (isOtherBoot && !log.Recovery.WasClean && Topic.FlushPolicy != FlushPolicy.BeforeAck)
         {
-            Log.Info("{0}: the machine was started anew, and its log was not closed: it may lack what had not reached the disk", Identity.Name);
+            Log.Info("{0}: the machine rebooted, and the log was not closed: unflushed records may be missing", Identity.Name);
             TakePart(state, mayLackTail: true, appointed);
         }
         else if (isOtherBoot && Identity.Storage.Files.Boot is not null)
@@ -490,7 +490,8 @@ internal sealed class ReplicaActor(PartitionIdentity identity) : LogOwnerActor(i
         ReleaseReceived();
         if (_violation is { } violation)
         {
-            Fence(new LogIOException($"this replica contradicts what is committed and takes part no longer: {violation}", Identity.Folder));
+            Fence(new LogIOException(
+                $"this replica conflicts with committed data and has stopped replicating: {violation}", Identity.Folder));
             return;
         }
 
@@ -601,7 +602,7 @@ internal sealed class ReplicaActor(PartitionIdentity identity) : LogOwnerActor(i
             }
             catch (LogIOException cause)
             {
-                Log.Warning("{0}: not closed cleanly, its next start looks through what was written last: {1}", Identity.Name, cause.Message);
+                Log.Warning("{0}: not closed cleanly, the next start runs log recovery: {1}", Identity.Name, cause.Message);
                 Abandon(AppendError.DiskFailed, FetchError.DiskFailed);
             }
 

@@ -39,7 +39,7 @@ internal sealed record ReplicaStart(HardState? State, int Incarnation)
         {
             var state = stored.ToHardState();
             return hasLog ? new(state, stored.Incarnation) { IsStored = true }
-                : state.KnowsFirstMembers ? new(state.WithoutLog(), stored.Incarnation) { Remark = isWithdrawn ? null : "its log is not here. It gets everything anew from the other replicas" }
+                : state.KnowsFirstMembers ? new(state.WithoutLog(), stored.Incarnation) { Remark = isWithdrawn ? null : "its log is missing. It is rebuilt from the other replicas" }
                 : isWithdrawn ? Lost with { Remark = null }
                 : Lost;
         }
@@ -67,7 +67,7 @@ internal sealed record ReplicaStart(HardState? State, int Incarnation)
         return hasLog || !assign.HasFirstReplicas ? Lost
             : new(HardState.WithoutPast(new Raft.Membership(replicas), assign.EpochMin.Value, cuts: (int)(now - CutsSince).TotalSeconds), 0)
             {
-                Remark = "there is nothing of it here, although it was created earlier. It gets everything from the other replicas",
+                Remark = "it has no local data, although it was created earlier. It is rebuilt from the other replicas",
             };
     }
 
@@ -78,5 +78,5 @@ internal sealed record ReplicaStart(HardState? State, int Incarnation)
         return ReplicaState.Of(topic, 0, HardState.New(new Raft.Membership([replica])) with { Epoch = term.Term, Vote = replica });
     }
 
-    private static ReplicaStart Lost => new(null, 0) { Remark = "what this node had of it is gone. It gets everything anew from the other replicas" };
+    private static ReplicaStart Lost => new(null, 0) { Remark = "its local data is gone. It is rebuilt from the other replicas" };
 }

@@ -75,7 +75,7 @@ internal static class SleepBook
         }
         catch (LogIOException cause)
         {
-            log.Warning("Which partitions are closed could not be noted, the next start opens all: {0}", cause.Message);
+            log.Warning("Could not save the list of passivated partitions; the next start opens all: {0}", cause.Message);
         }
     }
 

@@ -43,9 +43,9 @@ internal sealed class SoleReplica : IReplicatedLogHost
 
     public void Persist(HardState state) => throw new InvariantException("a sole replica's state does not change");
 
-    public void Send(RaftMessage message, BatchLease? records) => throw new InvariantException("a sole replica has nobody to talk to");
+    public void Send(RaftMessage message, BatchLease? records) => throw new InvariantException("a sole replica has no peers");
 
-    public void StartOver(ReplicaId leader, long startOffset, int epochBefore) => throw new InvariantException("a sole replica follows nobody");
+    public void StartOver(ReplicaId leader, long startOffset, int epochBefore) => throw new InvariantException("a sole replica has no leader to follow");
 
     public void SafetyViolated(string what) => throw new InvariantException(what);
 }

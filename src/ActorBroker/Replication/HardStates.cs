@@ -81,7 +81,7 @@ internal sealed class HardStates : IDisposable
         if (Damage is not null && (_doubtful.Contains(id) || (!isKnown && _storage.Files.FolderExists(_storage.LogFolderOf(id)))))
         {
             throw new LogCorruptException(
-                DamagedPath, Damage.DamagedAt, $"the hard state of {id} may have been there. To go on with what else is known, delete this file");
+                DamagedPath, Damage.DamagedAt, $"the hard state of {id} may have been there. To continue with the remaining state, delete this file");
         }
 
         return !isKnown ? FormerStateFile.Read(_storage, id) : state![0].Id == id ? [.. state] : [];

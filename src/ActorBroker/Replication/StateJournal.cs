@@ -89,7 +89,7 @@ public sealed class StateJournal : AsyncWriteJournal
         }
         catch (LogIOException cause)
         {
-            _log.Warning("Hard states are all on the disk, in more room than they need: {0}", cause.Message);
+            _log.Warning("Could not compact the Raft state file; no state was lost: {0}", cause.Message);
         }
 
         _states?.Dispose();

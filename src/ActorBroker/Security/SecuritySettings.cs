@@ -25,7 +25,7 @@ public sealed record SecuritySettings(TlsSettings? Tls, CertificateUser Certific
         ArgumentNullException.ThrowIfNull(at);
         var administrators = at.Texts("administrators").ToImmutableDictionary(each => each.Name, each => ScramCredential.Parse(each.Value)
             ?? throw new SettingsException(
-                $"broker.security.administrators.{each.Name}", $"broker.security.administrators.{each.Name} is no password as it is kept: `actorbroker users hash` makes one."));
+                $"broker.security.administrators.{each.Name}", $"broker.security.administrators.{each.Name} is not a password hash: `actorbroker users hash` makes one."));
         var superUsers = ReadSuperUsers(at.OptionalText("super-users") ?? "").Concat(administrators.Keys)
             .Select(user => AccessRule.UserPrefix + user).ToImmutableHashSet();
         var isAuto = at.OptionalText("audit-topic") == "auto";
@@ -33,11 +33,11 @@ public sealed record SecuritySettings(TlsSettings? Tls, CertificateUser Certific
         var access = new AccessSettings(at.Flag("authorization"), superUsers) { AuditTopic = at.Flag("audit") ? auditTopic : null };
         if (!access.IsOn && at.OptionalText("super-users") is not null)
         {
-            throw at.Wrong("super-users", "means nothing while everybody may do everything: set broker.security.authorization = on, or name none.");
+            throw at.Wrong("super-users", "has no effect while authorization is off: set broker.security.authorization = on, or name none.");
         }
 
         return access is { IsOn: true, SuperUsers.IsEmpty: true }
-            ? throw at.Wrong("authorization", "lets nobody do anything, since nobody could give rights: name super-users or administrators.")
+            ? throw at.Wrong("authorization", "would deny everything, since no user could create ACLs: name super-users or administrators.")
             : new SecuritySettings(TlsSettings.Read(at), at.Choice<CertificateUser>("certificate-user"), access, new LoginSettings(administrators, TokenSettings.Read(at.At("oauth"))), at.Flag("audit"), auditTopic)
             {
                 CertificateRules = ReadRules(at, "certificate-user-rules"),

@@ -19,7 +19,7 @@ internal static class WholePattern
         }
         catch (ArgumentException e)
         {
-            error = $"{pattern} is no regular expression: {e.Message}";
+            error = $"{pattern} is not a regular expression: {e.Message}";
         }
         catch (NotSupportedException e)
         {

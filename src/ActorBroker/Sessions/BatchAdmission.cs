@@ -64,12 +64,12 @@ internal static class BatchAdmission
         packed = Recompression.Run(batch, codec, topic.CompressionLevel, Math.Min(topic.BatchBytesMax, bytesMax));
         return packed is not null ? null : new BatchRefusal(
             BatchError.TooLarge,
-            $"{partition}: a batch of {batch.SizeInBytes} bytes ({CompressionTypes.Name(batch.Codec)}) becomes too large when it is kept as the topic's compression.type says ({CompressionTypes.Name(codec)}); the limit is {topic.BatchBytesMax} (max.message.bytes)");
+            $"{partition}: a batch of {batch.SizeInBytes} bytes ({CompressionTypes.Name(batch.Codec)}) becomes too large when recompressed for the topic's compression.type ({CompressionTypes.Name(codec)}); the limit is {topic.BatchBytesMax} (max.message.bytes)");
     }
 
     private static BatchRefusal? CheckType(TopicPartition partition, BatchView batch) => batch.TimestampType == TimestampType.CreateTime
         ? null
-        : new BatchRefusal(BatchError.BadTimestamp, $"{partition}: the batch says that its times are a broker's, which only the broker may write");
+        : new BatchRefusal(BatchError.BadTimestamp, $"{partition}: the batch has timestamp type LogAppendTime, which only the broker may set");
 
     private static BatchRefusal? CheckTimes(TopicPartition partition, TopicSettings topic, in RecordTimes times, long nowMs)
     {
@@ -105,15 +105,15 @@ internal static class BatchAdmission
         BatchError.None => throw new InvariantException("a batch was refused for nothing"),
         BatchError.TooLarge when bytes.Length > topic.BatchBytesMax => $"a batch of {bytes.Length} bytes; the limit is {topic.BatchBytesMax} (max.message.bytes)",
         BatchError.TooLarge when BatchView.Read(bytes, int.MaxValue, out _) == BatchError.None =>
-            $"a batch that holds more than {RecordReader.DecompressedBytesMax} bytes when it is unpacked; send smaller ones",
-        BatchError.Incomplete or BatchError.LengthTooSmall or BatchError.TooLarge => $"the length field of the batch does not fit the {bytes.Length} bytes that came",
-        BatchError.UnknownMagic => $"the batch has format {bytes[MagicAt]} (magic); what is taken is 2, that of Kafka since 0.11",
+            $"a batch that holds more than {RecordReader.DecompressedBytesMax} bytes when decompressed; send smaller ones",
+        BatchError.Incomplete or BatchError.LengthTooSmall or BatchError.TooLarge => $"the length field of the batch does not match the {bytes.Length} bytes that came",
+        BatchError.UnknownMagic => $"the batch has format {bytes[MagicAt]} (magic); only format 2 (Kafka 0.11 and later) is accepted",
         BatchError.BadCrc => "the checksum of the batch is wrong: its bytes have changed on the way",
-        BatchError.BadRecordCount => "the batch's record count does not fit its offsets",
+        BatchError.BadRecordCount => "the batch's record count does not match its offsets",
         BatchError.ControlBatch => "a control batch, which only the broker may write",
         BatchError.BadSequence => "a producer id without epoch or sequence, or a batch of a transaction without producer id",
         BatchError.BadRecords => "the records are not what the batch's header says: a length, a count or an offset in them is wrong",
-        BatchError.BadCompression => "the records cannot be unpacked with the codec that the batch names",
+        BatchError.BadCompression => "the records cannot be decompressed with the codec that the batch names",
         BatchError.BytesAfterStream => "bytes follow the first compressed stream of the batch, and many clients would lose the records in them; compress all records in one",
         BatchError.WrongContent => "the compressed records have another checksum or size than their own stream says",
         BatchError.LinkedBlocks => "an LZ4 frame with dependent blocks, which Kafka's clients cannot read; write independent ones",

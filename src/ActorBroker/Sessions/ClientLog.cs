@@ -51,7 +51,7 @@ internal sealed class ClientLog(ILoggingAdapter log, IClientConnection connectio
 
     /// <param name="quota">Which one, with its limit.</param>
     public void TellThrottled(TimeSpan pause, string quota) =>
-        node.Events?.AddOfClient(EventOf(EventKinds.Throttle, $"had {Who} wait for {EventTrail.Seconds(pause)}", $"it exceeds the quota {quota}"));
+        node.Events?.AddOfClient(EventOf(EventKinds.Throttle, $"throttled {Who} for {EventTrail.Seconds(pause)}", $"it exceeds the quota {quota}"));
 
     public void TellIdle()
     {

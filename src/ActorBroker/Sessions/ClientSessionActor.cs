@@ -298,7 +298,7 @@ internal sealed class ClientSessionActor : ReceiveActor, IWithTimers
     {
         if (Gate?.Peer is null && Login.IsStranger())
         {
-            Close($"it has no login or no rights, and there is no room for its request of {_received.ClaimedLength} bytes now (broker.kafka.in-flight-bytes-total-max)");
+            Close($"it is unauthenticated or has no permissions, and there is no room for its request of {_received.ClaimedLength} bytes now (broker.kafka.in-flight-bytes-total-max)");
             return;
         }
 
@@ -323,7 +323,7 @@ internal sealed class ClientSessionActor : ReceiveActor, IWithTimers
             else
             {
                 Close(OtherProtocol.Explain(_received.ClaimedLength)
-                    ?? $"a request of {_received.ClaimedLength} bytes; the limit is {RequestBytesMax} ({(Login.IsWanted ? "before a login" : "broker.kafka.request-bytes-max")})");
+                    ?? $"a request of {_received.ClaimedLength} bytes; the limit is {RequestBytesMax} ({(Login.IsWanted ? "before authentication" : "broker.kafka.request-bytes-max")})");
             }
 
             break;

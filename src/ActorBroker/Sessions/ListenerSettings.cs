@@ -31,13 +31,13 @@ public sealed record ListenerSettings(string Name, string Host, int Port, string
         var host = at.OptionalText("host")?.Trim('[', ']') ?? "*";
         if (!HostAddress.IsAny(host) && !HostAddress.IsDialable(host))
         {
-            throw at.Wrong("host", "is no address of a machine. Give one of this machine, a name that has one, or 0.0.0.0 for all.");
+            throw at.Wrong("host", "is not a host address. Give one of this machine, a name that has one, or 0.0.0.0 for all.");
         }
 
         var advertised = at.OptionalText("advertised-host");
         return advertised is null || HostAddress.IsDialable(advertised)
             ? new ListenerSettings(name, host, at.Count("port", 0, 65535), advertised, at.Count("advertised-port", 0, 65535)).WithSecurity(at)
-            : throw at.Wrong("advertised-host", "is no address that a client can dial. Give a name or address of this machine, or nothing for its own name.");
+            : throw at.Wrong("advertised-host", "is not an address that a client can connect to. Give a name or address of this machine, or nothing for its own name.");
     }
     private ListenerSettings WithSecurity(SettingsReader at)
     {
@@ -52,7 +52,7 @@ public sealed record ListenerSettings(string Name, string Host, int Port, string
 
         string[] mechanisms = protocol is ListenerProtocol.SaslPlaintext or ListenerProtocol.SaslSsl ? at.Text("mechanisms").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) : [];
         return (protocol is ListenerProtocol.SaslPlaintext or ListenerProtocol.SaslSsl && mechanisms.Length == 0) || mechanisms.Except(LoginDesk.Mechanisms).Any()
-            ? throw at.Wrong("mechanisms", $"names none, or one that there is not. Use one or more of: {string.Join(", ", LoginDesk.Mechanisms)}.")
+            ? throw at.Wrong("mechanisms", $"is empty, or names an unknown mechanism. Use one or more of: {string.Join(", ", LoginDesk.Mechanisms)}.")
             : this with { Protocol = protocol, Certificates = certificates, Mechanisms = mechanisms };
     }
 }

@@ -122,9 +122,9 @@ internal sealed class SessionClock(KafkaSettings settings)
     /// <summary>What the client was too slow at, for people; null: nothing.</summary>
     public string? Explain(SessionVerdict verdict) => verdict switch
     {
-        SessionVerdict.Unread => $"nothing of an answer was taken for {settings.SendTimeout} (broker.kafka.send-timeout)",
+        SessionVerdict.Unread => $"it did not read its response for {settings.SendTimeout} (broker.kafka.send-timeout)",
         SessionVerdict.Unfinished => $"a request was not complete after {settings.RequestReceiveTimeout} (broker.kafka.request-receive-timeout)",
-        SessionVerdict.NoLogin => $"it had not logged in after {settings.RequestReceiveTimeout} (broker.kafka.request-receive-timeout)",
+        SessionVerdict.NoLogin => $"it had not authenticated after {settings.RequestReceiveTimeout} (broker.kafka.request-receive-timeout)",
         SessionVerdict.Fine or SessionVerdict.Idle or SessionVerdict.Quiet => null,
     };
 

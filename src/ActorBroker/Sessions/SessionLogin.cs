@@ -57,7 +57,7 @@ internal sealed class SessionLogin(NodeServices node, IClientConnection connecti
         request is not (null or ApiKey.Produce) && bytes > node.Settings.CommandBytesMax
             ? $"a {request} request of {bytes} bytes; the limit is {node.Settings.CommandBytesMax} (broker.kafka.command-bytes-max)"
         : bytes > RequestBytesMax && IsStranger()
-            ? _certificateRefusal ?? $"a request of {bytes} bytes; the limit is {RequestBytesMax} while {Rights.User} has no rights. An administrator gives them: actorbroker access allow"
+            ? _certificateRefusal ?? $"a request of {bytes} bytes; the limit is {RequestBytesMax} while {Rights.User} has no permissions. An administrator can grant them: actorbroker access allow"
         : null;
 
     /// <summary>Decides whether such a request is served, and takes it down if not.</summary>
@@ -85,7 +85,7 @@ internal sealed class SessionLogin(NodeServices node, IClientConnection connecti
 
     /// <summary>Why the login holds no longer; null: it does.</summary>
     public string? WhyOver() =>
-        _until != TimeSpan.MaxValue && node.Now() > _until ? $"the login of {Rights.User} has expired"
+        _until != TimeSpan.MaxValue && node.Now() > _until ? $"the SASL session of {Rights.User} has expired"
         : IsPasswordGone() ? $"{Rights.User} has been removed, or has another password"
         : null;
 
@@ -130,7 +130,7 @@ internal sealed class SessionLogin(NodeServices node, IClientConnection connecti
 
         if (!IsWanted && step.User != Rights.User)
         {
-            return $"it was {Rights.User}, and now logs in as {step.User}";
+            return $"it was {Rights.User}, and now authenticates as {step.User}";
         }
 
         if (step.Password is null && node.Security.Desk!.IsAdministrator(step.User!))
@@ -141,7 +141,7 @@ internal sealed class SessionLogin(NodeServices node, IClientConnection connecti
         var identity = node.Metadata.Current.Users.GetValueOrDefault(step.User!)?.Identity;
         if (step.Password is { } password && !IsValid(step.User!, password, _usersAtHandshake?.GetValueOrDefault(step.User!)?.Identity))
         {
-            return "its password was changed while it logged in";
+            return "its password was changed while it authenticated";
         }
 
         Rights.User = step.User!;
@@ -152,11 +152,11 @@ internal sealed class SessionLogin(NodeServices node, IClientConnection connecti
     }
 
     private string NoLogin(ApiKey request) =>
-        $"it has not logged in, and asks for {request}: set security.protocol to one with SASL, and sasl.mechanism to {string.Join(" or ", _mechanisms)}";
+        $"it has not authenticated, and asks for {request}: set security.protocol to one with SASL, and sasl.mechanism to {string.Join(" or ", _mechanisms)}";
 
     /// <summary>Names at an issuer or an authority are not chosen by whoever runs the cluster.</summary>
     private static string NoPassword(string administrator, string proof) =>
-        $"its {proof} names {administrator}, who is one of broker.security.administrators and logs in by password alone";
+        $"its {proof} names {administrator}, who is one of broker.security.administrators and authenticates by password alone";
 
     /// <summary>Takes the user from the client's certificate, once.</summary>
     /// <returns>Why that lets nobody in; null: nothing speaks against it.</returns>

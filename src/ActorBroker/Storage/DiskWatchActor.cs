@@ -51,10 +51,11 @@ internal sealed class DiskWatchActor : ReceiveActor, IWithTimers
         {
             _storage.Space.Shortage = $"the node's disk has less than {Size(mark)} left, and takes no more records until {Size(enough)} are free";
             _log.Warning(
-                "The disk with {0} has {1} left of {2}, and {3} is the least (broker.storage.free-bytes-min, free-percent-min): producers are refused until {4} are free. "
-                    + "Consumers read on. Make room, or keep less: retention.ms and retention.bytes can be changed now",
+                "The disk with {0} has {1} left of {2}, and {3} is the minimum (broker.storage.free-bytes-min, free-percent-min): "
+                + "producers are refused until {4} are free. Consumers are not affected. Free disk space, or keep less: retention.ms and "
+                + "retention.bytes can be changed now",
                 _storage.DataFolder, Size(free), Size(total), Size(mark), Size(enough));
-            Tell("refuses producers", $"its disk has {Size(free)} left, and {Size(mark)} is the least");
+            Tell("refuses producers", $"its disk has {Size(free)} left, and {Size(mark)} is the minimum");
         }
         else if (isShort && free >= enough)
         {

@@ -87,7 +87,7 @@ internal sealed class HeldData(ActorSystem system, PublishedImage image, Partiti
     {
         if (system.WhenTerminated.IsCompleted)
         {
-            throw new InvalidOperationException("The node has stopped, and tells no more of what it holds.");
+            throw new InvalidOperationException("The node has stopped, and its data can no longer be inspected.");
         }
     }
 

@@ -13,7 +13,7 @@ namespace ActorBroker.Testing;
 /// leaders affect the Akka gateway.</remarks>
 public sealed class NodeFaults
 {
-    private const string Reason = "a test has it refused";
+    private const string Reason = "refused by an injected fault";
 
     private readonly ActorSystem _system;
     private readonly PublishedImage _image;

@@ -10,7 +10,7 @@ internal static class IdleTopicSettings
 
     public static IEnumerable<TopicSetting> All() =>
     [
-        Any("file.delete.delay.ms", TopicSettingType.Long, "60000", 0, "Without effect: files are deleted at once, and who reads one reads on."),
+        Any("file.delete.delay.ms", TopicSettingType.Long, "60000", 0, "Without effect: files are deleted at once, and reads in progress complete."),
         Any("local.retention.bytes", TopicSettingType.Long, "-2", -2, $"Without effect. {NoTiers}"),
         Any("local.retention.ms", TopicSettingType.Long, "-2", -2, $"Without effect. {NoTiers}"),
         Any("message.downconversion.enable", TopicSettingType.Boolean, "true", 0, "Without effect, as in Kafka since 4.0: there is one record format."),
@@ -33,7 +33,7 @@ internal static class IdleTopicSettings
         Only("remote.storage.enable", "false", NoTiers),
         Any(
             "unclean.leader.election.enable", TopicSettingType.Boolean, "false", 0,
-            "Without effect: a replica that lacks acknowledged records never leads by itself. People can decide it for one partition (kafka-leader-election --election-type unclean)."),
+            "Without effect: a replica that lacks acknowledged records never leads by itself. An operator can force it for one partition (kafka-leader-election --election-type unclean)."),
     ];
 
     /// <param name="min">Of a number.</param>

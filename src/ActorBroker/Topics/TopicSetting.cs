@@ -143,7 +143,7 @@ public sealed record TopicSetting(
             "follower.replication.throttled.replicas", "Replicas that their node takes over at its follower.replication.throttled.rate at most: partition:node, …, or *.",
             (s, v) => s with { ThrottledFollowers = v }, s => s.ThrottledFollowers);
         yield return Choice(
-            "compression.type", "How batches are kept: as the producer compressed them (producer), uncompressed, or with this codec. What comes with another one is compressed anew.",
+            "compression.type", "How batches are kept: as the producer compressed them (producer), uncompressed, or with this codec. What comes with another one is compressed again.",
             [.. CompressionTypes.Names], (s, v) => s with { Compression = CompressionTypes.Of(v) }, s => CompressionTypes.Name(s.Compression));
         yield return new TopicSetting(
             "compression.gzip.level", TopicSettingType.Int, "it must be a whole number from 1 to 9, or -1 for the usual one", "With compression.type=gzip: 1 is fast, 9 small.",

@@ -167,7 +167,7 @@ public sealed record TopicSettings(
         var (least, most) = (TopicSetting.All["min.compaction.lag.ms"], TopicSetting.All["max.compaction.lag.ms"]);
         var all = With(configs);
         return all.CompactionLagMin <= (all.CompactionLagMax ?? TimeSpan.MaxValue) ? all.Delivery.WhatIsWrong(configs, all.IsCompacted)
-            : $"{least.Name}={least.ValueOf(configs, all)} cannot be used with {most.Name}={most.ValueOf(configs, all)}: the least time must not be above the most.";
+            : $"{least.Name}={least.ValueOf(configs, all)} cannot be used with {most.Name}={most.ValueOf(configs, all)}: the minimum must not exceed the maximum.";
     }
 
     /// <summary>A segment can be compacted when the next one has begun, which therefore does not wait longer than compaction may.</summary>

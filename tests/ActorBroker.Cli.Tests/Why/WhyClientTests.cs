@@ -25,7 +25,7 @@ public sealed class WhyClientTests(WhyNode fixture) : IClassFixture<WhyNode>
 
         var lines = await Node.ExpectAsync(
             "client forger",
-            "node 1 refused Produce to client forger at 127.0.0.1: __cluster_events is the broker's own topic",
+            "node 1 refused Produce to client forger at 127.0.0.1: __cluster_events is an internal topic",
             "node 1 closed the connection of client forger at 127.0.0.1: a request of # bytes; the limit is …");
         Assert.Equal(2, lines.Length);
         await Node.ExpectAsync("client 127.0.0.1", "node 1 closed the connection of client forger at 127.0.0.1: …");
@@ -39,7 +39,7 @@ public sealed class WhyClientTests(WhyNode fixture) : IClassFixture<WhyNode>
         await using var client = await WhyNode.ConnectAsync(Node, "etl");
         await client.AskAsync<ProduceResponse>(KafkaRequests.Produce("orders", 0, KafkaRequests.Batch(new string('x', 100_000))), 9);
 
-        await Node.ExpectAsync("client etl", "node 1 had client etl at 127.0.0.1 wait for # s: it exceeds the quota producer_byte_rate = 1000 of client-id etl");
+        await Node.ExpectAsync("client etl", "node 1 throttled client etl at 127.0.0.1 for # s: it exceeds the quota producer_byte_rate = 1000 of client-id etl");
     }
 
     [Fact]
@@ -90,7 +90,7 @@ public sealed class WhyClientTests(WhyNode fixture) : IClassFixture<WhyNode>
         await Eventually.TrueAsync(() => Node.Health().Disk is not null);
         fixture.Files.Room = (100L << 30, 50L << 30);
 
-        await Node.ExpectAsync("node 1", "node 1 refuses producers: its disk has 1 MiB left, and 1 GiB is the least", "node 1 serves producers again: its disk has 50 GiB left");
+        await Node.ExpectAsync("node 1", "node 1 refuses producers: its disk has 1 MiB left, and 1 GiB is the minimum", "node 1 serves producers again: its disk has 50 GiB left");
     }
 
     [Fact]
@@ -131,7 +131,7 @@ public sealed class WhyClientTests(WhyNode fixture) : IClassFixture<WhyNode>
         await member.AwaitAsync(1);
         await Eventually.GetAsync(() => root.ReadEventsAsync(), events => events.Count == 3);
 
-        Assert.Contains($"takes Read on the topic {CausalEvent.Topic}", (await node.WhyAsync("group billing")).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains($"requires Read on the topic {CausalEvent.Topic}", (await node.WhyAsync("group billing")).FailedWith(1).Error, StringComparison.Ordinal);
         await root.AddAccessAsync([Rule(ResourceKind.Cluster, AccessRule.ClusterName, AccessOperation.Describe)]);
         await node.ExpectAsync("", "billing gave orders-0 to member alice: member alice joined", "node 1 refused Fetch to client actorbroker at 127.0.0.1: …");
 

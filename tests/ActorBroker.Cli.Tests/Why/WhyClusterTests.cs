@@ -44,25 +44,25 @@ public sealed class WhyClusterTests : IAsyncLifetime, IDisposable
         await PlaceAsync("single", 3);
         await First.ExpectAsync(
             "partition single-0",
-            "the cluster began moving single-0 from node 2 to node 3: somebody wants the replicas on node 3",
+            "the cluster began moving single-0 from node 2 to node 3: an operator assigned the replicas to node 3",
             "the cluster finished moving single-0 from node 2 to node 3: node 3 has caught up");
         await First.ExpectAsync("partition single-0", "node 3 took the lead of single-0: …");
 
         // Again where a busy machine has had an election of its own in between.
         await Eventually.TrueAsync(DrainAndReturnAsync, Patience);
-        await First.ExpectAsync("node 2", "node 2 is drained: somebody has asked for that", "node 2 is used again: somebody has asked for that");
+        await First.ExpectAsync("node 2", "node 2 is drained: an operator requested it", "node 2 is back in service: an operator requested it");
 
         // A disk that takes nothing: a copy that comes never has all, and one that is there falls behind.
         _files[2].Broken = "single";
         await WriteAsync("single", 3);
         await _admin.MovePartitionsAsync([new TopicPartition("single", 0)], [new NodeId(2)]);
-        await First.ExpectAsync("topic single", "the cluster began moving single-0 from node 3 to node 2: somebody wants the replicas on node 2");
+        await First.ExpectAsync("topic single", "the cluster began moving single-0 from node 3 to node 2: an operator assigned the replicas to node 2");
         await _admin.CancelMovesAsync([new TopicPartition("single", 0)]);
-        await First.ExpectAsync("topic single", "the cluster gave up moving single-0 from node 3 to node 2: it was taken back");
+        await First.ExpectAsync("topic single", "the cluster cancelled moving single-0 from node 3 to node 2: an operator requested it");
         _files[3].Broken = "orders";
         await PreferAsync("orders", 2);
         await WriteAsync("orders", 2);
-        await First.ExpectAsync("partition orders-0", "node 3 fenced orders-0 against …", "node 3 fell out of sync in orders-0: it was silent, or behind node #, which leads, for 5 s");
+        await First.ExpectAsync("partition orders-0", "node 3 fenced orders-0 against …", "node 3 fell out of sync in orders-0: it was unresponsive, or lagged behind the leader, node #, for 5 s");
 
         await _nodes[3].StopAsync();
         await First.ExpectAsync("node 3", "node 3 is offline: it was stopped", "nobody leads single-0: node 3 is offline, and too few replicas are left to elect a leader");
@@ -70,7 +70,7 @@ public sealed class WhyClusterTests : IAsyncLifetime, IDisposable
         await First.ExpectAsync("node 3", "node 3 is back: it was started again", "node 3 is in sync again in orders-0: it has caught up with node #");
         await PreferAsync("orders", 2);
         await _nodes[2].StopAsync();
-        await First.ExpectAsync("partition orders-0", "node # took the lead of orders-0: node 2 handed over, as it is being stopped");
+        await First.ExpectAsync("partition orders-0", "node # took the lead of orders-0: node 2 transferred leadership, as it is being stopped");
     }
 
     [Fact]
@@ -80,19 +80,19 @@ public sealed class WhyClusterTests : IAsyncLifetime, IDisposable
         await PlaceAsync("single", 3);
         await _admin.DrainNodeAsync(new NodeId(2));
         await _admin.DrainNodeAsync(new NodeId(2), isDraining: false);
-        await First.ExpectAsync("node 2", "node 2 is drained: …", "node 2 is used again: …");
+        await First.ExpectAsync("node 2", "node 2 is drained: …", "node 2 is back in service: …");
         await PlaceAsync(CausalEvent.Topic, 3, 1, 2);
 
         await PreferAsync("orders", 3);
         await _nodes[3].System.Terminate();
 
-        await First.ExpectAsync("partition orders-0", "node # took the lead of orders-0: …node 3, which led before, was …");
-        await First.ExpectAsync("", "node 2 is drained: …", "node 3 is offline: node #, which leads the metadata, cannot reach it", "nobody leads single-0: …");
+        await First.ExpectAsync("partition orders-0", "node # took the lead of orders-0: …node 3, the previous leader, was …");
+        await First.ExpectAsync("", "node 2 is drained: …", "node 3 is offline: node #, the metadata leader, cannot reach it", "nobody leads single-0: …");
         await _admin.RemoveNodeAsync(new NodeId(3), mayLoseData: true);
         await First.ExpectAsync(
             "",
-            "node 3 is given up: somebody has removed it from the cluster",
-            "node # begins single-0 anew, empty: somebody has given up the replicas that cannot be reached, and what only these had");
+            "node 3 is given up: an operator removed it from the cluster",
+            "node # restarts single-0 empty: an operator dropped the unreachable replicas, accepting data loss");
         await First.ExpectAsync("topic orders", "the cluster began removing orders-0 from node 3: node 3 is given up");
     }
 
@@ -101,11 +101,11 @@ public sealed class WhyClusterTests : IAsyncLifetime, IDisposable
     {
         await _admin.CreateTopicAsync(new NewTopic("orders", 1, 1));
         (await First.RunAsync("topics alter orders --replication-factor 3 --wait")).Ok();
-        await First.ExpectAsync("topic orders", "the cluster began copying orders-0 to node #: there shall be 3 replicas");
+        await First.ExpectAsync("topic orders", "the cluster began copying orders-0 to node #: the target is 3 replicas");
 
         await _nodes[3].StopAsync();
         await StartAsync(3, folder: "new-disk");
-        await First.ExpectAsync("node 3", "node 3 has lost what it had: it was started with another data folder");
+        await First.ExpectAsync("node 3", "node 3 has lost its data: it was started with another data folder");
         await Eventually.TrueAsync(async () => (await _admin.FindTopicAsync("orders"))!.Partitions[0].InSync.Length == 3 && (await _admin.ListMovesAsync()).Count == 0, Patience);
 
         (await First.RunAsync("topics alter orders --replication-factor 2 --wait")).Ok();
@@ -124,8 +124,8 @@ public sealed class WhyClusterTests : IAsyncLifetime, IDisposable
         await _admin.DrainNodeAsync(new NodeId(2), isDraining: false);
         await PreferAsync("orders", 2);
         var told = (await First.WhyAsync("partition orders-0 --limit 1000")).Output;
-        return told.Contains("took the lead of orders-0: node 2 handed over, as it is drained", StringComparison.Ordinal)
-            && told.Contains("handed over, as node 2 is the preferred leader, and in sync", StringComparison.Ordinal);
+        return told.Contains("took the lead of orders-0: node 2 transferred leadership, as it is drained", StringComparison.Ordinal)
+            && told.Contains("transferred leadership, as node 2 is the preferred leader, and in sync", StringComparison.Ordinal);
     }
 
     private async Task StartAsync(int id, string? folder = null)

@@ -19,7 +19,7 @@ public sealed class WhyGroupTests(WhyNode fixture) : IClassFixture<WhyNode>
         const string Cause = "member alice-2 was silent for # s; its last heartbeat came from 127.0.0.1";
         await Node.ExpectAsync(
             "group billing",
-            "member alice-2 joined billing: it asked for that, from 127.0.0.1",
+            "member alice-2 joined billing: it sent a join request from 127.0.0.1",
             "billing began a rebalance: member alice-2 joined",
             "billing gave orders-0, orders-1 to member alice-2: member alice-2 joined",
             "billing began a rebalance: member alice-2 asked for a rebalance, saying \"metadata changed\"",
@@ -37,7 +37,7 @@ public sealed class WhyGroupTests(WhyNode fixture) : IClassFixture<WhyNode>
         Assert.Empty((await Node.WhyAsync("group billing --until 1h")).Ok().Lines);
         Assert.Empty((await Node.WhyAsync("group billing --since 2999-01-01T00:00:00Z")).Ok().Lines);
         Assert.Empty((await Node.WhyAsync("partition orders-7")).Ok().Lines);
-        Assert.Contains("nothing of that", (await Node.WhyAsync("group nobody")).Ok().Error, StringComparison.Ordinal);
+        Assert.Contains("no matching events", (await Node.WhyAsync("group nobody")).Ok().Error, StringComparison.Ordinal);
 
         string? Text(string name) => told.GetProperty(name).GetString();
     }
@@ -115,7 +115,7 @@ public sealed class WhyGroupTests(WhyNode fixture) : IClassFixture<WhyNode>
         await Node.ExpectAsync(
             "group sorting",
             "sorting gave parcels-0, parcels-1 to member alice: member alice joined",
-            "member bob joined sorting: it asked for that, from 127.0.0.1",
+            "member bob joined sorting: it sent a join request from 127.0.0.1",
             "sorting began a rebalance: member bob joined",
             "sorting took parcels-# from member alice: member bob joined",
             "sorting gave parcels-# to member bob: member bob joined",
@@ -139,7 +139,7 @@ public sealed class WhyGroupTests(WhyNode fixture) : IClassFixture<WhyNode>
 
         await Node.ExpectAsync(
             "group packing",
-            "packing lost orders-0, orders-1: member alice did not give up partitions within 0.2 s (max.poll.interval.ms)",
+            "packing lost orders-0, orders-1: member alice did not revoke partitions within 0.2 s (max.poll.interval.ms)",
             "packing lost orders-0, orders-1: member bob lost its connection from 127.0.0.1, and did not come back at once");
     }
 
@@ -181,7 +181,7 @@ public sealed class WhyGroupTests(WhyNode fixture) : IClassFixture<WhyNode>
         await second.ExpectAsync(
             "group billing",
             "billing gave orders-0 to member carol: member carol joined",
-            "node 1 coordinates billing from now on: it has begun to lead __consumer_offsets-0, which keeps the group",
+            "node 1 coordinates billing from now on: it became the leader of __consumer_offsets-0, which stores the group",
             "billing lost orders-0: member carol was silent for # s; its last heartbeat came from 127.0.0.1");
     }
 
@@ -191,14 +191,14 @@ public sealed class WhyGroupTests(WhyNode fixture) : IClassFixture<WhyNode>
         using var member = await ClassicMember.ConnectAsync(Node, "hostile", "\u001b[2J\n\u202e" + new string('x', 900));
         await member.JoinAsync();
 
-        var lines = await Node.ExpectAsync("group hostile --kind member-joined", @"member ?[2J?\u202exxx… joined hostile: it asked for that, from 127.0.0.1");
+        var lines = await Node.ExpectAsync("group hostile --kind member-joined", @"member ?[2J?\u202exxx… joined hostile: it sent a join request from 127.0.0.1");
 
         Assert.InRange(Assert.Single(lines).Length, 250, 400);
     }
 
     [Theory]
     [InlineData("partition orders", "is not a partition, such as orders-3")]
-    [InlineData("node two", "is not the number of a node")]
+    [InlineData("node two", "is not a node ID")]
     [InlineData("--since yesterday", "is neither a duration")]
     [InlineData("group billing --kind gossip", "is not one of member-joined")]
     public async Task A_question_that_cannot_be_understood_is_told_so(string about, string message) =>

@@ -62,7 +62,7 @@ public sealed class AuditTests(ClosedNode node)
     }
 
     [Theory]
-    [InlineData(null, "it has not logged in")]
+    [InlineData(null, "it has not authenticated")]
     [InlineData("shop", "there is no mechanism PLAIN")]
     public async Task Who_comes_to_the_Kafka_port_without_a_login_that_it_offers_is_taken_down(string? user, string entry)
     {

@@ -24,24 +24,27 @@ internal static partial class NodeLogs
     }
 
     /// <summary>What the nodes say of themselves, and what is noted beside it of their processes.</summary>
-    [GeneratedRegex("^[0-9-]+T[0-9:.]+Z (DEBUG|INFO) |^(ready|stopped) node=|^--- |^expelled: begins again$|^the node has lost touch with its cluster: it starts again$")]
+    [GeneratedRegex("^[0-9-]+T[0-9:.]+Z (DEBUG|INFO) |^(ready|stopped) node=|^--- |^expelled: begins again$|^the node was isolated from its cluster; restarting to rejoin$")]
     private static partial Regex Calm();
 
     /// <summary>What follows from a node that is away, a full disk, a process that was killed while it wrote, a machine that does too much, and says so.</summary>
     [GeneratedRegex(
         """
-        (cannot\ be\ reached|was\ away\ for\ too\ long|has\ not\ been\ heard|has\ not\ reached\ others|went\ on\ without\ this\ one|has\ answered\ yet|has\ been\ alone|node\ [0-9]+\ is\ offline)
+        (cannot\ be\ reached|was\ unreachable\ for\ too\ long|No\ contact\ with\ the\ metadata\ leader
+        | was\ isolated\ for\ too\ long|excluded\ this\ node|has\ (answered|responded)\ yet
+        | was\ isolated\ from\ the\ cluster\ at|node\ [0-9]+\ is\ offline)
         | No\ leader\ yet\ for\ .*\ (need\ a\ replica\ on\ a\ node\ that\ is\ not\ there|start\ the\ missing\ nodes)
+        | Dropping\ unreachable\ replicas
         | No\ space\ left\ on\ device | disk-watch | the\ disk\ is\ full\ or\ has\ failed
         | refused:\ .*tall(y|ies)-.*\ (InvalidProducerEpoch|ProducerFenced)(\ \(and\ .*)?$    # the topology, whose transactions have 10 s, after a longer outage
-        | refused:\ (lines|(transactional\ id\ )?__connect)[^\ ]*\ (InvalidProducerEpoch|ProducerFenced) | This\ producer\ can\ write\ no\ more    # a connector's, also when its coordinator had a wrong time of day
+        | refused:\ (lines|(transactional\ id\ )?__connect)[^\ ]*\ (InvalidProducerEpoch|ProducerFenced) | This\ producer\ is\ fenced    # a connector's, also when its coordinator had a wrong time of day
         | refused:\ kafka-java-[0-9-]+\ OutOfOrderSequenceNumber    # a batch behind one that no leader took; it is sent again, and its round is compared
         | its\ TLS\ handshake\ took\ longer    # cut off, or frozen, in the middle of it
         | Consumer's\ session\ with\ node\ .*\ is\ over:\ (the\ connection\ ended|a\ fetch\ was\ not\ answered|[0-9.:]+\ )    # connectors are clients, and lose nodes as all do,
         | WARN\ +(client|actorbroker-client|connect)\ .*(within\ [0-9:]+|for\ [0-9]+\ s\ now|[Ff]enced|NotAvailable)    # wait in vain while most are away, and are replaced meanwhile
-        | connectors\ cannot\ be\ read,\ which\ is\ tried\ again:.*the\ handshake\ timed\ out    # their own node, which was frozen with them
+        | connector\ definitions;\ retrying:.*the\ handshake\ timed\ out    # their own node, which was frozen with them
         | :\ stopped\ after\ a\ failure,    # which the line before it names
-        | \ (confluent-kafka|kafka-python|kafka-java)-[0-9]+-[0-9]+:\ its\ log\ is\ not\ here    # killed while the topic of a round was made, between its state and its folder
+        | \ (confluent-kafka|kafka-python|kafka-java)-[0-9]+-[0-9]+:\ its\ log\ is\ missing    # killed while the topic of a round was made, between its state and its folder
         | :\ cut\ [0-9]+\ bytes\ after\ offset
         | Scheduled\ sending\ of\ heartbeat\ was\ delayed
         """,

@@ -25,7 +25,7 @@ public sealed class FullDiskSpec(ITestOutputHelper output)
                 disk.Fill();
                 return load.AwaitInSyncAsync(2, except: 1);
             });
-            Assert.Matches("orders-.: fenced, .*No space left on device.*Make room, .*restart the node", cluster[1].Process.Tail());
+            Assert.Matches("orders-.: fenced, .*No space left on device.*Free disk space, .*restart the node", cluster[1].Process.Tail());
 
             await load.GoThroughAsync("topics are created until node 1 has no room for metadata", () => CreateTopicsAsync(cluster));
             Assert.DoesNotContain(await ReplicatedLoad.PartitionsAsync(cluster[1]), partition => partition.Leader == new NodeId(1));

@@ -28,7 +28,7 @@ public sealed class LostNodesSpec(ITestOutputHelper output)
         Assert.Matches("^there is no node 7", Assert.Throws<NodeStartException>(() => ClusterRescue.Open(cluster[3].Options, [7])).Message);
         using (var rescue = ClusterRescue.Open(cluster[3].Options, [1, 2]))
         {
-            Assert.Contains(rescue.Plan, line => line.Contains("orders-0, orders-1, orders-2", StringComparison.Ordinal) && line.Contains("2 partitions begin anew, empty", StringComparison.Ordinal));
+            Assert.Contains(rescue.Plan, line => line.Contains("orders-0, orders-1, orders-2", StringComparison.Ordinal) && line.Contains("2 partitions restart empty", StringComparison.Ordinal));
             Assert.Null(await rescue.FindAliveAsync());
             rescue.CarryOut();
         }

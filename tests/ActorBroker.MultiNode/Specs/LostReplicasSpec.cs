@@ -24,7 +24,7 @@ public sealed class LostReplicasSpec(ITestOutputHelper output)
         }
 
         await cluster.Kill9Async(3);
-        await cluster.AwaitAllAsync(_ => Task.FromResult(cluster.Nodes.Any(node => node.IsUp && node.Process.Tail().Contains("cannot do without it", StringComparison.Ordinal))), "somebody has to decide");
+        await cluster.AwaitAllAsync(_ => Task.FromResult(cluster.Nodes.Any(node => node.IsUp && node.Process.Tail().Contains("cannot form a majority without it", StringComparison.Ordinal))), "somebody has to decide");
         var image = await cluster[1].ImageAsync();
         Assert.All(image.Topic("orders")!.Partitions, partition => Assert.Equal((partition.Replicas.Contains(3), false), (partition.Leader < 0, partition.IsMoving)));
 

@@ -47,7 +47,7 @@ public sealed class MinoritySpec(ITestOutputHelper output)
         await AwaitWholeAsync(cluster);
 
         // A command that a follower has forwarded may arrive when the link is back. Its client was told that the outcome is unknown.
-        var mayArriveLate = !isMetadataLeader && refusal.Contains("look whether the change was made", StringComparison.Ordinal);
+        var mayArriveLate = !isMetadataLeader && refusal.Contains("check whether the change was made", StringComparison.Ordinal);
         Assert.True(mayArriveLate || (await cluster[lonely].ImageAsync()).Topic("nowhere") is null, refusal);
         Assert.NotNull((await cluster[lonely].ImageAsync()).Topic("elsewhere"));
         Assert.Equal(1, await cluster[lonely].LivesAsync());
@@ -120,7 +120,7 @@ public sealed class MinoritySpec(ITestOutputHelper output)
         Assert.Equal(1, await cluster[3].LivesAsync());
 
         Task AwaitExpelledAsync(int id) => cluster.AwaitAllAsync(
-            _ => Task.FromResult(cluster[3].Process.Tail(200).Contains($"{cluster[id].AkkaAddress.Split('@')[1]} was away for too long", StringComparison.Ordinal)), $"node {id} is expelled");
+            _ => Task.FromResult(cluster[3].Process.Tail(200).Contains($"{cluster[id].AkkaAddress.Split('@')[1]} was unreachable for too long", StringComparison.Ordinal)), $"node {id} is expelled");
     }, "akka.cluster.split-brain-resolver.stable-after = 8s");
 
     private static bool HasFoundedAgain(ClusterNode node)

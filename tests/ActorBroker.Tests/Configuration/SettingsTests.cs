@@ -23,10 +23,10 @@ public sealed class SettingsTests
     [InlineData("broker.topics.default-replication-factor=0", "broker.topics.default-replication-factor = 0 is below the limit of 1. Raise it.")]
     [InlineData("broker.storage.flush-threads=65", "broker.storage.flush-threads = 65 is above the limit of 64. Lower it.")]
     [InlineData("broker.log.flush-policy=sometimes", "broker.log.flush-policy = sometimes is unknown. Use one of: ")]
-    [InlineData("akka.cluster.seed-nodes=akka.tcp://ActorBroker@127.0.0.1:1", "akka.cluster.seed-nodes = akka.tcp://ActorBroker@127.0.0.1:1 is no list. ")]
-    [InlineData("akka.cluster.seed-nodes=[\"nonsense\"]", "akka.cluster.seed-nodes: nonsense is no address of a node. ")]
-    [InlineData("akka.cluster.seed-nodes=[\"akka.tcp://Other@127.0.0.1:2551\"]", "akka.cluster.seed-nodes: akka.tcp://Other@127.0.0.1:2551 is no address of a node. ")]
-    [InlineData("akka.cluster.seed-nodes=[\"akka.tcp://ActorBroker\"]", "akka.cluster.seed-nodes: akka.tcp://ActorBroker is no address of a node. ")]
+    [InlineData("akka.cluster.seed-nodes=akka.tcp://ActorBroker@127.0.0.1:1", "akka.cluster.seed-nodes = akka.tcp://ActorBroker@127.0.0.1:1 is not a list. ")]
+    [InlineData("akka.cluster.seed-nodes=[\"nonsense\"]", "akka.cluster.seed-nodes: nonsense is not an address of a node. ")]
+    [InlineData("akka.cluster.seed-nodes=[\"akka.tcp://Other@127.0.0.1:2551\"]", "akka.cluster.seed-nodes: akka.tcp://Other@127.0.0.1:2551 is not an address of a node. ")]
+    [InlineData("akka.cluster.seed-nodes=[\"akka.tcp://ActorBroker\"]", "akka.cluster.seed-nodes: akka.tcp://ActorBroker is not an address of a node. ")]
     [InlineData("broker.groups.session-timeout-min=1h", "broker.groups.session-timeout-max = 30m is below the limit of 1h. Raise it.")]
     public void A_setting_out_of_bounds_is_named_with_its_value_its_limit_and_what_to_do(string setting, string message) =>
         Assert.StartsWith(message, Assert.Throws<SettingsException>(() => Read(setting)).Message, StringComparison.Ordinal);

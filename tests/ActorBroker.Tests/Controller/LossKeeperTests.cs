@@ -74,8 +74,8 @@ public sealed class LossKeeperTests
         var (online, unknown) = (Remove(2, mayLoseData: true)!, Remove(7, mayLoseData: true)!);
 
         Assert.Equal((ControllerError.NodeIsOnline, ControllerError.UnknownNode), (online.Error, unknown.Error));
-        Assert.Contains("If it holds nothing by then it is forgotten without more", online.Message, StringComparison.Ordinal);
-        Assert.Contains("One that held nothing any more was forgotten when it ended", unknown.Message, StringComparison.Ordinal);
+        Assert.Contains("If it holds nothing by then it is removed automatically", online.Message, StringComparison.Ordinal);
+        Assert.Contains("A drained node is removed automatically when it stops", unknown.Message, StringComparison.Ordinal);
         Assert.Empty(_leadership.Proposed);
     }
 
@@ -108,7 +108,7 @@ public sealed class LossKeeperTests
         // The first one was missed by nobody. Without this one, too, one replica of three is left.
         refusal = Remove(3, mayLoseData: false)!;
         Assert.Equal(ControllerError.DataWouldBeLost, refusal.Error);
-        Assert.Contains("1 partition goes on with what one node has, which may lack the latest records (orders-0), 1 partition begins anew, empty (audit-0)", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("1 partition continues from one surviving replica, which may lack the latest records (orders-0), 1 partition restarts empty (audit-0)", refusal.Message, StringComparison.Ordinal);
         Assert.Empty(_leadership.Proposed);
 
         Assert.Null(Remove(3, mayLoseData: true));

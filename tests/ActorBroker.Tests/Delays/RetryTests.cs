@@ -44,7 +44,7 @@ public sealed class RetryTests(DeliveryNode at)
         var letter = Assert.Single(await at.AwaitAsync("poison.dead-letters", 1));
         Assert.StartsWith("v dead-letter.reason=given up by its consumer dead-letter.origin=poison.retry dead-letter.attempt=1 ", letter, StringComparison.Ordinal);
 
-        await RefusedAsync("poison.retry", "v dead-letter.group=poison", "would go round for ever");
+        await RefusedAsync("poison.retry", "v dead-letter.group=poison", "would loop forever");
         await RefusedAsync("poison.retry", "v retry.attempt=-1", "retry.attempt='-1'");
         await at.SendAsync("poison.retry", "v dead-letter.group=other deliver-after=0");
         Assert.Equal(["v dead-letter.group=other retry.attempt=1"], await at.TextsAsync("poison.retry"));
@@ -57,7 +57,7 @@ public sealed class RetryTests(DeliveryNode at)
         var compact = new IncrementalAlterConfigsRequest { Resources = [new() { ResourceType = 2, ResourceName = "widow.dead-letters", Configs = [new() { Name = "cleanup.policy", Value = "compact" }] }] };
         Assert.Contains("dead letters of widow.retry", (await at.Client.AskAsync<IncrementalAlterConfigsResponse>(compact, 1)).Responses[0].ErrorMessage, StringComparison.Ordinal);
         await at.Client.AskAsync<DeleteTopicsResponse>(new DeleteTopicsRequest { TopicNames = ["widow.dead-letters"], TimeoutMs = 10_000 }, 5);
-        await RefusedAsync("widow.retry", "v", "its partner widow.dead-letters does not exist");
+        await RefusedAsync("widow.retry", "v", "its dead-letter topic widow.dead-letters does not exist");
 
         await at.Client.CreateTopicAsync("plain.retry");
         Assert.Equal(0, await at.SendAsync("plain.retry", "v retry.attempt=x"));
@@ -65,7 +65,7 @@ public sealed class RetryTests(DeliveryNode at)
 
     [Theory]
     [InlineData("orders", "retry.delays=1s", "whose name is GROUP.retry")]
-    [InlineData("lonely.retry", "retry.delays=1s", "its partner lonely.dead-letters does not exist")]
+    [InlineData("lonely.retry", "retry.delays=1s", "its dead-letter topic lonely.dead-letters does not exist")]
     [InlineData("a.retry", "retry.delays=1s,,2s", "a list of at most 1000 durations")]
     [InlineData("a.retry", "retry.delays=8d", "above delivery.delay.max.ms")]
     [InlineData("a.retry", "retry.attempts=3", "need retry.delays")]

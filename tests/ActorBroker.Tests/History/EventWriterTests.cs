@@ -64,7 +64,7 @@ public sealed class EventWriterTests : TestKit
 
         Assert.Equal(EventWriterActor.PerMinuteOfOneMax, written.Count(told => told.Group == "restless"));
         Assert.Equal("billing", written[^2].Group);
-        Assert.Equal("node 2 left 7 events out: there were more than it takes down", written[^1].Sentence);
+        Assert.Equal("node 2 left 7 events out: there were more events than it can record", written[^1].Sentence);
     }
 
     [Fact]

@@ -118,7 +118,7 @@ internal sealed class SolePartition : IAsyncDisposable
 
     private sealed class NoPeers : IReplicaPeers
     {
-        public void Send(ReplicaMail mail) => Assert.Fail("a sole replica has nobody to talk to");
+        public void Send(ReplicaMail mail) => Assert.Fail("a sole replica has no peers");
 
         public void Send(PeerHeartbeat heartbeat) => Assert.Fail("a sole replica has nobody to watch");
     }

@@ -115,9 +115,9 @@ public sealed class AccessBookTests
     [InlineData(ResourceKind.Cluster, "x", Alice, "*", Describe, "kafka-cluster")]
     [InlineData(Topic, "t", Alice, "*", IdempotentWrite, "cannot be done")]
     [InlineData(Topic, "t", "alice", "*", Read, "write User:NAME")]
-    [InlineData(Topic, "t", Alice, "host.example.com", Read, "is no address")]
-    [InlineData(Topic, "", Alice, "*", Read, "1 to 1000 letters")]
-    [InlineData(ResourceKind.Any, "t", Alice, "*", Read, "no rules for resources")]
+    [InlineData(Topic, "t", Alice, "host.example.com", Read, "is not an IP address")]
+    [InlineData(Topic, "", Alice, "*", Read, "1 to 1000 characters")]
+    [InlineData(ResourceKind.Any, "t", Alice, "*", Read, "no ACLs for resources")]
     public void Nonsense_is_no_rule(ResourceKind resource, string name, string principal, string host, AccessOperation operation, string problem) =>
         Assert.Contains(problem, new AccessRule(resource, name, false, principal, host, operation, true).FindProblem(), StringComparison.Ordinal);
 

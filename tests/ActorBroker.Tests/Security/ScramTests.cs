@@ -30,7 +30,7 @@ public sealed class ScramTests
     [InlineData("n,,n=user,r=", "first message")]
     [InlineData("p=tls-unique,,n=user,r=x", "channel binding")]
     [InlineData("n,,n=us=er,r=x", "name")]
-    [InlineData("n,a=admin,n=user,r=x", "somebody else")]
+    [InlineData("n,a=admin,n=user,r=x", "authorization ID differs")]
     [InlineData("n,,n=user,r=x,tokenauth=true", "extensions")]
     [InlineData("", "first message")]
     public async Task A_first_message_that_is_wrong_ends_the_login(string message, string why) =>
@@ -89,9 +89,9 @@ public sealed class ScramTests
     [InlineData("user\0user\0pencil", null)]
     [InlineData("\0user\0Pencil", "wrong user or password")]
     [InlineData("\0nobody\0pencil", "wrong user or password")]
-    [InlineData("admin\0user\0pencil", "it wants to act for somebody else")]
-    [InlineData("user pencil", "its message is not one of PLAIN")]
-    [InlineData("\0\0", "its message is not one of PLAIN")]
+    [InlineData("admin\0user\0pencil", "its authorization ID differs from the authenticated user")]
+    [InlineData("user pencil", "its message is not valid PLAIN")]
+    [InlineData("\0\0", "its message is not valid PLAIN")]
     public async Task A_password_in_plain_text_is_held_against_what_is_kept(string message, string? refusal)
     {
         var step = await HearAsync(new PlainLogin(Users()), message);

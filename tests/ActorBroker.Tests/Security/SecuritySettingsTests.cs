@@ -39,7 +39,7 @@ public sealed class SecuritySettingsTests
     [InlineData(null, "broker.http.host=0.0.0.0")]    // there is no such port
     [InlineData("may read, write and delete everything", "broker.kafka.host=0.0.0.0")]
     [InlineData("not only the administrators", Administrator)]
-    [InlineData("without a login", "broker.http.host=0.0.0.0", "broker.http.port=0")]
+    [InlineData("without authentication", "broker.http.host=0.0.0.0", "broker.http.port=0")]
     [InlineData("broker.http.tls", "broker.http.host=0.0.0.0", "broker.http.port=0", Administrator, "broker.security.authorization=on", "broker.kafka.protocol=sasl_plaintext")]
     [InlineData("can join the cluster", "akka.remote.dot-netty.tcp.hostname=0.0.0.0", Administrator, "broker.security.authorization=on", "broker.kafka.protocol=sasl_plaintext")]
     public void What_is_left_open_is_said_in_one_line(string? said, params string[] settings)

@@ -46,12 +46,12 @@ public sealed class TokenLoginTests : IDisposable
     [Fact]
     public async Task Tokens_that_are_old_or_for_others_let_nobody_in()
     {
-        await ExpectRefusalAsync("too old", Token(_key, minutes: -5));
+        await ExpectRefusalAsync("has expired", Token(_key, minutes: -5));
         await ExpectRefusalAsync("another issuer", Token(_key, issuer: "https://other.example"));
         await ExpectRefusalAsync("another audience", Token(_key, audience: "others"));
         await ExpectRefusalAsync("no claim sub", Token(_key, user: null));
-        await ExpectRefusalAsync("not one that is taken", "x.y.z");
-        Assert.Equal("it wants to act for somebody else", (await HearAsync(Token(_key), "a=admin")).Refusal);
+        await ExpectRefusalAsync("token is invalid", "x.y.z");
+        Assert.Equal("its authorization ID differs from the authenticated user", (await HearAsync(Token(_key), "a=admin")).Refusal);
     }
 
     /// <summary>Holes that others had: no signature, or one made with the public key as if it were a secret.</summary>

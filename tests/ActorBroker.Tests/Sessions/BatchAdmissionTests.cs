@@ -30,7 +30,7 @@ public sealed class BatchAdmissionTests
         var answers = (await client.AskAsync<ProduceResponse>(request, 9)).Responses[0].PartitionResponses;
 
         Assert.Equal(ErrorCode.InvalidRecord, (ErrorCode)answers[0].ErrorCode);
-        Assert.Contains("t-0: the records cannot be unpacked", answers[0].ErrorMessage, StringComparison.Ordinal);
+        Assert.Contains("t-0: the records cannot be decompressed", answers[0].ErrorMessage, StringComparison.Ordinal);
         Assert.Equal((ErrorCode.None, 0), ((ErrorCode)answers[1].ErrorCode, answers[1].BaseOffset));
         Assert.Equal((ErrorCode.None, -1), await OffsetAtAsync(client, 0));
         Assert.Equal(0, await client.ProduceAsync("t", 0, "next"));
@@ -75,7 +75,7 @@ public sealed class BatchAdmissionTests
 
         var answer = await client.ProduceBatchAsync("t", 0, batch);
 
-        Assert.Equal((ErrorCode.CorruptMessage, $"t-0: the batch has format {magic} (magic); what is taken is 2, that of Kafka since 0.11"), ((ErrorCode)answer.ErrorCode, answer.ErrorMessage));
+        Assert.Equal((ErrorCode.CorruptMessage, $"t-0: the batch has format {magic} (magic); only format 2 (Kafka 0.11 and later) is accepted"), ((ErrorCode)answer.ErrorCode, answer.ErrorMessage));
     }
 
     [Theory]
@@ -93,7 +93,7 @@ public sealed class BatchAdmissionTests
         var answer = await client.ProduceBatchAsync("t", 0, batch);
 
         Assert.Equal(
-            (expected, $"t-0: the length field of the batch does not fit the {batch.Length} bytes that came"),
+            (expected, $"t-0: the length field of the batch does not match the {batch.Length} bytes that came"),
             ((ErrorCode)answer.ErrorCode, answer.ErrorMessage));
     }
 

@@ -110,7 +110,7 @@ public sealed class DoorTests : IDisposable
         await kafka.CreateTopicAsync("t");
 
         Assert.Contains("a topic name has only", (await AskAsync<ProduceFailed>(node, new Produce("no topic!", "k", "v"))).Reason, StringComparison.Ordinal);
-        Assert.Contains("the broker's own", (await AskAsync<ProduceFailed>(node, new Produce("__consumer_offsets", "k", "v"))).Reason, StringComparison.Ordinal);
+        Assert.Contains("an internal topic", (await AskAsync<ProduceFailed>(node, new Produce("__consumer_offsets", "k", "v"))).Reason, StringComparison.Ordinal);
         Assert.Contains("no partition 3", (await AskAsync<ProduceFailed>(node, new Produce("t", "k", "v") { Partition = 3 })).Reason, StringComparison.Ordinal);
         Assert.Contains("max.message.bytes", (await AskAsync<ProduceFailed>(node, new Produce("t", "k", new string('x', 2_000_000)))).Reason, StringComparison.Ordinal);
         Assert.Throws<ArgumentOutOfRangeException>(() => new Produce("t", "k", "v") { Partition = -1 });

@@ -44,7 +44,7 @@ public sealed class LoginSequenceTests : KafkaKit
         Assert.Equal(1000, (await client.AskAsync<DeleteAclsResponse>(large, 2)).FilterResults.Count);    // 100 KB
 
         Assert.Equal(ErrorCode.None, Error((await client.AskAsync<SaslHandshakeResponse>(new SaslHandshakeRequest { Mechanism = "PLAIN" }, 1)).ErrorCode));
-        Assert.Contains("now logs in as bob", (await RefusedAsync(client, "\0bob\0pencil")).ErrorMessage, StringComparison.Ordinal);
+        Assert.Contains("now authenticates as bob", (await RefusedAsync(client, "\0bob\0pencil")).ErrorMessage, StringComparison.Ordinal);
     }
 
     /// <summary>Its connection ends with the refusal.</summary>

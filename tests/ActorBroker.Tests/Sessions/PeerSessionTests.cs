@@ -44,7 +44,7 @@ public sealed class PeerSessionTests : IAsyncLifetime
         await client.SendAsync(new PeerMessagesRequest { Messages = [new() { Kind = "rejected", Body = new byte[4] }] }, 0);
 
         await client.ExpectClosedAsync();
-        await AssertToldAsync("messages for nodes from somebody who has not proved to be one");
+        await AssertToldAsync("peer messages from a connection that has not authenticated as a node");
     }
 
     [Fact]
@@ -56,7 +56,7 @@ public sealed class PeerSessionTests : IAsyncLifetime
         await client.SendAsync(new PeerProofRequest { Proof = hello.Proof }, 0);
 
         await client.ExpectClosedAsync();
-        await AssertToldAsync("it is not the node of this cluster that it says it is");
+        await AssertToldAsync("it failed to authenticate as a node of this cluster");
     }
 
     [Fact]

@@ -88,7 +88,7 @@ public sealed class RefusalTests : KafkaKit
             Error((await AskAsync<ProduceResponse>(KafkaRequests.Produce("t", 0, [0]), 2)).Responses[0].PartitionResponses[0].ErrorCode));
         ExpectLine("Produce v2 refused: it carries a record format from before Kafka 0.11");
         await AskAsync<ProduceResponse>(KafkaRequests.Produce("__consumer_offsets", 0, KafkaRequests.Batch("a")), 9);
-        ExpectLine("Produce v9 refused: __consumer_offsets is the broker's own topic");
+        ExpectLine("Produce v9 refused: __consumer_offsets is an internal topic");
     }
 
     [Fact]
@@ -119,8 +119,8 @@ public sealed class RefusalTests : KafkaKit
     {
         Topic("t");
         await TellsAsync<DescribeAclsResponse>(new DescribeAclsRequest(), 2, "DescribeAcls v2 refused: resource type 0");
-        await TellsAsync<DescribeConfigsResponse>(new DescribeConfigsRequest { Resources = [new() { ResourceType = 16 }] }, 4, "DescribeConfigs v4 refused: this broker takes no metrics");
-        await TellsAsync<DescribeClusterResponse>(new DescribeClusterRequest { EndpointType = 2 }, 1, "DescribeCluster v1 refused: there are no endpoints");
+        await TellsAsync<DescribeConfigsResponse>(new DescribeConfigsRequest { Resources = [new() { ResourceType = 16 }] }, 4, "DescribeConfigs v4 refused: this broker does not accept client metrics");
+        await TellsAsync<DescribeClusterResponse>(new DescribeClusterRequest { EndpointType = 2 }, 1, "DescribeCluster v1 refused: only broker endpoints");
         await TellsAsync<ElectLeadersResponse>(new ElectLeadersRequest { ElectionType = 7 }, 2, "ElectLeaders v2 refused: there is no election of type 7");
     }
 
@@ -128,18 +128,18 @@ public sealed class RefusalTests : KafkaKit
     public async Task A_wrong_part_of_a_request_leaves_a_line()
     {
         Topic("t");
-        await TellsAsync<DeleteTopicsResponse>(new DeleteTopicsRequest { TopicNames = ["__consumer_offsets"] }, 5, "DeleteTopics v5 refused: __consumer_offsets is the broker's own topic");
+        await TellsAsync<DeleteTopicsResponse>(new DeleteTopicsRequest { TopicNames = ["__consumer_offsets"] }, 5, "DeleteTopics v5 refused: __consumer_offsets is an internal topic");
         await TellsAsync<DeleteRecordsResponse>(
-            new DeleteRecordsRequest { Topics = [new() { Name = "__consumer_offsets", Partitions = [new()] }] }, 2, "DeleteRecords v2 refused: __consumer_offsets is the broker's own topic");
+            new DeleteRecordsRequest { Topics = [new() { Name = "__consumer_offsets", Partitions = [new()] }] }, 2, "DeleteRecords v2 refused: __consumer_offsets is an internal topic");
         Topic("compacted");
         Reroute("compacted", route => route with { Settings = route.Settings with { CleanupPolicy = CleanupPolicy.Compact } });
         await TellsAsync<DeleteRecordsResponse>(
             new DeleteRecordsRequest { Topics = [new() { Name = "compacted", Partitions = [new()] }] }, 2,
             "DeleteRecords v2 refused: compacted keeps the last record of each key: its cleanup.policy has no delete");
         await TellsAsync<ListOffsetsResponse>(
-            new ListOffsetsRequest { Topics = [new() { Name = "t", Partitions = [new() { Timestamp = -99 }] }] }, 7, "ListOffsets v7 refused: t-0: no offset is asked for by timestamp -99");
+            new ListOffsetsRequest { Topics = [new() { Name = "t", Partitions = [new() { Timestamp = -99 }] }] }, 7, "ListOffsets v7 refused: t-0: unsupported timestamp -99");
         await TellsAsync<AlterPartitionReassignmentsResponse>(
-            new AlterPartitionReassignmentsRequest { Topics = [new() { Name = "t", Partitions = [new() { Replicas = [] }] }] }, 0, "AlterPartitionReassignments v0 refused: t-0: a partition has at least one replica");
+            new AlterPartitionReassignmentsRequest { Topics = [new() { Name = "t", Partitions = [new() { Replicas = [] }] }] }, 0, "AlterPartitionReassignments v0 refused: t-0: a partition needs at least one replica");
         await TellsAsync<HeartbeatResponse>(new HeartbeatRequest { GroupId = "" }, 4, "Heartbeat v4 refused: it names no group");
     }
 

@@ -85,7 +85,7 @@ public sealed class SettingTests
         await RefusedAsync(client, TopicResource, ErrorCode.InvalidConfig, "no.such.setting is not a topic setting", ("no.such.setting", Append, "1"));
         await RefusedAsync(client, TopicResource, ErrorCode.InvalidRequest, "there is no operation 9", ("retention.ms", 9, "1"));
         await RefusedAsync(client, TopicResource, ErrorCode.InvalidRequest, "retention.ms needs a value", ("retention.ms", Set, null));
-        await RefusedAsync(client, TopicResource, ErrorCode.InvalidRequest, "retention.ms stands in the request more than once", ("retention.ms", Set, "1"), ("retention.ms", Delete, null));
+        await RefusedAsync(client, TopicResource, ErrorCode.InvalidRequest, "retention.ms appears in the request more than once", ("retention.ms", Set, "1"), ("retention.ms", Delete, null));
         await RefusedAsync(client, 8, ErrorCode.InvalidRequest, "log levels", ("root", Set, "DEBUG"));
         foreach (var changeable in (string[])["broker.drain", GivenRate, "log.retention.ms", "log.segment.bytes", "message.max.bytes", "min.insync.replicas"])
         {

@@ -81,7 +81,7 @@ public sealed class TopicDefaultTests
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
 
-        Assert.Contains("log.retention.ms is one for all nodes", await RefusedAsync($"{node.NodeId}", ("log.retention.ms", Set, "1")), StringComparison.Ordinal);
+        Assert.Contains("log.retention.ms is cluster-wide", await RefusedAsync($"{node.NodeId}", ("log.retention.ms", Set, "1")), StringComparison.Ordinal);
         Assert.Contains("retention.ms=soon cannot be used", await RefusedAsync("", ("log.retention.ms", Set, "soon")), StringComparison.Ordinal);
         Assert.Contains("retention.ms is not a list", await RefusedAsync("", ("log.retention.ms", Append, "1")), StringComparison.Ordinal);
         Assert.Contains("log.dirs cannot be changed", await RefusedAsync("", ("log.dirs", Set, "/tmp")), StringComparison.Ordinal);

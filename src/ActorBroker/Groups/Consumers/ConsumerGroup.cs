@@ -201,7 +201,7 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
             }
             else if (member.RevokesUntil <= now)
             {
-                Leave(member, isForAWhile: false, now, $"did not give up partitions within {EventTrail.Seconds(member.Profile.RebalanceTimeout)} (max.poll.interval.ms)");
+                Leave(member, isForAWhile: false, now, $"did not revoke partitions within {EventTrail.Seconds(member.Profile.RebalanceTimeout)} (max.poll.interval.ms)");
             }
             else
             {
@@ -551,7 +551,7 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
     private string ChangeOfTopics(ImmutableArray<TopicShape> topics) =>
         topics.Except(Topics).FirstOrDefault() is { Name: not null } news ? $"topic {news.Name} has {Words.Count(news.Partitions, "partition")} now"
         : Topics.Except(topics).FirstOrDefault() is { Name: not null } gone ? $"topic {gone.Name} was deleted, or may not be read any more"
-        : "the rights of its members have changed";
+        : "the permissions of its members have changed";
 
     private TopicPartition[] HeldBy(ConsumerMember member) => Named(member.Assigned.With(member.Revoking));
 

@@ -60,7 +60,7 @@ internal sealed class ConsumerGroupKeeper(
         {
             client.Tell(ConsumerHeartbeatAnswered.Refused(command.Id, GroupError.GroupNotFound, classic is null
                 ? $"there is no group {command.GroupId}"
-                : $"group {command.GroupId} has members that are no consumers, or of the classic protocol alone"));
+                : $"group {command.GroupId} has members that are not consumers, or support only the classic protocol"));
             return;
         }
 

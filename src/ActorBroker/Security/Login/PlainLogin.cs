@@ -22,9 +22,9 @@ internal sealed class PlainLogin(UserDirectory users) : ILogin
             return LoginStep.Refused("its name or password is not UTF-8");
         }
 
-        return parts is not [var asWhom, { Length: > 0 } user, var password] ? LoginStep.Refused("its message is not one of PLAIN")
+        return parts is not [var asWhom, { Length: > 0 } user, var password] ? LoginStep.Refused("its message is not valid PLAIN")
             : users.Recognize(user, password) is not { } kept ? LoginStep.Refused("wrong user or password", user)
-            : asWhom.Length > 0 && asWhom != user ? LoginStep.Refused("it wants to act for somebody else", user)
+            : asWhom.Length > 0 && asWhom != user ? LoginStep.Refused("its authorization ID differs from the authenticated user", user)
             : new LoginStep([], user) { Password = kept };
     }
 }

@@ -39,8 +39,8 @@ public sealed record ScramCredential(ScramMechanism Mechanism, int Iterations, b
     /// <summary>What is wrong with it, for people; null: nothing.</summary>
     public string? FindProblem() =>
         !Enum.IsDefined(Mechanism) ? $"there is no SCRAM mechanism {(sbyte)Mechanism}"
-        : Iterations is < Scram.IterationsMin or > IterationsMax ? $"{Iterations} iterations; there can be {Scram.IterationsMin} to {IterationsMax}"
-        : Salt.Length is 0 or > SaltBytesMax ? $"a salt of {Salt.Length} bytes; it has 1 to {SaltBytesMax}"
+        : Iterations is < Scram.IterationsMin or > IterationsMax ? $"{Iterations} iterations; the allowed range is {Scram.IterationsMin} to {IterationsMax}"
+        : Salt.Length is 0 or > SaltBytesMax ? $"a salt of {Salt.Length} bytes; it must have 1 to {SaltBytesMax}"
         : StoredKey.Length != Scram.HashBytes(Mechanism) || ServerKey.Length != Scram.HashBytes(Mechanism) ? "keys of the wrong length"
         : null;
 

@@ -39,22 +39,22 @@ internal sealed class ScramLogin(ScramMechanism mechanism, UserDirectory users, 
         var parts = message.Split(',');
         if (parts.Length < 4 || parts[0] is not ("n" or "y") || !parts[2].StartsWith("n=", StringComparison.Ordinal) || !parts[3].StartsWith("r=", StringComparison.Ordinal) || parts[3].Length == 2)
         {
-            return LoginStep.Refused(parts[0].StartsWith("p=", StringComparison.Ordinal) ? "it wants channel binding, which there is not" : "its first message is not one of SCRAM");
+            return LoginStep.Refused(parts[0].StartsWith("p=", StringComparison.Ordinal) ? "it requires channel binding, which is not supported" : "its first message is not valid SCRAM");
         }
 
         if (NameIn(parts[2][2..]) is not { Length: > 0 } user)
         {
-            return LoginStep.Refused("its name is not written as SCRAM wants it");
+            return LoginStep.Refused("its user name is not correctly encoded for SCRAM");
         }
 
         if (parts[1].Length > 0 && parts[1] != $"a={parts[2][2..]}")
         {
-            return LoginStep.Refused("it wants to act for somebody else");
+            return LoginStep.Refused("its authorization ID differs from the authenticated user");
         }
 
         if (parts.Length > 4)
         {
-            return LoginStep.Refused($"it wants extensions ({parts[4].Split('=')[0]}), of which there are none");
+            return LoginStep.Refused($"it requires extensions ({parts[4].Split('=')[0]}), which are not supported");
         }
 
         _user = user;
@@ -75,7 +75,7 @@ internal sealed class ScramLogin(ScramMechanism mechanism, UserDirectory users, 
         if (parts.Length != 3 || parts[0] != $"c={_binding}" || !parts[1].StartsWith("r=", StringComparison.Ordinal) || !parts[1].EndsWith(_nonces, StringComparison.Ordinal) || !parts[2].StartsWith("p=", StringComparison.Ordinal)
             || !Convert.TryFromBase64String(parts[2][2..], proof, out var length) || length != proof.Length)
         {
-            return LoginStep.Refused("its final message does not fit the first one");
+            return LoginStep.Refused("its final message does not match the first one");
         }
 
         var said = Encoding.UTF8.GetBytes($"{_said},{parts[0]},{parts[1]}");

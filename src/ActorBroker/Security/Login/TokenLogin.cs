@@ -26,7 +26,7 @@ internal sealed class TokenLogin(TokenSettings settings, TokenKeys keys, TimePro
     {
         var parts = Encoding.UTF8.GetString(message.Span).Split(Separator);
         var token = Array.Find(parts, part => part.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase))?[Scheme.Length..].Trim();
-        return parts[0] is not ['n', ',', .. var asWhom, ','] || string.IsNullOrEmpty(token) ? new(LoginStep.Refused("its message is not one of OAUTHBEARER"))
+        return parts[0] is not ['n', ',', .. var asWhom, ','] || string.IsNullOrEmpty(token) ? new(LoginStep.Refused("its message is not valid OAUTHBEARER"))
             : new(CheckAsync(token, asWhom));
     }
 
@@ -42,16 +42,16 @@ internal sealed class TokenLogin(TokenSettings settings, TokenKeys keys, TimePro
         {
             return LoginStep.Refused(result.Exception switch
             {
-                SecurityTokenInvalidLifetimeException => "its token is too old, or too young",
+                SecurityTokenInvalidLifetimeException => "its token has expired, or is not yet valid",
                 SecurityTokenInvalidIssuerException => "its token is from another issuer (broker.security.oauth.issuer)",
                 SecurityTokenInvalidAudienceException => "its token is for another audience (broker.security.oauth.audience)",
                 SecurityTokenSignatureKeyNotFoundException => "its token is signed with a key that the issuer does not have (broker.security.oauth.keys)",
-                _ => "its token is not one that is taken",
+                _ => "its token is invalid",
             });
         }
 
         return !result.Claims.TryGetValue(settings.UserClaim, out var claim) || claim is not string { Length: > 0 } user ? LoginStep.Refused($"its token has no claim {settings.UserClaim} (broker.security.oauth.user-claim)")
-            : asWhom.Length > 0 && asWhom != $"a={user}" ? LoginStep.Refused("it wants to act for somebody else")
+            : asWhom.Length > 0 && asWhom != $"a={user}" ? LoginStep.Refused("its authorization ID differs from the authenticated user")
             : new LoginStep([], user, Until: new DateTimeOffset(result.SecurityToken.ValidTo, TimeSpan.Zero));
     }
 

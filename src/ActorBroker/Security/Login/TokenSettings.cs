@@ -20,11 +20,12 @@ public sealed record TokenSettings(Uri Keys, string Issuer, string Audience, str
 
         if (Array.IndexOf(values, null) is >= 0 and var missing)
         {
-            throw at.Wrong(names[missing], "is missing: tokens are taken only when keys, issuer and audience are all said.");
+            throw at.Wrong(names[missing], "is missing: tokens are accepted only when keys, issuer and audience are all set.");
         }
 
         return Uri.TryCreate(values[0], UriKind.Absolute, out var keys) && (keys.IsFile || keys.Scheme == Uri.UriSchemeHttps || (keys.Scheme == Uri.UriSchemeHttp && keys.IsLoopback))
             ? new TokenSettings(keys, values[1]!, values[2]!, at.Text("user-claim"))
-            : throw at.Wrong("keys", "is no address with https, nor a file (an absolute path): who can change the keys can be anybody.");
+            : throw at.Wrong("keys",
+                "is neither an https URL nor a file (an absolute path): an attacker who alters the keys could impersonate any user.");
     }
 }

@@ -24,7 +24,7 @@ public sealed partial class NameRules
             var found = Syntax().Match(text, at);
             if (!found.Success)
             {
-                throw new FormatException($"{text[at..]} is neither DEFAULT nor RULE:pattern/replacement/, with L or U behind it or not");
+                throw new FormatException($"{text[at..]} is neither DEFAULT nor RULE:pattern/replacement/, optionally followed by L or U");
             }
 
             var pattern = found.Groups["pattern"] is { Success: true, Value: var given } ? WholePattern.Read(given, out var error) ?? throw new FormatException(error) : null;

@@ -123,7 +123,7 @@ internal sealed class NodeCertificates
                 var next = CertificateFiles.Read(_settings);
                 if (!IsInDate(next.Certificate) && IsInDate(_files.Certificate))
                 {
-                    throw new CertificateException(string.Create(CultureInfo.InvariantCulture, $"{_settings.Certificate} is good from {next.Certificate.NotBefore:u} to {next.Certificate.NotAfter:u}"));
+                    throw new CertificateException(string.Create(CultureInfo.InvariantCulture, $"{_settings.Certificate} is valid from {next.Certificate.NotBefore:u} to {next.Certificate.NotAfter:u}"));
                 }
 
                 Volatile.Write(ref _files, next);

@@ -98,11 +98,11 @@ internal sealed class DoorActor : ReceiveActor, IWithTimers
         }
         else if (TopicNames.IsInternal(call.Topic) && !(_isOwn && call.Topic == TopicNames.ClusterEvents))
         {
-            call.Fail("it is the broker's own topic", isRetriable: false, Self);
+            call.Fail("it is an internal topic", isRetriable: false, Self);
         }
         else if (!_isOwn && !_rights.Allows(call.Message is Produce ? AccessOperation.Write : AccessOperation.Read, ResourceKind.Topic, call.Topic))
         {
-            call.Fail($"{_settings.User}, who all are that come this way (broker.door.user), is not allowed to {(call.Message is Produce ? "write to" : "read")} it", isRetriable: false, Self);
+            call.Fail($"{_settings.User}, the user of all Akka gateway clients (broker.door.user), is not allowed to {(call.Message is Produce ? "write to" : "read")} it", isRetriable: false, Self);
         }
         else if (call.Message is Produce && _creating.TryGetValue(call.Topic, out var waiting))
         {

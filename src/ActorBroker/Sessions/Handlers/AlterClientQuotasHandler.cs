@@ -57,7 +57,7 @@ internal sealed class AlterClientQuotasHandler() : RequestHandler<AlterClientQuo
         private static string? FindProblem(AlterClientQuotasRequest.EntryData entry) =>
             entry.Entity.Select(entity => new QuotaEntity(entity.EntityType, entity.EntityName).FindProblem()).FirstOrDefault(problem => problem is not null)
             ?? (EntityOf(entry) is null ? "a quota is for a user, a client-id, both together, or an ip"
-            : entry.Ops.GroupBy(change => change.Key).FirstOrDefault(key => key.Count() > 1) is { Key: var twice } ? $"{twice} stands in the request more than once"
+            : entry.Ops.GroupBy(change => change.Key).FirstOrDefault(key => key.Count() > 1) is { Key: var twice } ? $"{twice} appears in the request more than once"
             : null);
     }
 }

@@ -38,7 +38,7 @@ internal sealed class AlterPartitionReassignmentsHandler()
                     if (partition.Replicas is { Count: 0 })
                     {
                         // An empty list is not "cancel": that is null.
-                        Refuse(answer, ErrorCode.InvalidReplicaAssignment, $"{name}: a partition has at least one replica", isMistake: true);
+                        Refuse(answer, ErrorCode.InvalidReplicaAssignment, $"{name}: a partition needs at least one replica", isMistake: true);
                     }
                     else if (!targets.TryAdd(name, new PartitionTarget(name, [.. (partition.Replicas ?? []).Select(node => new NodeId(node))])))
                     {

@@ -30,7 +30,7 @@ internal sealed class AlterUserScramCredentialsHandler() : RequestHandler<AlterU
                 }
                 else if (user.GroupBy(change => change.Mechanism).Any(mechanism => mechanism.Count() > 1))
                 {
-                    Refuse(part, ErrorCode.DuplicateResource, $"{user.Key} stands in the request more than once for a mechanism");
+                    Refuse(part, ErrorCode.DuplicateResource, $"{user.Key} appears in the request more than once for a mechanism");
                 }
                 else if (user.Any(change => change.Credential is not null) && Request.Node.Security.Desk?.IsAdministrator(user.Key) == true)
                 {

@@ -24,12 +24,12 @@ internal static class ConfigRequests
     {
         if (isRepeated)
         {
-            return (ErrorCode.InvalidRequest, "the resource stands in the request more than once");
+            return (ErrorCode.InvalidRequest, "the resource appears in the request more than once");
         }
 
         if (configs.GroupBy(config => config.Name, StringComparer.Ordinal).FirstOrDefault(group => group.Count() > 1) is { Key: var twice })
         {
-            return (ErrorCode.InvalidRequest, $"{twice} stands in the request more than once");
+            return (ErrorCode.InvalidRequest, $"{twice} appears in the request more than once");
         }
 
         return configs.FirstOrDefault(config => config.LacksValue) is { LacksValue: true, Name: var name } ? (ErrorCode.InvalidRequest, $"{name} needs a value") : null;
@@ -39,7 +39,7 @@ internal static class ConfigRequests
     public static string Unknown(sbyte type) => type switch
     {
         NodeLogResource => "log levels are not changed while a node runs: they are in its configuration (akka.loglevel)",
-        ClientMetricsResource => "this broker takes no metrics of clients",
+        ClientMetricsResource => "this broker does not accept client metrics",
         _ => $"resource type {type} has no settings here; topics ({TopicResource}), nodes ({NodeConfigs.Resource}) "
             + $"and groups ({GroupConfigs.Resource}) have",
     };

@@ -27,8 +27,8 @@ internal sealed class CreateAclsHandler() : RequestHandler<CreateAclsRequest>(Ap
             foreach (var wanted in body.Creations)
             {
                 var rule = RuleOf(wanted);
-                var problem = wanted.ResourcePatternType is not (AclFilter.Literal or AclFilter.Prefixed) ? $"a rule is for a name or for a prefix, and not for pattern type {wanted.ResourcePatternType}"
-                    : wanted.PermissionType is not (AclFilter.Allowed or AclFilter.Forbidden) ? $"a rule allows or denies; there is no permission type {wanted.PermissionType}"
+                var problem = wanted.ResourcePatternType is not (AclFilter.Literal or AclFilter.Prefixed) ? $"an ACL is for a name or for a prefix, and not for pattern type {wanted.ResourcePatternType}"
+                    : wanted.PermissionType is not (AclFilter.Allowed or AclFilter.Forbidden) ? $"an ACL allows or denies; there is no permission type {wanted.PermissionType}"
                     : AclValidation.WhyInvalid(rule);
                 _response.Results.Add(new() { ErrorCode = (short)(problem is null ? ErrorCode.None : ErrorCode.InvalidRequest), ErrorMessage = problem });
                 if (problem is null)

@@ -80,12 +80,12 @@ internal sealed class CreateTopicsHandler() : RequestHandler<CreateTopicsRequest
             assignment = [];
             if (twice.Contains(topic.Name))
             {
-                return (ErrorCode.InvalidRequest, $"topic {topic.Name} stands in the request more than once");
+                return (ErrorCode.InvalidRequest, $"topic {topic.Name} appears in the request more than once");
             }
 
             if (TopicNames.IsInternal(topic.Name))
             {
-                return (ErrorCode.InvalidTopicException, $"{topic.Name} is the broker's own topic");
+                return (ErrorCode.InvalidTopicException, $"{topic.Name} is an internal topic");
             }
 
             if (topic.Assignments.Count == 0)

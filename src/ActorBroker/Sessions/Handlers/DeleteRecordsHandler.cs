@@ -34,7 +34,7 @@ internal sealed class DeleteRecordsHandler() : RequestHandler<DeleteRecordsReque
                     if (TopicNames.IsInternal(topic.Name))
                     {
                         answer.ErrorCode = (short)ErrorCode.InvalidTopicException;
-                        Request.TellRefusal($"{topic.Name} is the broker's own topic");
+                        Request.TellRefusal($"{topic.Name} is an internal topic");
                     }
                     else if (Request.Node.Partitions.FindLeader(name) is { Fenced: null } route)
                     {

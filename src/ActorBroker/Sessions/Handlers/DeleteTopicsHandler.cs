@@ -74,7 +74,7 @@ internal sealed class DeleteTopicsHandler() : RequestHandler<DeleteTopicsRequest
             if (TopicNames.IsInternal(name))
             {
                 answer.ErrorCode = (short)ErrorCode.InvalidTopicException;
-                answer.ErrorMessage = $"{name} is the broker's own topic";
+                answer.ErrorMessage = $"{name} is an internal topic";
                 Request.TellRefusal(answer.ErrorMessage);
                 return;
             }

@@ -35,7 +35,7 @@ internal sealed class DescribeClientQuotasHandler() : RequestHandler<DescribeCli
     }
 
     private static string? FindProblem(List<DescribeClientQuotasRequest.ComponentData> components) =>
-        components.GroupBy(component => component.EntityType).FirstOrDefault(type => type.Count() > 1) is { Key: var twice } ? $"'{twice}' stands in the filter more than once"
+        components.GroupBy(component => component.EntityType).FirstOrDefault(type => type.Count() > 1) is { Key: var twice } ? $"'{twice}' appears in the filter more than once"
         : components.Find(component => component.MatchType is not (Exact or Default or Any)) is { } unknown ? $"{unknown.EntityType}: there is no match type {unknown.MatchType}"
         : components.Find(component => (component.MatchType == Exact) == (component.Match is null)) is { } wrong ? $"{wrong.EntityType}: a name goes with match type {Exact}, and with no other"
         : null;

@@ -26,7 +26,7 @@ internal sealed class DescribeClusterHandler() : RequestHandler<DescribeClusterR
         if (body.EndpointType != BrokerEndpoints)
         {
             response.ErrorCode = (short)ErrorCode.UnsupportedEndpointType;
-            response.ErrorMessage = "there are no endpoints but the brokers' own";
+            response.ErrorMessage = "only broker endpoints are available";
             request.TellRefusal(response.ErrorMessage);
         }
         else

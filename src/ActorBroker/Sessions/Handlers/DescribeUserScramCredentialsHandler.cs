@@ -27,7 +27,7 @@ internal sealed class DescribeUserScramCredentialsHandler() : RequestHandler<Des
                     {
                         User = name,
                         ErrorCode = (short)(twice.Contains(name) ? ErrorCode.DuplicateResource : ErrorCode.ResourceNotFound),
-                        ErrorMessage = twice.Contains(name) ? $"{name} stands in the request more than once" : $"there is no user {name}",
+                        ErrorMessage = twice.Contains(name) ? $"{name} appears in the request more than once" : $"there is no user {name}",
                     }),
             ],
         });

@@ -31,7 +31,7 @@ internal sealed class ElectLeadersHandler() : RequestHandler<ElectLeadersRequest
     {
         var preferred = image.PreferredLeaderOf(partition);
         return !image.IsOnline(preferred) ? (ErrorCode.PreferredLeaderNotAvailable, $"its preferred leader is node {preferred}, which is offline")
-            : partition.Leader == preferred ? (ErrorCode.ElectionNotNeeded, "its preferred leader leads it")
+            : partition.Leader == preferred ? (ErrorCode.ElectionNotNeeded, "its preferred leader is already the leader")
             : !image.IsInSync(partition, preferred) ? (ErrorCode.PreferredLeaderNotAvailable, $"its preferred leader, node {preferred}, lags behind")
             : (ErrorCode.None, "");
     }
@@ -102,7 +102,7 @@ internal sealed class ElectLeadersHandler() : RequestHandler<ElectLeadersRequest
             }
         }
 
-        protected override void TimedOut(int part) => RefuseAll(ErrorCode.RequestTimedOut, "it is not known in time whether there was an election");
+        protected override void TimedOut(int part) => RefuseAll(ErrorCode.RequestTimedOut, "timed out waiting for the result of the election");
 
         /// <summary>Answers what needs no election.</summary>
         /// <returns>The others.</returns>

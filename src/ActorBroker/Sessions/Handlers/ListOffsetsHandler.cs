@@ -88,7 +88,7 @@ internal sealed class ListOffsetsHandler() : RequestHandler<ListOffsetsRequest>(
                     break;
                 default:
                     answer.ErrorCode = (short)ErrorCode.InvalidRequest;
-                    Request.TellRefusal($"{name}: no offset is asked for by timestamp {wanted.Timestamp}");
+                    Request.TellRefusal($"{name}: unsupported timestamp {wanted.Timestamp}");
                     return;
             }
 

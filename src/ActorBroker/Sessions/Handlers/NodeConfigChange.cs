@@ -51,7 +51,7 @@ internal readonly record struct NodeConfigChange(
             var wrong = config.Name == NodeConfigs.Drain && !isForAll ? ReadDrain(config, ref change)
                 : NodeConfigs.RateOf(config.Name) is { } rate ? ReadRate(config, rate, ref change)
                 : IsDeletion(config) || described.Any(each => each.Name == config.Name && each.Value == config.Value) ? null
-                : NodeConfigs.DefaultOf(config.Name) is not null ? $"{config.Name} is one for all nodes: set it for the resource without a name (kafka-configs --entity-default)"
+                : NodeConfigs.DefaultOf(config.Name) is not null ? $"{config.Name} is cluster-wide: set it for the resource without a name (kafka-configs --entity-default)"
                 : config.Name == NodeConfigs.Drain ? $"{config.Name} is for one node: name it"
                 : $"{config.Name} cannot be changed while the node runs; {NodeConfigs.Changeable}";
             if (wrong is not null)

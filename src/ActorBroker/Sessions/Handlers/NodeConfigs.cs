@@ -16,8 +16,8 @@ internal static class NodeConfigs
 
     private static readonly (ThrottledRate Rate, string Name, string Documentation)[] Rates =
     [
-        (ThrottledRate.Leader, "leader.replication.throttled.rate", "Bytes a second that the node gives, to each node that takes partitions over, of those in leader.replication.throttled.replicas."),
-        (ThrottledRate.Follower, "follower.replication.throttled.rate", "Bytes a second that the node takes of partitions that come to it and are in follower.replication.throttled.replicas."),
+        (ThrottledRate.Leader, "leader.replication.throttled.rate", "Bytes per second that the node sends to each new replica, for replicas in leader.replication.throttled.replicas."),
+        (ThrottledRate.Follower, "follower.replication.throttled.rate", "Bytes per second that the node receives for new replicas in follower.replication.throttled.replicas."),
         (ThrottledRate.Folders, "replica.alter.log.dirs.io.max.bytes.per.second", "Without effect: a node has one data folder, and nothing moves within it."),
     ];
 
@@ -59,9 +59,9 @@ internal static class NodeConfigs
             isDraining ? "true" : "false",
             isDraining ? ConfigSource.DynamicNode : ConfigSource.Default,
             TopicSettingType.Boolean,
-            "The node hands over its partitions and gets no new ones.",
+            "Drains the node: its partitions are reassigned, and it gets no new ones.",
             IsReadOnly: false);
-        yield return Fixed("broker.rack", node.Rack ?? "", "Where the node stands; empty: not said.");
+        yield return Fixed("broker.rack", node.Rack ?? "", "The node's rack; empty if not set.");
         yield return Fixed(
             "replica.selector.class", "org.apache.kafka.common.replica.RackAwareReplicaSelector", "Consumers that say client.rack read a replica in that rack.");
         yield return new NodeSetting("node.id", node.Id.ToString(), ConfigSource.StaticNode, TopicSettingType.Int, "Number of the node.");

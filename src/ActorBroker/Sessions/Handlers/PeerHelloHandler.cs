@@ -11,7 +11,7 @@ internal sealed class PeerHelloHandler() : RequestHandler<PeerHelloRequest>(ApiK
     {
         if (request.Node.Peers is not { } peers)
         {
-            request.CloseConnection("no other node is expected here");
+            request.CloseConnection("this node accepts no peer connections here");
             return;
         }
 

@@ -12,7 +12,7 @@ internal sealed class PeerMessagesHandler() : RequestHandler<PeerMessagesRequest
     {
         if (request.Gate?.Peer is not { } peer)
         {
-            request.CloseConnection("messages for nodes from somebody who has not proved to be one");
+            request.CloseConnection("peer messages from a connection that has not authenticated as a node");
             return;
         }
 

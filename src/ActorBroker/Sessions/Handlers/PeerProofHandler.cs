@@ -15,7 +15,7 @@ internal sealed class PeerProofHandler() : RequestHandler<PeerProofRequest>(ApiK
         }
         else
         {
-            request.CloseConnection("it is not the node of this cluster that it says it is");
+            request.CloseConnection("it failed to authenticate as a node of this cluster");
         }
     }
 }

@@ -33,7 +33,7 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
 
         if (body.Acks is not (-1 or 0 or 1))
         {
-            call.RefuseAll(ErrorCode.InvalidRequiredAcks, $"acks={body.Acks}; there are 0, 1 and -1 (all)");
+            call.RefuseAll(ErrorCode.InvalidRequiredAcks, $"acks={body.Acks}; valid values are 0, 1 and -1 (all)");
             return;
         }
 
@@ -159,7 +159,7 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
             (taken, split, message) = (null, null, null);
             if (TopicNames.IsInternal(partition.Topic))
             {
-                message = $"{partition.Topic} is the broker's own topic";
+                message = $"{partition.Topic} is an internal topic";
                 return ErrorCode.InvalidTopicException;
             }
 

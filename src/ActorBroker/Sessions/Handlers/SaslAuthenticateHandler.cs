@@ -17,7 +17,7 @@ internal sealed class SaslAuthenticateHandler() : RequestHandler<SaslAuthenticat
     {
         if (request.Login.Hear(body.AuthBytes) is not { } hearing)
         {
-            const string Why = "a login begins with a handshake";
+            const string Why = "authentication must begin with a SASL handshake";
             request.TellRefusal(Why);
             request.EndAfterAnswer(TimeSpan.Zero);
             request.Reply(new SaslAuthenticateResponse { ErrorCode = (short)ErrorCode.IllegalSaslState, ErrorMessage = Why });
@@ -30,7 +30,7 @@ internal sealed class SaslAuthenticateHandler() : RequestHandler<SaslAuthenticat
         {
             request.Await(new Call(request), request.Node.Settings.RequestTimeout);
             var id = request.Part(0);
-            hearing.AsTask().PipeTo(request.Session, request.Session, step => new Heard(id, step), _ => new Heard(id, LoginStep.Refused("its login could not be looked at")));
+            hearing.AsTask().PipeTo(request.Session, request.Session, step => new Heard(id, step), _ => new Heard(id, LoginStep.Refused("its credentials could not be verified")));
         }
     }
 
@@ -61,14 +61,14 @@ internal sealed class SaslAuthenticateHandler() : RequestHandler<SaslAuthenticat
 
         request.TellRefusal(why);
         request.EndAfterAnswer(RefusalDelay);
-        request.Reply(new SaslAuthenticateResponse { ErrorCode = (short)ErrorCode.SaslAuthenticationFailed, ErrorMessage = $"not logged in: {why}" });
+        request.Reply(new SaslAuthenticateResponse { ErrorCode = (short)ErrorCode.SaslAuthenticationFailed, ErrorMessage = $"authentication failed: {why}" });
     }
 
     private sealed class Call(PendingRequest request) : IReplyTarget
     {
         public void OnReply(IReply reply) => Answer(request, ((Heard)reply).Step);
 
-        public void OnTimeout() => Answer(request, LoginStep.Refused("nobody has said in time whether its token is good"));
+        public void OnTimeout() => Answer(request, LoginStep.Refused("validation of its token timed out"));
 
         public void OnAbandoned()
         {

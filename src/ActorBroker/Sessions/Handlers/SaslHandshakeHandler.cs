@@ -8,7 +8,7 @@ namespace ActorBroker.Sessions.Handlers;
 internal sealed class SaslHandshakeHandler() : RequestHandler<SaslHandshakeRequest>(ApiKey.SaslHandshake)
 {
     /// <summary>Kafka has never served a mechanism to requests that are not wanted, and clients know this answer.</summary>
-    private const string NotHere = "nobody logs in at this listener: set security.protocol=PLAINTEXT, or SSL";
+    private const string NotHere = "this listener does not use SASL: set security.protocol=PLAINTEXT, or SSL";
 
     protected override void Handle(PendingRequest request, SaslHandshakeRequest body)
     {
@@ -17,7 +17,7 @@ internal sealed class SaslHandshakeHandler() : RequestHandler<SaslHandshakeReque
         if (error != ErrorCode.None)
         {
             var why = login.Mechanisms.Count == 0 ? NotHere
-                : error == ErrorCode.IllegalSaslState ? "it has begun to log in before"
+                : error == ErrorCode.IllegalSaslState ? "authentication has already begun"
                 : $"there is no mechanism {body.Mechanism} here; {string.Join(", ", login.Mechanisms)} can be used";
             request.TellRefusal(why);
             request.Audit(AuditTrail.Login, body.Mechanism, why);

@@ -88,7 +88,7 @@ internal sealed class RequestAccess
             string[] all = [.. changes.Take(room + 1)];
             if (all.Length > room)
             {
-                var why = $"the audit log can take down {room} changes now, and the request has more: send fewer at a time";
+                var why = $"the audit log can record {room} changes now, and the request has more: send fewer at a time";
                 request.Audit(handler.Key.ToString(), all[0], why);
                 request.Refuse(body, ErrorCode.PolicyViolation, why);
                 return;

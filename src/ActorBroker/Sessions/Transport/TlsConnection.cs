@@ -166,8 +166,8 @@ internal sealed class TlsConnection(Socket socket, Func<SslStream, CancellationT
     {
         _ when _isOpen => cause.InnerException is SocketException lost ? lost.SocketErrorCode.ToString() : cause.Message,
         OperationCanceledException => $"its TLS handshake took longer than {HandshakeMax.TotalSeconds} s",
-        AuthenticationException => $"no TLS connection came about: {cause.InnerException?.Message ?? cause.Message}",
-        _ when _first[0] == Handshake => $"it ended before there was a TLS connection: {cause.Message}",
-        _ => $"it ended before there was a TLS connection, or does not speak TLS: {cause.Message}",
+        AuthenticationException => $"the TLS handshake failed: {cause.InnerException?.Message ?? cause.Message}",
+        _ when _first[0] == Handshake => $"it disconnected during the TLS handshake: {cause.Message}",
+        _ => $"it disconnected during the TLS handshake, or does not speak TLS: {cause.Message}",
     };
 }
