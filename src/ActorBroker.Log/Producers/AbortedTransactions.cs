@@ -137,7 +137,7 @@ internal sealed class AbortedTransactions(ILogFiles files, string folder) : IDis
 
     private AbortedTransaction Read(int index, out Offset openSince) => TryRead(index, out var aborted, out openSince)
         ? aborted
-        : throw new LogCorruptException(PathOfFile, (long)index * EntryBytes, "an entry about an aborted transaction is damaged; without this file it is made again");
+        : throw new LogCorruptException(PathOfFile, (long)index * EntryBytes, "an entry about an aborted transaction is damaged; without this file it is rebuilt");
 
     private bool TryRead(int index, out AbortedTransaction aborted, out Offset openSince)
     {

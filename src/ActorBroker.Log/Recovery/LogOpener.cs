@@ -240,7 +240,7 @@ internal sealed class LogOpener
             var (epoch, from) = _epochs[_epochs.Count - 1];
             var segment = _segments.Last(each => each.BaseOffset <= from);
             throw new LogCorruptException(
-                segment.Path, segment.PositionOf(from), $"the batch at offset {from} has leader epoch {epoch}, and {EpochHistory.FileName} ends with {last}; without that file the batches are believed");
+                segment.Path, segment.PositionOf(from), $"the batch at offset {from} has leader epoch {epoch}, and {EpochHistory.FileName} ends with {last}; without that file the epochs are rebuilt from the batches");
         }
 
         _rebuilt.Add(EpochHistory.FileName);

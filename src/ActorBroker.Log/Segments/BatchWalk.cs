@@ -103,7 +103,7 @@ internal ref struct BatchWalk
         BatchError.BadCrc => "the CRC of the batch does not match its bytes",
         BatchError.UnknownMagic => "no batch of magic 2 begins here",
         BatchError.LengthTooSmall or BatchError.TooLarge => "the length of the batch is impossible",
-        BatchError.BadRecordCount => "the record count does not fit the offsets of the batch",
+        BatchError.BadRecordCount => "the record count does not match the offsets of the batch",
         BatchError.Incomplete => "the batch is not complete",
         _ => error.ToString(),
     };

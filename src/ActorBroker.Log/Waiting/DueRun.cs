@@ -69,7 +69,7 @@ internal sealed class DueRun
         var bytes = MemoryMarshal.AsBytes(records);
         if (file.Read(bytes, (long)_next * WaitingRecord.Bytes) != bytes.Length)
         {
-            throw new LogIOException($"{file.Path}: is shorter than it was written; the index of waiting records is made anew at the next start", file.Path);
+            throw new LogIOException($"{file.Path}: is shorter than it was written; the index of delayed records is rebuilt at the next start", file.Path);
         }
     }
 }

@@ -21,7 +21,7 @@ internal sealed class HeldReader(SegmentList segments)
         var bytes = buffer.AsSpan(0, record.Length);
         return TryRead(segment, record.BatchPosition, record, bytes) || TryRead(segment, segment.PositionOf(batch), record, bytes)
             ? new HeldEntry(bytes)
-            : throw new LogCorruptException(segment.Path, segment.PositionOf(batch), $"a record that waits in the batch at offset {batch} has another checksum than it had");
+            : throw new LogCorruptException(segment.Path, segment.PositionOf(batch), $"a delayed record in the batch at offset {batch} has a checksum mismatch");
     }
 
     /// <summary>Walks from the batch that holds an offset to the end of its segment.</summary>
