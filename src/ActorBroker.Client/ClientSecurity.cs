@@ -69,9 +69,9 @@ public sealed record ClientSecurity
     public ClientSecurity Checked() =>
         Mechanism is not null && Scram.Find(Mechanism) is null && Mechanism is not (Plain or Bearer)
             ? throw new ArgumentException($"there is no mechanism {Mechanism} here: use SCRAM-SHA-256, SCRAM-SHA-512, PLAIN or OAUTHBEARER")
-        : Mechanism is not (null or Bearer) && User.Length == 0 ? throw new ArgumentException($"a login by {Mechanism} needs a user (sasl.username) and a password (sasl.password)")
-        : Mechanism == Bearer && Token is null ? throw new ArgumentException("a login by OAUTHBEARER needs something that gets tokens (ClientSecurity.Token)")
-        : Certificate is null != CertificateKey is null ? throw new ArgumentException("a certificate and its key go together (ssl.certificate.location, ssl.key.location)")
+        : Mechanism is not (null or Bearer) && User.Length == 0 ? throw new ArgumentException($"authentication with {Mechanism} needs a user (sasl.username) and a password (sasl.password)")
+        : Mechanism == Bearer && Token is null ? throw new ArgumentException("authentication with OAUTHBEARER needs a token provider (ClientSecurity.Token)")
+        : Certificate is null != CertificateKey is null ? throw new ArgumentException("a certificate and its key must be set together (ssl.certificate.location, ssl.key.location)")
         : this;
 
     public override string ToString() => $"{(UsesTls ? "TLS" : "no TLS")}{(Mechanism is null ? "" : $", {Mechanism} as {User}")}";

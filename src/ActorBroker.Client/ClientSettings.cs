@@ -94,7 +94,7 @@ public sealed record ClientSettings(
         {
             // Unlike Address.Parse, this keeps the case of a local system's name.
             var address = point.StartsWith("akka", StringComparison.Ordinal) && Address.TryParse(point, out var parsed) ? parsed : null;
-            var problem = address is null ? "is no address of a broker" : ProblemOf(address, system);
+            var problem = address is null ? "is not a broker address" : ProblemOf(address, system);
             return problem is null
                 ? address!.ToString()
                 : throw new SettingsException(Key, $"{Key}: \"{point}\" {problem}. Write \"host:port\", as for any Kafka client.");

@@ -54,7 +54,7 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
         {
             if (one.Start.Kind == StartKind.Committed && !_settings.HasGroup)
             {
-                throw new ArgumentException($"{one.Partition} is to begin at a committed position, but there is no GroupId.", nameof(partitions));
+                throw new ArgumentException($"{one.Partition} is set to start at a committed offset, but there is no GroupId.", nameof(partitions));
             }
         }
 
@@ -65,7 +65,7 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
 
         if (_handBack is not null)
         {
-            throw new InvalidOperationException("This consumer has retries, which its group shares out: it has to subscribe.");
+            throw new InvalidOperationException("This consumer has retries, which need group assignment: use Subscribe.");
         }
 
         Enter(Mode.Assigned);
@@ -328,12 +328,12 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
         RequireGroup();
         if (_settings.CommitsItself)
         {
-            throw new InvalidOperationException("This consumer commits its positions itself, whatever becomes of a transaction: set CommitMode.Manual in its options.");
+            throw new InvalidOperationException("This consumer commits its offsets automatically, regardless of a transaction's outcome: set CommitMode.Manual in its options.");
         }
 
         if (_handBack is not null)
         {
-            throw new InvalidOperationException("This consumer has retries, which are no part of a transaction: hand records back with the transaction's producer.");
+            throw new InvalidOperationException("This consumer has retries, which are not transactional: send records for retry with the transaction's producer.");
         }
     }
 
@@ -374,7 +374,7 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
         await Task.WhenAny(done, _board.Ended).ConfigureAwait(false);
         if (!done.IsCompleted)
         {
-            throw await _board.Ended.ConfigureAwait(false) ?? new ClientClosedException("The consumer is disposed of.");
+            throw await _board.Ended.ConfigureAwait(false) ?? new ClientClosedException("The consumer is disposed.");
         }
 
         await done.ConfigureAwait(false);

@@ -46,7 +46,7 @@ internal static class TopicNameRule
     {
         if (ProblemWith(name) is { } problem)
         {
-            throw new ArgumentException($"'{name}' names no topic: {problem}.", nameof(name));
+            throw new ArgumentException($"'{name}' is not a valid topic name: {problem}.", nameof(name));
         }
     }
 }

@@ -23,7 +23,7 @@ public sealed class RefusalTests
         var processing = await Assert.ThrowsAsync<ArgumentException>(() => RecordStore.Outcome(
             store.Client.ProcessAsync<string, string>(new() { Topics = [name], Consumer = new() { GroupId = "g" } }, (_, _) => Task.CompletedTask)));
 
-        Assert.StartsWith($"'{name}' names no topic", reading.Message, StringComparison.Ordinal);
+        Assert.StartsWith($"'{name}' is not a valid topic name", reading.Message, StringComparison.Ordinal);
         Assert.Equal(reading.Message, processing.Message);
     }
 

@@ -31,7 +31,7 @@ public sealed class BrokerAdmin(AdminOptions options) : IDisposable
     /// <exception cref="UnknownTopicOrPartitionException">One of them does not exist.</exception>
     public Task<IReadOnlyDictionary<TopicPartition, FoundOffset>> OffsetsAsync(
         IReadOnlyCollection<TopicPartition> partitions, OffsetSpec spec, TimeSpan? timeout = null, CancellationToken ct = default) =>
-        AskLeadersAsync("Offsets are not found", partitions, async (leader, led, end) =>
+        AskLeadersAsync("Could not list offsets", partitions, async (leader, led, end) =>
         {
             var response = await Brokers.AskAsync<ListOffsetsResponse>(leader, new ListOffsetsRequest
             {
@@ -56,7 +56,7 @@ public sealed class BrokerAdmin(AdminOptions options) : IDisposable
     /// <exception cref="OffsetOutOfRangeException">The offset is beyond the partition's end.</exception>
     public async Task<Offset> DeleteRecordsAsync(TopicPartition partition, Offset before, TimeSpan? timeout = null, CancellationToken ct = default)
     {
-        var starts = await AskLeadersAsync("Records are not deleted", [partition], async (leader, _, end) =>
+        var starts = await AskLeadersAsync("Could not delete records", [partition], async (leader, _, end) =>
         {
             var response = await Brokers.AskAsync<DeleteRecordsResponse>(leader, new DeleteRecordsRequest
             {
@@ -71,11 +71,11 @@ public sealed class BrokerAdmin(AdminOptions options) : IDisposable
 
     /// <summary>Allocates a producer ID that is unique in the cluster.</summary>
     public Task<ProducerIdentity> NewProducerAsync(TimeSpan? timeout = null, CancellationToken ct = default) =>
-        Brokers.TryAsync("There is no producer id", async end =>
+        Brokers.TryAsync("Could not get a producer id", async end =>
         {
             var request = new InitProducerIdRequest { TransactionalId = null, TransactionTimeoutMs = BrokersTimeoutMs(timeout) };
             var response = await Brokers.AskAsync<InitProducerIdResponse>(await Brokers.ToAnyAsync(end).ConfigureAwait(false), request, end).ConfigureAwait(false);
-            Refusal.ThrowIf(response.ErrorCode, "There is no producer id", Refusal.OfTopic(response.ErrorCode.ToSessionError(), "Write on a topic"));
+            Refusal.ThrowIf(response.ErrorCode, "Could not get a producer id", Refusal.OfTopic(response.ErrorCode.ToSessionError(), "Write on a topic"));
             return new ProducerIdentity(response.ProducerId, response.ProducerEpoch);
         }, timeout, ct);
 

@@ -31,7 +31,7 @@ internal sealed class BrokerQuestions : IDisposable
         _firstContact = options.FirstContact ?? new FirstContact(options.FirstContactTimeout);
         Func<string, BrokerAddress?> parse = options.Network is AkkaContactNetwork ? BrokerAddress.ParseContactPoint : BrokerAddress.Parse;
         _contacts = [.. options.ContactPoints.Select(point => parse(point)
-            ?? throw new ArgumentException($"\"{point}\" is no address of a broker: write \"host:port\".", nameof(options)))];
+            ?? throw new ArgumentException($"\"{point}\" is not a broker address: write \"host:port\".", nameof(options)))];
         if (_contacts.IsEmpty)
         {
             throw new ArgumentException("There is no contact point: name a broker to begin with, such as \"localhost:9092\".", nameof(options));
@@ -91,7 +91,7 @@ internal sealed class BrokerQuestions : IDisposable
         }
         catch (Exception wrong) when (wrong is ArgumentOutOfRangeException or InvalidOperationException or KeyNotFoundException)
         {
-            throw new BrokerException(SessionError.None, false, $"{failure}: the broker's answer leaves something out.", wrong);
+            throw new BrokerException(SessionError.None, false, $"{failure}: the broker's response leaves something out.", wrong);
         }
 
         // That no broker answers says that nothing was done, which is not known once one may have heard the question.
@@ -184,11 +184,11 @@ internal sealed class BrokerQuestions : IDisposable
 
     /// <summary>A connection to the broker that keeps a group.</summary>
     public Task<KafkaConnection> ToCoordinatorAsync(string group, CancellationToken end) =>
-        ToCoordinatorAsync(new FindCoordinatorRequest { Key = group }, $"Group '{group}' is not reached", end);
+        ToCoordinatorAsync(new FindCoordinatorRequest { Key = group }, $"Could not reach the coordinator of group '{group}'", end);
 
     /// <summary>A connection to the broker that decides on the transactions of a transactional id.</summary>
     public Task<KafkaConnection> ToTransactionCoordinatorAsync(string transactionalId, CancellationToken end) =>
-        ToCoordinatorAsync(new FindCoordinatorRequest { Key = transactionalId, KeyType = 1 }, $"Transactional id '{transactionalId}' is not reached", end);
+        ToCoordinatorAsync(new FindCoordinatorRequest { Key = transactionalId, KeyType = 1 }, $"Could not reach the coordinator of transactional id '{transactionalId}'", end);
 
     private async Task<KafkaConnection> ToCoordinatorAsync(FindCoordinatorRequest request, string failure, CancellationToken end)
     {
@@ -248,9 +248,9 @@ internal sealed class BrokerQuestions : IDisposable
     private static BrokerTimeoutException InDoubt(string failure, BrokerException? last) => TimedOut(
         last switch
         {
-            null => $"{failure}, or only the answer is missing: look whether it was done",
+            null => $"{failure}, or only the response was lost: check whether it was done",
             { Error: not SessionError.None, Reason: not "" } => $"{failure}, or that is not known yet: {last.Reason}",    // a broker's own words say what to do
-            _ => $"{failure}, or only the answer is missing: look whether it was done. {last.Message}",
+            _ => $"{failure}, or only the response was lost: check whether it was done. {last.Message}",
         },
         last);
 

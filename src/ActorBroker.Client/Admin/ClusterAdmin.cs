@@ -14,7 +14,7 @@ public static class ClusterAdmin
 
     /// <summary>Lists the nodes by ID, including offline ones if the broker reports them.</summary>
     public static Task<ClusterDescription> DescribeClusterAsync(
-        this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default) => admin.Brokers.TryAsync("The cluster is not described", async end =>
+        this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default) => admin.Brokers.TryAsync("Could not describe the cluster", async end =>
     {
         var metadata = await admin.Brokers.MetadataAsync([], end).ConfigureAwait(false);
         var broker = await admin.Brokers.ToAnyAsync(end).ConfigureAwait(false);
@@ -23,7 +23,7 @@ public static class ClusterAdmin
         {
             var request = new DescribeClusterRequest { IncludeFencedBrokers = true };
             var response = await admin.Brokers.AskAsync<DescribeClusterResponse>(broker, request, end).ConfigureAwait(false);
-            Refusal.ThrowIf(response.ErrorCode, "The cluster is not described", response.ErrorMessage);
+            Refusal.ThrowIf(response.ErrorCode, "Could not describe the cluster", response.ErrorMessage);
             nodes = response.Brokers.Select(node => new NodeDescription(new NodeId(node.BrokerId), node.Host, node.Port, node.Rack ?? "") { IsFenced = node.IsFenced });
         }
 
@@ -36,7 +36,7 @@ public static class ClusterAdmin
         this BrokerAdmin admin, NodeId node, bool isDraining = true, TimeSpan? timeout = null, CancellationToken ct = default) => admin.AlterResourceAsync(
         ConfigAdmin.NodeResource,
         node.ToString(),
-        isDraining ? $"Node {node} is not drained" : $"Node {node} stays drained",
+        isDraining ? $"Could not drain node {node}" : $"Could not return node {node} to service",
         new Dictionary<string, string> { [DrainSetting] = isDraining ? "true" : "false" },
         reset: null,
         isValidateOnly: false,
@@ -50,7 +50,7 @@ public static class ClusterAdmin
     public static async Task<string?> RemoveNodeAsync(this BrokerAdmin admin, NodeId node, bool mayLoseData = false, TimeSpan? timeout = null, CancellationToken ct = default)
     {
         var response = await admin.ChangeAsync<UnregisterBrokerResponse>(
-            $"Node {node} is not removed",
+            $"Could not remove node {node}",
             new UnregisterBrokerRequest { BrokerId = node.Value, MayLoseData = mayLoseData },
             answer => (answer.ErrorCode, answer.ErrorMessage),
             timeout,
@@ -66,7 +66,7 @@ public static class ClusterAdmin
         this BrokerAdmin admin, IReadOnlyCollection<TopicPartition>? partitions = null, bool mayLoseData = false, TimeSpan? timeout = null, CancellationToken ct = default)
     {
         var response = await admin.ChangeAsync<ElectLeadersResponse>(
-            "No leaders are elected",
+            "Could not elect leaders",
             new ElectLeadersRequest
             {
                 ElectionType = (sbyte)(mayLoseData ? 1 : 0),
@@ -90,7 +90,7 @@ public static class ClusterAdmin
     public static async Task<MetadataQuorum> DescribeQuorumAsync(this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default)
     {
         var response = await admin.AskControllerAsync<DescribeQuorumResponse>(
-            "The metadata log is not described",
+            "Could not describe the metadata log",
             new DescribeQuorumRequest { Topics = [new() { TopicName = OwnNames.ClusterMetadata, Partitions = [new() { PartitionIndex = 0 }] }] },
             answer => (answer.ErrorCode != 0 ? answer.ErrorCode : answer.Topics[0].Partitions[0].ErrorCode, null),
             timeout,
@@ -109,7 +109,7 @@ public static class ClusterAdmin
         this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default)
     {
         var response = await admin.AskControllerAsync<ListPartitionReassignmentsResponse>(
-            "Moves are not listed",
+            "Could not list reassignments",
             new ListPartitionReassignmentsRequest { TimeoutMs = admin.BrokersTimeoutMs(timeout), Topics = null },
             answer => (answer.ErrorCode, answer.ErrorMessage),
             timeout,
@@ -155,7 +155,7 @@ public static class ClusterAdmin
         this BrokerAdmin admin, IReadOnlyCollection<TopicPartition> partitions, List<int>? to, TimeSpan? timeout, CancellationToken ct)
     {
         var response = await admin.ChangeAsync<AlterPartitionReassignmentsResponse>(
-            to is null ? "Moves are not ended" : "Partitions are not moved",
+            to is null ? "Could not cancel reassignments" : "Could not reassign partitions",
             new AlterPartitionReassignmentsRequest
             {
                 TimeoutMs = admin.BrokersTimeoutMs(timeout),
@@ -172,7 +172,7 @@ public static class ClusterAdmin
         if (answers.Where(answer => answer.Value.ErrorCode != 0).ToArray() is [var first, .. var rest])
         {
             var others = rest.Length == 0 ? "" : $", nor that of {string.Join(", ", rest.Select(answer => answer.Key))}";
-            Refusal.ThrowIf(first.Value.ErrorCode, $"The move of {first.Key} is not {(to is null ? "ended" : "begun")}{others}", first.Value.ErrorMessage);
+            Refusal.ThrowIf(first.Value.ErrorCode, $"The reassignment of {first.Key} is not {(to is null ? "ended" : "begun")}{others}", first.Value.ErrorMessage);
         }
 
         return [.. answers.Select(answer => answer.Key)];

@@ -19,7 +19,7 @@ public static class ConfigAdmin
         this BrokerAdmin admin, string topic, TimeSpan? timeout = null, CancellationToken ct = default)
     {
         var names = new Dictionary<string, string> { [topic] = topic };
-        return (await admin.DescribeResourcesAsync(TopicResource, names, $"Settings of topic '{topic}' are not told", timeout, ct).ConfigureAwait(false))[topic];
+        return (await admin.DescribeResourcesAsync(TopicResource, names, $"Could not describe the settings of topic '{topic}'", timeout, ct).ConfigureAwait(false))[topic];
     }
 
     /// <summary>All settings of topics, by topic. One that does not exist is left out.</summary>
@@ -62,7 +62,7 @@ public static class ConfigAdmin
     /// <param name="failure">What a refusal fails with, as a sentence begins; null: it leaves out what it is about.</param>
     private static Task<IReadOnlyDictionary<T, IReadOnlyList<ConfigEntry>>> DescribeResourcesAsync<T>(
         this BrokerAdmin admin, sbyte type, Dictionary<string, T> byName, string? failure, TimeSpan? timeout, CancellationToken ct)
-        where T : notnull => admin.Brokers.TryAsync<IReadOnlyDictionary<T, IReadOnlyList<ConfigEntry>>>(failure ?? "Settings are not told", async end =>
+        where T : notnull => admin.Brokers.TryAsync<IReadOnlyDictionary<T, IReadOnlyList<ConfigEntry>>>(failure ?? "Could not describe settings", async end =>
     {
         var response = await admin.Brokers.AskAsync<DescribeConfigsResponse>(await admin.Brokers.ToAnyAsync(end).ConfigureAwait(false), new DescribeConfigsRequest
         {

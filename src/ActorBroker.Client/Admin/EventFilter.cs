@@ -29,7 +29,7 @@ public sealed record EventFilter
     public DateTimeOffset? Until { get; init; }
 
     /// <summary>Maximum number of events, at least 1. The newest are returned.</summary>
-    public int Limit { get; init => field = value >= 1 ? value : throw new ArgumentOutOfRangeException(nameof(value), value, "The limit is at least 1."); } = 100;
+    public int Limit { get; init => field = value >= 1 ? value : throw new ArgumentOutOfRangeException(nameof(value), value, "The limit must be at least 1."); } = 100;
 
     /// <summary>Restricts events to the groups, transactional IDs and topics that another user may describe. Node and connection events
     /// require the cluster. Null: no restriction.</summary>

@@ -12,7 +12,7 @@ public static class FiguresAdmin
     /// <returns>Null if the broker does not support this ActorBroker extension.</returns>
     public static Task<NodeFigures?> DescribeFiguresAsync(this BrokerAdmin admin, NodeId node, TimeSpan? timeout = null, CancellationToken ct = default)
     {
-        var failure = $"Node {node} does not tell its figures";
+        var failure = $"Could not get the metrics of node {node}";
         return admin.Brokers.TryAsync(failure, async end =>
         {
             await admin.Brokers.MetadataAsync([], end).ConfigureAwait(false);

@@ -13,14 +13,14 @@ public static class GroupAdmin
     /// <summary>Lists all groups by name. Fails if any broker does not respond, because the list would be incomplete.</summary>
     public static Task<IReadOnlyList<GroupSummary>> ListGroupsAsync(
         this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default) =>
-        admin.Brokers.TryAsync<IReadOnlyList<GroupSummary>>("Groups are not listed", async end =>
+        admin.Brokers.TryAsync<IReadOnlyList<GroupSummary>>("Could not list groups", async end =>
     {
         var nodes = (await admin.Brokers.MetadataAsync([], end).ConfigureAwait(false)).Brokers;
         var found = await Task.WhenAll(nodes.Select(async node =>
         {
             var broker = await admin.Brokers.ToNodeAsync(new NodeId(node.NodeId), end).ConfigureAwait(false);
             var response = await admin.Brokers.AskAsync<ListGroupsResponse>(broker, new ListGroupsRequest(), end).ConfigureAwait(false);
-            Refusal.ThrowIf(response.ErrorCode, $"Groups of node {node.NodeId} are not listed");
+            Refusal.ThrowIf(response.ErrorCode, $"Could not list the groups of node {node.NodeId}");
             return response.Groups;
         })).ConfigureAwait(false);
         return [.. found.SelectMany(groups => groups).DistinctBy(group => group.GroupId, StringComparer.Ordinal)
@@ -31,7 +31,7 @@ public static class GroupAdmin
     public static Task<GroupDescription> DescribeGroupAsync(
         this BrokerAdmin admin, string groupId, TimeSpan? timeout = null, CancellationToken ct = default) => admin.AskCoordinatorAsync(
         groupId,
-        $"Group '{groupId}' is not described",
+        $"Could not describe group '{groupId}'",
         broker => DescribeAsync(broker, groupId),
         answer => [("", answer.Error)],
         answer => answer.Group,
@@ -43,7 +43,7 @@ public static class GroupAdmin
     public static Task DeleteGroupAsync(
         this BrokerAdmin admin, string groupId, TimeSpan? timeout = null, CancellationToken ct = default) => admin.AskCoordinatorAsync(
         groupId,
-        $"Group '{groupId}' is not deleted",
+        $"Could not delete group '{groupId}'",
         async broker => (await broker.AskAsync<DeleteGroupsResponse>(new DeleteGroupsRequest { GroupsNames = [groupId] }).ConfigureAwait(false)).Results[0],
         result => [("", result.ErrorCode)],
         result => result,
@@ -71,7 +71,7 @@ public static class GroupAdmin
         };
         return admin.AskCoordinatorAsync(
             groupId,
-            $"Group '{groupId}' does not tell its offsets",
+            $"Could not fetch the offsets of group '{groupId}'",
             broker => broker.AskAsync<OffsetFetchResponse>(request),
             response => response.Topics.SelectMany(topic => topic.Partitions, (_, partition) => ("", partition.ErrorCode))
                 .Prepend(("", response.ErrorCode)),
@@ -96,7 +96,7 @@ public static class GroupAdmin
         var request = new CommitGroupOffsets(groupId, -1, "", "", [.. offsets.Select(pair => new GroupOffset(pair.Key, pair.Value.Offset, pair.Value.Epoch, pair.Value.Metadata))]);
         return admin.AskCoordinatorAsync(
             groupId,
-            $"Group '{groupId}' keeps its offsets",
+            $"Could not change the offsets of group '{groupId}'",
             broker => GroupAnswers.CommitEach(broker, request),
             codes => offsets.Keys.Zip(codes, (partition, code) => ($" of {partition}", code)),
             codes => codes,
@@ -119,7 +119,7 @@ public static class GroupAdmin
         };
         return admin.AskCoordinatorAsync(
             groupId,
-            $"Group '{groupId}' keeps its offsets",
+            $"Could not change the offsets of group '{groupId}'",
             broker => broker.AskAsync<OffsetDeleteResponse>(request),
             response => response.Topics
                 .SelectMany(topic => topic.Partitions, (topic, partition) => ($" of {topic.Name}-{partition.PartitionIndex}", partition.ErrorCode))

@@ -27,7 +27,7 @@ public sealed class PartitionBatches(BrokerAdmin admin, TopicPartition partition
     /// <exception cref="OffsetOutOfRangeException">The partition does not have that offset, or no longer.</exception>
     public Task<BatchSlice> ReadAsync(Offset from, int bytesMax, TimeSpan? timeout = null, CancellationToken ct = default)
     {
-        var failure = $"{partition} is not read from offset {from} on";
+        var failure = $"Could not read {partition} from offset {from}";
         return AskLeaderAsync(failure, async (leader, end) =>
         {
             var response = await admin.Brokers.AskAsync<FetchResponse>(leader, new FetchRequest
@@ -78,7 +78,7 @@ public sealed class PartitionBatches(BrokerAdmin admin, TopicPartition partition
 
     private Task<int> AppendTogetherAsync(ReadOnlyMemory<byte>[] batches, TimeSpan? timeout, CancellationToken ct)
     {
-        var failure = $"Batches are not written to {partition}";
+        var failure = $"Could not write batches to {partition}";
         return AskLeaderAsync(failure, async (leader, end) =>
         {
             var answers = await admin.Brokers.AskAsync(

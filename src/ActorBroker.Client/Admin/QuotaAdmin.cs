@@ -8,11 +8,11 @@ public static class QuotaAdmin
 {
     /// <summary>All quotas that there are.</summary>
     public static Task<IReadOnlyList<ClientQuota>> ListQuotasAsync(this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default) =>
-        admin.Brokers.TryAsync<IReadOnlyList<ClientQuota>>("Quotas are not listed", async end =>
+        admin.Brokers.TryAsync<IReadOnlyList<ClientQuota>>("Could not list quotas", async end =>
         {
             var broker = await admin.Brokers.ToAnyAsync(end).ConfigureAwait(false);
             var response = await admin.Brokers.AskAsync<DescribeClientQuotasResponse>(broker, new DescribeClientQuotasRequest(), end).ConfigureAwait(false);
-            Refusal.ThrowIf(response.ErrorCode, "Quotas are not listed", response.ErrorMessage);
+            Refusal.ThrowIf(response.ErrorCode, "Could not list quotas", response.ErrorMessage);
             return
             [
                 .. (response.Entries ?? []).Select(entry => new ClientQuota(

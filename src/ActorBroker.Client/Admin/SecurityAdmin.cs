@@ -15,11 +15,11 @@ public static class SecurityAdmin
 
     /// <summary>Lists the SCRAM users and their mechanisms.</summary>
     public static Task<IReadOnlyDictionary<string, IReadOnlyList<string>>> ListUsersAsync(this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default) =>
-        admin.Brokers.TryAsync<IReadOnlyDictionary<string, IReadOnlyList<string>>>("Users are not listed", async end =>
+        admin.Brokers.TryAsync<IReadOnlyDictionary<string, IReadOnlyList<string>>>("Could not list users", async end =>
         {
             var broker = await admin.Brokers.ToAnyAsync(end).ConfigureAwait(false);
             var response = await admin.Brokers.AskAsync<DescribeUserScramCredentialsResponse>(broker, new DescribeUserScramCredentialsRequest { Users = null }, end).ConfigureAwait(false);
-            Refusal.ThrowIf(response.ErrorCode, "Users are not listed", response.ErrorMessage);
+            Refusal.ThrowIf(response.ErrorCode, "Could not list users", response.ErrorMessage);
             return response.Results.ToDictionary(
                 user => user.User, IReadOnlyList<string> (user) => [.. user.CredentialInfos.Select(each => Scram.NameOf((ScramMechanism)each.Mechanism))]);
         }, timeout, ct);
@@ -40,12 +40,12 @@ public static class SecurityAdmin
 
     /// <summary>Lists all ACLs.</summary>
     public static Task<IReadOnlyList<AccessRule>> ListAccessAsync(this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default) =>
-        admin.Brokers.TryAsync<IReadOnlyList<AccessRule>>("Rules are not listed", async end =>
+        admin.Brokers.TryAsync<IReadOnlyList<AccessRule>>("Could not list ACLs", async end =>
         {
             var broker = await admin.Brokers.ToAnyAsync(end).ConfigureAwait(false);
             var request = new DescribeAclsRequest { ResourceTypeFilter = Any, ResourceNameFilter = null, PatternTypeFilter = Any, PrincipalFilter = null, HostFilter = null, Operation = Any, PermissionType = Any };
             var response = await admin.Brokers.AskAsync<DescribeAclsResponse>(broker, request, end).ConfigureAwait(false);
-            Refusal.ThrowIf(response.ErrorCode, "Rules are not listed", response.ErrorMessage);
+            Refusal.ThrowIf(response.ErrorCode, "Could not list ACLs", response.ErrorMessage);
             return
             [
                 .. response.Resources.SelectMany(resource => resource.Acls, (resource, rule) => new AccessRule(
@@ -56,7 +56,7 @@ public static class SecurityAdmin
     /// <summary>Creates ACLs. Existing ones are unchanged.</summary>
     /// <exception cref="BrokerException">One of them is refused; others may have been added.</exception>
     public static Task AddAccessAsync(this BrokerAdmin admin, IReadOnlyCollection<AccessRule> rules, TimeSpan? timeout = null, CancellationToken ct = default) => admin.ChangeAsync<CreateAclsResponse>(
-        "Rules were not added",
+        "ACLs were not added",
         new CreateAclsRequest
         {
             Creations =
@@ -83,7 +83,7 @@ public static class SecurityAdmin
     {
         var count = 0;
         await admin.ChangeAsync<DeleteAclsResponse>(
-            "Rules were not removed",
+            "ACLs were not removed",
             new DeleteAclsRequest
             {
                 Filters =

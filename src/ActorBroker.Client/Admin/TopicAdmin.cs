@@ -114,14 +114,14 @@ public static class TopicAdmin
             Topics = [new() { Name = topic, Count = partitionsTotal, Assignments = null }],
         };
         return admin.ChangeAsync<CreatePartitionsResponse>(
-            $"Topic '{topic}' got no more partitions", request, answer => (answer.Results[0].ErrorCode, answer.Results[0].ErrorMessage), timeout, ct);
+            $"Could not add partitions to topic '{topic}'", request, answer => (answer.Results[0].ErrorCode, answer.Results[0].ErrorMessage), timeout, ct);
     }
 
     /// <summary>Describes topics, in the order of their names here.</summary>
     /// <exception cref="UnknownTopicOrPartitionException">One of them does not exist.</exception>
     public static Task<IReadOnlyList<TopicDescription>> DescribeTopicsAsync(
         this BrokerAdmin admin, IReadOnlyCollection<string> topics, TimeSpan? timeout = null, CancellationToken ct = default) =>
-        admin.Brokers.TryAsync<IReadOnlyList<TopicDescription>>("Topics are not described", async end =>
+        admin.Brokers.TryAsync<IReadOnlyList<TopicDescription>>("Could not describe topics", async end =>
     {
         var response = await admin.Brokers.MetadataAsync(topics, end).ConfigureAwait(false);
         var byName = response.Topics.ToDictionary(topic => topic.Name ?? "", StringComparer.Ordinal);
@@ -132,7 +132,7 @@ public static class TopicAdmin
     /// <param name="withInternal">Also the broker's own.</param>
     public static Task<IReadOnlyList<TopicDescription>> ListTopicsAsync(
         this BrokerAdmin admin, bool withInternal = false, TimeSpan? timeout = null, CancellationToken ct = default) =>
-        admin.Brokers.TryAsync<IReadOnlyList<TopicDescription>>("Topics are not listed", async end =>
+        admin.Brokers.TryAsync<IReadOnlyList<TopicDescription>>("Could not list topics", async end =>
     {
         var response = await admin.Brokers.MetadataAsync(null, end).ConfigureAwait(false);
         return [.. response.Topics.Where(topic => withInternal || !topic.IsInternal).OrderBy(topic => topic.Name, StringComparer.Ordinal).Select(Description)];

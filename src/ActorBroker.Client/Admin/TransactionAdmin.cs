@@ -13,7 +13,7 @@ public static class TransactionAdmin
     /// <param name="openFor">Only those whose transaction is open for longer; null: all.</param>
     public static Task<IReadOnlyList<TransactionSummary>> ListTransactionsAsync(
         this BrokerAdmin admin, TimeSpan? openFor = null, TimeSpan? timeout = null, CancellationToken ct = default) =>
-        admin.Brokers.TryAsync<IReadOnlyList<TransactionSummary>>("Transactions are not listed", async end =>
+        admin.Brokers.TryAsync<IReadOnlyList<TransactionSummary>>("Could not list transactions", async end =>
     {
         var request = new ListTransactionsRequest { DurationFilter = openFor is { } time ? (long)time.TotalMilliseconds : -1 };
         var nodes = (await admin.Brokers.MetadataAsync([], end).ConfigureAwait(false)).Brokers;
@@ -21,7 +21,7 @@ public static class TransactionAdmin
         {
             var broker = await admin.Brokers.ToNodeAsync(new NodeId(node.NodeId), end).ConfigureAwait(false);
             var response = await admin.Brokers.AskAsync<ListTransactionsResponse>(broker, request, end).ConfigureAwait(false);
-            Refusal.ThrowIf(response.ErrorCode, $"Transactions of node {node.NodeId} are not listed");
+            Refusal.ThrowIf(response.ErrorCode, $"Could not list the transactions of node {node.NodeId}");
             return response.TransactionStates;
         })).ConfigureAwait(false);
         return [.. found.SelectMany(transactions => transactions).OrderBy(transaction => transaction.TransactionalId, StringComparer.Ordinal)
@@ -32,7 +32,7 @@ public static class TransactionAdmin
     public static Task<TransactionDescription?> DescribeTransactionAsync(
         this BrokerAdmin admin, string transactionalId, TimeSpan? timeout = null, CancellationToken ct = default)
     {
-        var failure = $"Transactional id '{transactionalId}' is not described";
+        var failure = $"Could not describe transactional id '{transactionalId}'";
         return admin.Brokers.TryAsync(failure, async end =>
         {
             var broker = await admin.Brokers.ToTransactionCoordinatorAsync(transactionalId, end).ConfigureAwait(false);
@@ -54,7 +54,7 @@ public static class TransactionAdmin
     /// <summary>Aborts any open transaction of a transactional ID, and fences its producer.</summary>
     public static Task AbortTransactionAsync(this BrokerAdmin admin, string transactionalId, TimeSpan? timeout = null, CancellationToken ct = default)
     {
-        var failure = $"The transaction of '{transactionalId}' is not aborted";
+        var failure = $"Could not abort the transaction of '{transactionalId}'";
         return admin.Brokers.TryAsync(failure, async end =>
         {
             var broker = await admin.Brokers.ToTransactionCoordinatorAsync(transactionalId, end).ConfigureAwait(false);
@@ -69,7 +69,7 @@ public static class TransactionAdmin
     public static async Task<IReadOnlyList<ActiveProducer>> ActiveProducersAsync(
         this BrokerAdmin admin, IReadOnlyCollection<TopicPartition> partitions, TimeSpan? timeout = null, CancellationToken ct = default)
     {
-        var found = await admin.AskLeadersAsync<IReadOnlyList<ActiveProducer>>("Producers are not described", partitions, async (broker, asked, end) =>
+        var found = await admin.AskLeadersAsync<IReadOnlyList<ActiveProducer>>("Could not describe producers", partitions, async (broker, asked, end) =>
         {
             var request = new DescribeProducersRequest
             {
@@ -99,7 +99,7 @@ public static class TransactionAdmin
                 },
             ],
         };
-        return admin.AskLeadersAsync<bool>($"The transaction of producer {producer.ProducerId} is not aborted", [producer.Partition], async (broker, _, end) =>
+        return admin.AskLeadersAsync<bool>($"Could not abort the transaction of producer {producer.ProducerId}", [producer.Partition], async (broker, _, end) =>
         {
             var response = await admin.Brokers.AskAsync<WriteTxnMarkersResponse>(broker, request, end).ConfigureAwait(false);
             return [(producer.Partition, response.Markers[0].Topics[0].Partitions[0].ErrorCode, true)];

@@ -51,7 +51,7 @@ internal sealed class ClusterActor : ReceiveActor, IWithTimers
 
     /// <summary>Children go on: they hold their own state. Refreshes do not.</summary>
     protected override void PreRestart(Exception reason, object message) =>
-        Complete(_ => true, waiter => waiter.Fail(new BrokerException(SessionError.None, true, $"The view of the cluster was lost in the client: {reason.Message}", reason)));
+        Complete(_ => true, waiter => waiter.Fail(new BrokerException(SessionError.None, true, $"The client lost its cluster metadata: {reason.Message}", reason)));
 
     protected override void PostRestart(Exception reason) => PreStart();
 
@@ -153,7 +153,7 @@ internal sealed class ClusterActor : ReceiveActor, IWithTimers
         EndFetch();
         if (failed.Error is not BrokerUnavailableException)
         {
-            _logging.Warning("The view of the cluster could not be renewed: {0}", failed.Error.Message);
+            _logging.Warning("Could not refresh cluster metadata: {0}", failed.Error.Message);
         }
 
         Complete(waiter => waiter.IsInFetch, waiter => waiter.Fail(failed.Error));

@@ -79,7 +79,7 @@ public sealed class ConnectorCatalog
         new(Statuses.Name, name, JsonSerializer.Serialize(status, ConnectorJson.Default.ConnectorStatus));
 
     /// <returns>Null: it can name a connector, or a group.</returns>
-    internal static string? ProblemWith(string name) => IsName(name) ? null : $"'{name}' cannot be a name: use 1 to {NameLettersMax} small letters, digits and hyphens";
+    internal static string? ProblemWith(string name) => IsName(name) ? null : $"'{name}' cannot be a name: use 1 to {NameLettersMax} lowercase letters, digits and hyphens";
 
     private static bool IsName(string name) => name.Length is > 0 and <= NameLettersMax && name.All(letter => letter is (>= 'a' and <= 'z') or (>= '0' and <= '9') or '-');
 

@@ -100,7 +100,7 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
     private void Close(BrokerException? why)
     {
         _ended.Cancel();
-        _commits.End(why ?? new ClientClosedException("The consumer is disposed of."));
+        _commits.End(why ?? new ClientClosedException("The consumer is disposed."));
         _handOut.End(why);
         _board.End(why);
     }
@@ -260,7 +260,7 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
         if (!_streams.OnBatches(partition, read))
         {
             _partitions.Fault(partition, new BrokerException(
-                SessionError.InvalidBatch, false, $"{partition.Partition}: what came for offset {partition.NextFetch} is damaged."));
+                SessionError.InvalidBatch, false, $"{partition.Partition}: the data fetched at offset {partition.NextFetch} is damaged."));
         }
 
         Serve();
@@ -401,7 +401,7 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
     {
         if (error is not null)
         {
-            _logging.Warning("Positions of group {0} were not committed: {1}", _settings.GroupId, error.Message);
+            _logging.Warning("Offsets of group {0} were not committed: {1}", _settings.GroupId, error.Message);
             _place.TellRefusal(error);
         }
     }

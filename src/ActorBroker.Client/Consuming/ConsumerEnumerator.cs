@@ -15,7 +15,7 @@ internal sealed class ConsumerEnumerator<TKey, TValue>(
     private bool _isOver;
 
     /// <summary>The record in hand.</summary>
-    public ConsumeResult<TKey, TValue> Current => _current ?? throw new InvalidOperationException("There is no record in hand.");
+    public ConsumeResult<TKey, TValue> Current => _current ?? throw new InvalidOperationException("There is no current record.");
 
     /// <summary>Of the record in hand.</summary>
     public AssignedPartition? CurrentOf => cursor.Chunk?.Of;

@@ -45,7 +45,7 @@ internal sealed class ConsumerLinkActor : ReceiveActor, IWithTimers
         Receive<GrantCredit>(grant => _session.Tell(grant));
         Receive<CloseStream>(close => _session.Tell(close));
         Receive<CloseSession>(close => End(close.Reason, close.Message));
-        Receive<Terminated>(_ => End(SessionError.None, "the node, or the way to it, is gone"));
+        Receive<Terminated>(_ => End(SessionError.None, "the node is down or unreachable"));
     }
 
     private void End(SessionError error, string reason)

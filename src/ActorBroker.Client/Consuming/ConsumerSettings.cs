@@ -100,17 +100,18 @@ internal sealed record ConsumerSettings(
     {
         if (BufferBytes < BufferBytesMin)
         {
-            throw new ArgumentException($"BufferBytes is {BufferBytes}; it is {BufferBytesMin} at least.");
+            throw new ArgumentException($"BufferBytes is {BufferBytes}; it must be at least {BufferBytesMin}.");
         }
 
         if (HeartbeatInterval < Shortest || HeartbeatInterval >= SessionTimeout)
         {
-            throw new ArgumentException($"HeartbeatInterval is {HeartbeatInterval}; it is shorter than SessionTimeout, {SessionTimeout}.");
+            throw new ArgumentException(
+                $"HeartbeatInterval is {HeartbeatInterval}; it must be shorter than SessionTimeout, {SessionTimeout}.");
         }
 
         if (RebalanceTimeout < Shortest)
         {
-            throw new ArgumentException($"RebalanceTimeout is {RebalanceTimeout}; it is {Shortest} at least.");
+            throw new ArgumentException($"RebalanceTimeout is {RebalanceTimeout}; it must be at least {Shortest}.");
         }
 
         if (!HasGroup && (Delivery == Delivery.AtMostOnce || InstanceId.Length > 0))

@@ -30,12 +30,12 @@ public static class Nacking
     {
         ArgumentNullException.ThrowIfNull(record);
         ArgumentOutOfRangeException.ThrowIfLessThan(failure.Delay ?? TimeSpan.Zero, TimeSpan.Zero, "after");
-        var receipt = record.Receipt ?? throw new InvalidOperationException($"{record.Origin} cannot be handed back: set Retry in the options of its consumer.");
+        var receipt = record.Receipt ?? throw new InvalidOperationException($"{record.Origin} cannot be retried: set Retry in the options of its consumer.");
         if (!receipt.Fail(failure))
         {
             throw new InvalidOperationException(
-                $"{record.Origin} counts as processed: hand a record back before the next one is asked for, and before a commit. "
-                + "To a consumer actor, answer with Nack. A source of Akka.Streams reads ahead: use ProcessAsync instead.");
+                $"{record.Origin} counts as processed: nack a record before requesting the next one, and before a commit. To a consumer "
+                + "actor, answer with Nack. A source of Akka.Streams reads ahead: use ProcessAsync instead.");
         }
     }
 }

@@ -69,7 +69,7 @@ internal sealed class PartitionTable(
             return;
         }
 
-        _logging.Warning("{0}: offset {1} is not in {2}..{3}; going on at the {4}", partition.Partition, wanted, ended.LogStart, ended.HighWatermark, reset);
+        _logging.Warning("{0}: offset {1} is not in {2}..{3}; resuming at the {4}", partition.Partition, wanted, ended.LogStart, ended.HighWatermark, reset);
         var next = reset == OffsetReset.Earliest ? ended.LogStart : ended.HighWatermark;
         if (next <= wanted)
         {
@@ -217,7 +217,7 @@ internal sealed class PartitionTable(
 
             if (_reminder.IsDue(context.System.Scheduler.MonotonicClock))
             {
-                _logging.Warning("Positions cannot be found for now: {0}", error.Message);
+                _logging.Warning("Could not look up offsets yet: {0}", error.Message);
             }
 
             timers.StartSingleTimer(new ResolveTick(), new ResolveTick(), pause);

@@ -49,7 +49,7 @@ internal sealed class PositionFinder(BrokerAdmin admin, ConsumerSettings setting
     public static Start AfterReset(OffsetReset reset) => reset == OffsetReset.Earliest ? Start.Earliest : Start.Latest;
 
     private OffsetOutOfRangeException NoPosition(TopicPartition partition) => new(
-        settings.HasGroup ? $"Group {settings.GroupId} has no position in {partition}, and OffsetReset is Error." : $"{partition}: no group, so no position.",
+        settings.HasGroup ? $"Group {settings.GroupId} has no committed offset in {partition}, and OffsetReset is Error." : $"{partition}: no group, so no committed offset.",
         partition);
 
     private async Task<IReadOnlyDictionary<TopicPartition, CommittedOffset>> Committed(ImmutableArray<TopicPartition> partitions, CancellationToken ct)

@@ -99,7 +99,7 @@ internal sealed class RecordCursor<TKey, TValue>(IDeserializer<TKey> keys, IDese
             _failure ??= new BrokerException(
                 SessionError.InvalidBatch,
                 false,
-                $"{chunk.Of.Partition}: the records of offsets {batch.BaseOffset} to {batch.LastOffset} cannot be read, as their producer wrote them: {records.Error}. Seek to {batch.NextOffset} to go on behind them.");
+                $"{chunk.Of.Partition}: the records of offsets {batch.BaseOffset} to {batch.LastOffset} cannot be read, as their producer wrote them: {records.Error}. Seek to {batch.NextOffset} to skip them.");
         }
     }
 
@@ -131,7 +131,7 @@ internal sealed class RecordCursor<TKey, TValue>(IDeserializer<TKey> keys, IDese
 
     /// <exception cref="RecordFormatException">The type has no null.</exception>
     public static T NullOf<T>() =>
-        default(T) is null ? default! : throw new RecordFormatException($"it is null, and no {typeof(T)} is: read it as a type that can be null, such as int?");
+        default(T) is null ? default! : throw new RecordFormatException($"it is null, and {typeof(T)} is not nullable: read it as a type that can be null, such as int?");
 
     private static T Read<T>(IDeserializer<T> deserializer, NullableBytes bytes, Chunk chunk)
     {

@@ -11,8 +11,8 @@ internal sealed class DeadLetterReplay(BrokerAdmin admin, TopicDescription lette
     public static async Task<DeadLetterReplay> BeginAsync(BrokerAdmin admin, TopicDescription letters, string? to, CancellationToken ct)
     {
         to ??= DeadLetterAdmin.ReplayTopicOf(letters.Name)
-            ?? throw new ArgumentException($"The letters of '{letters.Name}' are not a group's, so they have no topic of their own to go back to: name one.", nameof(to));
-        if (to == letters.Name) throw new ArgumentException($"The letters of '{to}' cannot be replayed to where they are: name another topic.", nameof(to));
+            ?? throw new ArgumentException($"The dead letters of '{letters.Name}' do not belong to a group, so they have no retry topic: name a target topic.", nameof(to));
+        if (to == letters.Name) throw new ArgumentException($"The dead letters of '{to}' cannot be replayed to the same topic: name another topic.", nameof(to));
         var target = await DeadLetterAdmin.DescribeAsync(admin, to, ct).ConfigureAwait(false);
         await admin.EnsureTopicAsync(ReplayMarks.TopicFor(letters.Name), ct).ConfigureAwait(false);
         return new DeadLetterReplay(admin, letters, target, new RecordAppender(admin, await admin.NewProducerAsync(ct: ct).ConfigureAwait(false)));

@@ -16,7 +16,7 @@ public sealed class BrokerUnavailableException(string message, Exception? innerE
     /// <summary>The message: what is wrong at each address.</summary>
     internal static string Describe(IReadOnlyCollection<(string Address, string Reason)> tried)
     {
-        var what = tried.Any(one => one.Reason.StartsWith(NotLetIn, StringComparison.Ordinal)) ? "The login has failed" : "No broker answers";
+        var what = tried.Any(one => one.Reason.StartsWith(NotLetIn, StringComparison.Ordinal)) ? "Authentication failed" : "No broker answers";
         return $"{what} at {string.Join(", ", tried.Take(AddressesShownMax).Select(one => $"{one.Address} ({one.Reason})"))}{(tried.Count > AddressesShownMax ? ", …" : "")}";
     }
 }

@@ -167,7 +167,7 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
     }
 
     private Pulled Outcome(bool isThere) =>
-        isThere ? new Pulled(_records.Current, _records.CurrentOf, null) : new Pulled(null, null, new ClientClosedException("The consumer is disposed of."));
+        isThere ? new Pulled(_records.Current, _records.CurrentOf, null) : new Pulled(null, null, new ClientClosedException("The consumer is disposed."));
 
     private void OnPulled(Pulled pulled)
     {
@@ -182,7 +182,7 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
         var partition = LanesOf(of);
         if (record.Offset < partition.ReadEnd)
         {
-            _logging.Warning("{0} has begun anew at offset {1}: what was not done before offset {2} is gone", of.Partition, record.Offset, partition.ReadEnd);
+            _logging.Warning("{0} restarted at offset {1}: unprocessed records before offset {2} are gone", of.Partition, record.Offset, partition.ReadEnd);
             Close(partition);
             partition = Open(of.Partition, ProgressNote.Of(record.Offset, []));
         }
@@ -295,7 +295,7 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
             return;
         }
 
-        _logging.Warning("Positions of group {0} were not committed: {1}", _job.Settings.GroupId, committed.Error.Message);
+        _logging.Warning("Offsets of group {0} were not committed: {1}", _job.Settings.GroupId, committed.Error.Message);
         _keepsNotes &= committed.Error is not BrokerException { Error: SessionError.MetadataTooLarge };
     }
 
@@ -323,7 +323,7 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
         {
             if (partition.Running > 0 && !revoke.Revoked.AreLost)
             {
-                _logging.Warning("{0} is given up while {1} of its records are still processed, after {2}", partition.Partition, partition.Running, Patience);
+                _logging.Warning("{0} is released while {1} of its records are still being processed, after {2}", partition.Partition, partition.Running, Patience);
             }
 
             Close(partition);

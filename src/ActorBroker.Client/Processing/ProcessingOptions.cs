@@ -32,9 +32,9 @@ public sealed record ProcessingOptions<TKey, TValue>
             { Consumer.GroupId: null or "" } => "Processing needs a GroupId.",
             { Consumer.Delivery: not Delivery.AtLeastOnce } or { Consumer.CommitMode.Interval: null } => "Processing delivers at least once, and commits periodically.",
             { Consumer.OnAssigned: not null } or { Consumer.OnRevoked: not null } => "Processing looks after rebalances itself: OnAssigned and OnRevoked cannot be set.",
-            { ConcurrencyByKey: < 1 or > 100_000 } => $"ConcurrencyByKey is {ConcurrencyByKey}; it is 1 to 100,000.",
-            _ when MaxPending < 2 * ConcurrencyByKey => $"MaxPending is {MaxPending}; it is twice ConcurrencyByKey, {2 * ConcurrencyByKey}, at least.",
-            { KeepsKeyOrder: true, Consumer.Retry: null } => "KeepsKeyOrder is about records that are tried again: set Retry in the consumer's options.",
+            { ConcurrencyByKey: < 1 or > 100_000 } => $"ConcurrencyByKey is {ConcurrencyByKey}; it must be 1 to 100,000.",
+            _ when MaxPending < 2 * ConcurrencyByKey => $"MaxPending is {MaxPending}; it must be at least twice ConcurrencyByKey, which is {2 * ConcurrencyByKey}.",
+            { KeepsKeyOrder: true, Consumer.Retry: null } => "KeepsKeyOrder applies to retried records: set Retry in the consumer's options.",
             _ => null,
         };
         if (wrong is not null) throw new ArgumentException(wrong);

@@ -41,7 +41,7 @@ public static class DelayedRecords
     }
 
     private static ProducerRecord<TKey, TValue> Cancelling<TKey, TValue>(this ProducerRecord<TKey, TValue> record) => record.Key is null
-        ? throw new ArgumentException("Waiting records are cancelled by their key, and this one has none.", nameof(record))
+        ? throw new ArgumentException("Delayed records are cancelled by their key, and this one has none.", nameof(record))
         : record.With(TextHeaders.Of(DeliveryHeaders.Cancel, "true"));
 
     private static ProducerRecord<TKey, TValue> With<TKey, TValue>(this ProducerRecord<TKey, TValue> record, RecordHeader header) =>

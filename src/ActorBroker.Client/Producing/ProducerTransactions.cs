@@ -211,7 +211,7 @@ internal sealed class ProducerTransactions(ProducerShared shared, string id, Tra
         catch (BrokerUnavailableException nobody)
         {
             // This call has done nothing; but a broker may have heard an earlier one.
-            throw new BrokerTimeoutException($"How the transaction of '{id}' has ended is not known. {nobody.Message}", innerException: nobody);
+            throw new BrokerTimeoutException($"The outcome of the transaction of '{id}' is not known. {nobody.Message}", innerException: nobody);
         }
         catch (BrokerException refused) when (refused is not (BrokerTimeoutException or ClientClosedException) && !refused.IsRetriable)
         {
@@ -230,7 +230,7 @@ internal sealed class ProducerTransactions(ProducerShared shared, string id, Tra
     {
         if (Interlocked.Exchange(ref _isBusy, 1) != 0)
         {
-            throw new InvalidOperationException("Another call about the transactions of this producer is under way: await it first.");
+            throw new InvalidOperationException("Another transaction call on this producer is in progress: await it first.");
         }
 
         try
@@ -252,7 +252,7 @@ internal sealed class ProducerTransactions(ProducerShared shared, string id, Tra
     {
         if (progress.IsLost())
         {
-            throw new GroupException(SessionError.IllegalGeneration, $"Group '{progress.GroupId}' has taken partitions away from this consumer, with records that it had given out.");
+            throw new GroupException(SessionError.IllegalGeneration, $"Group '{progress.GroupId}' revoked partitions from this consumer after it had delivered records from them.");
         }
     }
 
@@ -288,7 +288,7 @@ internal sealed class ProducerTransactions(ProducerShared shared, string id, Tra
     private ProducerFencedException Fence(BrokerException refused)
     {
         var fenced = new ProducerFencedException(
-            $"This producer can write no more: another one has begun to use transactional id '{id}', or a person has aborted its transaction, or it took longer than {shared.Settings.TransactionTimeout} (transaction-timeout). {refused.Message}",
+            $"This producer is fenced: another one has begun to use transactional id '{id}', or an operator has aborted its transaction, or it took longer than {shared.Settings.TransactionTimeout} (transaction-timeout). {refused.Message}",
             refused)
         { MayBeCommitted = refused is ProducerFencedException { MayBeCommitted: true } };
         _fenced ??= fenced;

@@ -64,7 +64,7 @@ internal sealed class TransactionCalls(BrokerQuestions brokers, string id, Produ
     public Task CommitAsync(ProducerIdentity producer, GroupProgress progress, CancellationToken ct)
     {
         var group = progress.GroupId;
-        var failure = $"Group '{group}' does not take the positions of the transaction of '{id}'";
+        var failure = $"Group '{group}' rejected the offsets of the transaction of '{id}'";
         var request = new TxnOffsetCommitRequest
         {
             TransactionalId = id,

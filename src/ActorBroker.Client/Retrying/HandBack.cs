@@ -30,7 +30,7 @@ internal sealed class HandBack(BrokerClient client, string groupId, RetrySetting
     /// <summary>What to subscribe to.</summary>
     /// <exception cref="ArgumentException">One is the group's dead-letter topic.</exception>
     public IEnumerable<string> With(IReadOnlyCollection<string> topics) => topics.Contains(RetryTopics.DeadLettersOf(groupId))
-        ? throw new ArgumentException($"Group {groupId} has retries, so it cannot read {RetryTopics.DeadLettersOf(groupId)}: records would go round for ever.", nameof(topics))
+        ? throw new ArgumentException($"Group {groupId} has retries, so it cannot read {RetryTopics.DeadLettersOf(groupId)}: records would loop forever.", nameof(topics))
         : topics.Append(Topic);
 
     /// <summary>Sees to it that the group has its topics and settings.</summary>
@@ -47,7 +47,7 @@ internal sealed class HandBack(BrokerClient client, string groupId, RetrySetting
                 found = await client.Admin.FindRetriesAsync(groupId, ct).ConfigureAwait(false);
                 if (found is null && !settings.Delays.IsEmpty)
                 {
-                    throw new UnknownTopicOrPartitionException($"The node that was asked has not heard of {Topic} yet.");
+                    throw new UnknownTopicOrPartitionException($"The node has no metadata for {Topic} yet.");
                 }
             }, CancellationToken.None).ConfigureAwait(false);
         }
@@ -78,7 +78,7 @@ internal sealed class HandBack(BrokerClient client, string groupId, RetrySetting
             Timestamp = receipt.Record.Timestamp,
             Headers = HeadersOf(receipt, failure.Delay > Retries?.DelayMax ? failure with { Delay = Retries!.DelayMax } : failure),
         };
-        return PersistAsync($"{receipt.Origin} is not handed back yet", _ => { }, end => _producer.SendAsync(record, end).WaitAsync(end), ct);
+        return PersistAsync($"{receipt.Origin} is not scheduled for retry yet", _ => { }, end => _producer.SendAsync(record, end).WaitAsync(end), ct);
     }
 
     public async ValueTask DisposeAsync()
@@ -127,7 +127,7 @@ internal sealed class HandBack(BrokerClient client, string groupId, RetrySetting
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
-            throw new ClientClosedException("The consumer is disposed of.");
+            throw new ClientClosedException("The consumer is disposed.");
         }
     }
 }

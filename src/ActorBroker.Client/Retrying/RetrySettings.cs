@@ -34,7 +34,7 @@ public sealed record RetrySettings
     /// <param name="delays">As the setting has them: <c>1s,30s,5m</c>.</param>
     /// <inheritdoc cref="After(IEnumerable{TimeSpan})"/>
     public static RetrySettings After(string delays) => After(delays.Split(',', StringSplitOptions.TrimEntries).Select(text =>
-        TextHeaders.Duration(text) ?? throw new ArgumentException($"'{text}' is no delay: write milliseconds, or 500ms, 30s, 5m, 2h, 1d.", nameof(delays))));
+        TextHeaders.Duration(text) ?? throw new ArgumentException($"'{text}' is not a delay: write milliseconds, or 500ms, 30s, 5m, 2h, 1d.", nameof(delays))));
 
     public bool Equals(RetrySettings? other) => other is not null && Delays.SequenceEqual(other.Delays) && Attempts == other.Attempts && Backoff == other.Backoff;
 

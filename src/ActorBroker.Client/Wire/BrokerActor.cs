@@ -19,7 +19,7 @@ internal sealed class BrokerActor : ReceiveActor
         {
             ConnectionLostException lost => new OutOfReach(address, lost.Message, lost.IsHopeless),
             NotSupportedException missing => new RequestRefused(SessionError.UnsupportedVersion, missing.Message),
-            _ => new RequestRefused(SessionError.Unknown, $"its answer makes no sense: {failure.Message}"),
+            _ => new RequestRefused(SessionError.Unknown, $"its response is invalid: {failure.Message}"),
         }));
         Receive<ConnectionLostException>(_ => Context.Parent.Tell(new WayEnded(address)));
         connection.Ended.PipeTo(Self);

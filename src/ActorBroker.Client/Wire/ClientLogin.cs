@@ -18,7 +18,7 @@ internal static class ClientLogin
         var handshake = (SaslHandshakeResponse)await ask(new SaslHandshakeRequest { Mechanism = security.Mechanism! }).ConfigureAwait(false);
         if (handshake.ErrorCode != 0)
         {
-            throw Refused(handshake.Mechanisms.Count == 0 ? "nobody logs in there: use security.protocol=PLAINTEXT or SSL" : $"it has no {security.Mechanism}, but {string.Join(", ", handshake.Mechanisms)}");
+            throw Refused(handshake.Mechanisms.Count == 0 ? "the listener does not use SASL: use security.protocol=PLAINTEXT or SSL" : $"it does not support {security.Mechanism}, only {string.Join(", ", handshake.Mechanisms)}");
         }
 
         if (Scram.Find(security.Mechanism!) is { } mechanism)
@@ -45,7 +45,7 @@ internal static class ClientLogin
             || !nonces.StartsWith(nonce, StringComparison.Ordinal) || nonces.Length == nonce.Length || !int.TryParse(count, NumberStyles.None, CultureInfo.InvariantCulture, out var iterations)
             || iterations < Scram.IterationsMin)
         {
-            throw Refused("its answer is not one of SCRAM");
+            throw Refused("its response is not a valid SCRAM message");
         }
 
         var salted = Scram.SaltedPassword(mechanism, security.Password, Convert.FromBase64String(salt), iterations);
@@ -56,7 +56,7 @@ internal static class ClientLogin
         var signature = await TellAsync(ask, $"{final},p={Convert.ToBase64String(proof)}").ConfigureAwait(false);
         if (signature != $"v={Convert.ToBase64String(Scram.Hmac(mechanism, Scram.ServerKey(mechanism, salted), said))}")
         {
-            throw Refused("it does not know the password that it has let in: it is somebody else");
+            throw Refused("its SCRAM server signature is invalid: it may be an impostor");
         }
     }
 

@@ -14,10 +14,10 @@ namespace ActorBroker.Client.Wire;
 internal sealed class KafkaConnection : IDisposable
 {
     /// <summary>Why there was no answer: the broker agreed on versions, and closed the connection at the first question.</summary>
-    public const string Starting = "it has closed the connection at the first question: it is starting, or wants a login (security.protocol)";
+    public const string Starting = "it has closed the connection at the first request: it is starting, or requires authentication (security.protocol)";
 
     /// <summary>What a listener with TLS does to a client without.</summary>
-    public const string Wordless = "it has closed the connection without a word";
+    public const string Wordless = "it has closed the connection without a response";
 
     /// <summary>Why there was no answer, where the broker had given others.</summary>
     public const string Closed = "it has closed the connection";
@@ -255,14 +255,14 @@ internal sealed class KafkaConnection : IDisposable
         var length = BinaryPrimitives.ReadInt32BigEndian(bytes);
         return length >= sizeof(int) && length <= (Volatile.Read(ref _hasAgreed) ? FrameBytesMax : FirstFrameBytesMax)
             ? length
-            : throw new InvalidAnswerException($"its answer claims {length} bytes: is it a Kafka listener? A client without TLS (security.protocol) needs one without TLS");
+            : throw new InvalidAnswerException($"its response claims {length} bytes: is it a Kafka listener? A client without TLS (security.protocol) needs one without TLS");
     }
 
     private void Answer(byte[] frame)
     {
         if (!_unanswered.TryDequeue(out var pending))
         {
-            throw new InvalidAnswerException("it answers what was not asked");
+            throw new InvalidAnswerException("it sent an unexpected response");
         }
 
         _hasServed |= Volatile.Read(ref _hasAgreed);

@@ -45,12 +45,12 @@ internal sealed class PendingAnswer(IRequest request, bool hasAnswer, Action<IRe
 
         if (answered != CorrelationId)
         {
-            return $"it answers request {answered} where the answer to {CorrelationId} is due";
+            return $"its response has correlation ID {answered}, expected {CorrelationId}";
         }
 
         if (body is null || reader.Error != WireError.None)
         {
-            return $"its answer to {request.Api}, version {Version}, cannot be read ({reader.Error})";
+            return $"its response to {request.Api}, version {Version}, cannot be read ({reader.Error})";
         }
 
         done(body, null);

@@ -165,7 +165,7 @@ internal sealed class ProducerSessionActor : ReceiveActor
             }
         }
 
-        Refuse(client, self, parts.Values, SessionError.Unknown, "the broker's answer leaves it out");
+        Refuse(client, self, parts.Values, SessionError.Unknown, "the broker's response leaves it out");
     }
 
     private static void Refuse(IActorRef client, IActorRef self, IEnumerable<StoreBatch> batches, SessionError error, string why)

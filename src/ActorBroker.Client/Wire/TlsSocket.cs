@@ -8,7 +8,7 @@ namespace ActorBroker.Client.Wire;
 /// <summary>TLS on top of a connection to a broker, whatever network that is of.</summary>
 internal sealed class TlsSocket : IBrokerSocket
 {
-    public const string NoTls = "no TLS connection came about";
+    public const string NoTls = "the TLS handshake failed";
 
     private readonly SslStream _stream;
     private readonly byte[] _record = new byte[TlsRecords.BytesMax];

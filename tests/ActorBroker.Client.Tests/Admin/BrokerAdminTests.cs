@@ -260,7 +260,7 @@ public sealed class BrokerAdminTests : IDisposable
 
         var doubt = await Assert.ThrowsAsync<BrokerTimeoutException>(() => hasty.DeleteTopicAsync("orders"));
 
-        Assert.StartsWith("Topic 'orders' was not deleted, or only the answer is missing: look whether it was done. Broker n:", doubt.Message, StringComparison.Ordinal);
+        Assert.StartsWith("Topic 'orders' was not deleted, or only the response was lost: check whether it was done. Broker n:", doubt.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -274,7 +274,7 @@ public sealed class BrokerAdminTests : IDisposable
         _brokers.Starting.Add(3);
         using var early = new BrokerAdmin(Options() with { WaitsForBrokers = false });
         var late = await Assert.ThrowsAsync<BrokerTimeoutException>(() => early.ListTopicsAsync(timeout: TimeSpan.FromMilliseconds(200)));
-        Assert.EndsWith(": it is starting, or wants a login (security.protocol)", late.Message, StringComparison.Ordinal);
+        Assert.EndsWith(": it is starting, or requires authentication (security.protocol)", late.Message, StringComparison.Ordinal);
         var patient = early.ListTopicsAsync();
         _brokers.Starting.Clear();
         Assert.NotEmpty(await patient);
@@ -402,7 +402,7 @@ public sealed class BrokerAdminTests : IDisposable
         Assert.Equal([both[1]], await _admin.CancelMovesAsync(both));
         var refused = await Assert.ThrowsAsync<BrokerException>(() => _admin.MovePartitionsAsync(both, [new NodeId(7)]));
 
-        Assert.StartsWith("The move of orders-0 is not begun, nor that of orders-1: ", refused.Message, StringComparison.Ordinal);
+        Assert.StartsWith("The reassignment of orders-0 is not begun, nor that of orders-1: ", refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]

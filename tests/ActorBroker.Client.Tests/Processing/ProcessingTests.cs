@@ -195,7 +195,7 @@ public sealed class ProcessingTests(RetryNode node)
         await RefusedAsync("set Retry", Options("wrong") with { KeepsKeyOrder = true });
         await RefusedAsync("ConcurrencyByKey is 0", Options("wrong") with { ConcurrencyByKey = 0 });
         await RefusedAsync("commits periodically", Options("wrong") with { Consumer = new() { GroupId = "g", CommitMode = CommitMode.Manual } });
-        await RefusedAsync("would go round", Options("wrong", "1s") with { Topics = ["wrong.dead-letters"] });
+        await RefusedAsync("would loop forever", Options("wrong", "1s") with { Topics = ["wrong.dead-letters"] });
 
         async Task RefusedAsync(string words, ProcessingOptions<string, string> options) => Assert.Contains(
             words, (await Assert.ThrowsAsync<ArgumentException>(() => Start(options, (_, _) => Task.CompletedTask).Ended)).Message, StringComparison.Ordinal);

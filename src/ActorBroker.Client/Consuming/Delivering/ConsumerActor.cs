@@ -23,12 +23,12 @@ public static class ConsumerActor
         ArgumentOutOfRangeException.ThrowIfLessThan(options.CommitInterval, TimeSpan.FromMilliseconds(1));
         if (options.Topics.IsEmpty == options.Partitions.IsEmpty)
         {
-            throw new ArgumentException("Either Topics or Partitions is to be set.", nameof(options));
+            throw new ArgumentException("Either Topics or Partitions must be set.", nameof(options));
         }
 
         if (options.Consumer.Retry is not null && options.Topics.IsEmpty)
         {
-            throw new ArgumentException("Retry needs Topics: the group shares its retries out.", nameof(options));
+            throw new ArgumentException("Retry needs Topics: the group assigns the retry partitions.", nameof(options));
         }
 
         if (options.Consumer.Delivery != Delivery.AtLeastOnce)
@@ -38,7 +38,7 @@ public static class ConsumerActor
 
         if (!options.Topics.IsEmpty && string.IsNullOrEmpty(options.Consumer.GroupId))
         {
-            throw new ArgumentException("Topics are shared out by a group: set GroupId in Consumer, or name Partitions.", nameof(options));
+            throw new ArgumentException("Topics are assigned by a group: set GroupId in Consumer, or name Partitions.", nameof(options));
         }
 
         // What the actor's constructor throws reaches nobody but the log.

@@ -195,7 +195,7 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
     {
         if (_consumer.HandBack is not { } handBack)
         {
-            _logging.Warning("{0} has answered with Nack, and the consumer has no Retry: the record comes again after {1}", _options.Target, _options.RedeliverAfter);
+            _logging.Warning("{0} has answered with Nack, and the consumer has no Retry: the record is redelivered after {1}", _options.Target, _options.RedeliverAfter);
         }
         else if (_unacked.Find(nack.DeliveryId)?.Receipt is { } receipt && _handingBack.Add(nack.DeliveryId))
         {
@@ -214,7 +214,7 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
 
         if (handed.Error is { } error)
         {
-            FailSoon("A record was not handed back", error);
+            FailSoon("Could not schedule a record for retry", error);
             return;
         }
 
@@ -314,7 +314,7 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
         _committing = null;
         if (committed.Error is not null)
         {
-            _logging.Warning("Positions were not committed: {0}", committed.Error.Message);
+            _logging.Warning("Offsets were not committed: {0}", committed.Error.Message);
             _unacked.PutBack(committed.Positions);
         }
     }

@@ -93,7 +93,7 @@ internal sealed class ConsumerMemberActor : ReceiveActor, IWithTimers, IDisposab
             {
                 _hasWarned = true;
                 _logging.Warning(
-                    "Group {0}: instance id '{1}' is in use by another member. This one waits until that has left, or was not heard of for its session timeout", _settings.GroupId, _settings.InstanceId);
+                    "Group {0}: instance id '{1}' is in use by another member. This one waits until that member leaves or its session times out", _settings.GroupId, _settings.InstanceId);
             }
 
             SayLater(Pause());    // the member before was killed: the group waits for it as long
@@ -200,7 +200,7 @@ internal sealed class ConsumerMemberActor : ReceiveActor, IWithTimers, IDisposab
                 Context.Parent.Tell(new RevokeCommand(revoke.AreLost) { Only = revoke.Only });
                 break;
             case GroupEffect.Assign assign:
-                _logging.Debug("Group {0}: epoch {1} gives {2} more partitions", _settings.GroupId, _membership.Epoch, assign.Partitions.Length);
+                _logging.Debug("Group {0}: epoch {1} assigns {2} more partitions", _settings.GroupId, _membership.Epoch, assign.Partitions.Length);
                 Context.Parent.Tell(new AssignedByGroup(assign.Partitions, Identity));
                 break;
             case GroupEffect.BecomeClassic:

@@ -115,7 +115,7 @@ internal sealed class ConsumerMembership(ConsumerSettings settings, ImmutableArr
     private GroupEffect.Fail Fail(ConsumerHeartbeatAnswered answer)
     {
         State = ConsumerMemberState.Out;
-        return new GroupEffect.Fail(new GroupException(answer.Error, $"Group {settings.GroupId} does not take this member: {answer.Error}, {answer.Message}"));
+        return new GroupEffect.Fail(new GroupException(answer.Error, $"Group {settings.GroupId} rejected this member: {answer.Error}, {answer.Message}"));
     }
 
     private ConsumerHeartbeat Say(int epoch) => new(

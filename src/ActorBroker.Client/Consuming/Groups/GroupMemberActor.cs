@@ -76,7 +76,7 @@ internal sealed class GroupMemberActor : ReceiveActor, IWithTimers, IDisposable
                 break;
             case GroupEffect.Assign assign:
                 (_heardAt, _pause) = (Now, TimeSpan.Zero);
-                _logging.Debug("Group {0}: generation {1} gives {2} partitions", _settings.GroupId, _membership.Generation, assign.Partitions.Length);
+                _logging.Debug("Group {0}: generation {1} assigns {2} partitions", _settings.GroupId, _membership.Generation, assign.Partitions.Length);
                 Context.Parent.Tell(new AssignedByGroup(assign.Partitions, new GroupIdentity(_membership.Generation, _membership.MemberId)));
                 break;
             case GroupEffect.JoinLater:

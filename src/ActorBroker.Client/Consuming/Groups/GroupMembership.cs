@@ -59,7 +59,7 @@ internal sealed class GroupMembership(ConsumerSettings settings, ImmutableArray<
                 MemberId = "";
                 return Join();
             default:
-                return OnRefused(reply.Error, "does not take this member");
+                return OnRefused(reply.Error, "rejected this member");
         }
     }
 
@@ -103,7 +103,7 @@ internal sealed class GroupMembership(ConsumerSettings settings, ImmutableArray<
             case SessionError.IllegalGeneration or SessionError.RebalanceInProgress:
                 return Join();
             default:
-                return OnRefused(reply.Error, "does not say what to read");
+                return OnRefused(reply.Error, "did not return an assignment");
         }
     }
 
