@@ -58,7 +58,7 @@ internal sealed record ClusterState(ClusterDescription Cluster, IReadOnlyList<To
     {
         if (Cluster.Controller == NodeId.None)
         {
-            await io.WarnAsync("no node leads the metadata, for which most nodes have to be there: this is how they were last known, and some that are called online may be away");
+            await io.WarnAsync("no metadata leader (it needs a majority of the nodes): this is the last known state, and nodes shown as online may be down");
         }
     }
 

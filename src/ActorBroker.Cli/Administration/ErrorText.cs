@@ -13,15 +13,15 @@ internal static class ErrorText
     {
         BrokerUnavailableException when failure.Message.Contains(BrokerUnavailableException.NotLetIn, StringComparison.Ordinal) => $"{Begin(failure.Message)}: see --client-config",
         BrokerUnavailableException when failure.Message.Contains(TlsSocket.NoTls, StringComparison.Ordinal) =>
-            $"{Begin(failure.Message)}: see security.protocol in --client-config, and ssl.ca.location, which names the authority of the broker's certificate",
+            $"{Begin(failure.Message)}: see security.protocol in --client-config, and ssl.ca.location, which names the CA of the broker's certificate",
         BrokerUnavailableException when failure.Message.Contains(KafkaConnection.Wordless, StringComparison.Ordinal) => $"{Begin(failure.Message)}: for TLS, see --client-config",
         BrokerUnavailableException when failure.Message.Contains(KafkaConnection.HandshakeTimedOut, StringComparison.Ordinal) =>
             $"{Begin(failure.Message)}: if the broker is busy, raise --timeout; for TLS, see --client-config",
         BrokerUnavailableException => $"{Begin(failure.Message)}: start one with `dotnet run -c Release --project src/ActorBroker.Node`, or give --bootstrap HOST:PORT",
         BrokerTimeoutException { InnerException: BrokerException { Reason: KafkaConnection.Starting } } =>
-            $"{Begin(failure.Message)}. To log in, see --client-config. Or it waits for the other nodes of its cluster: start them; if most are gone for good, see `actorbroker-node go-on-without`",
+            $"{Begin(failure.Message)}. To authenticate, see --client-config. Or the node is waiting for the other nodes of its cluster: start them; if most are gone for good, see `actorbroker-node go-on-without`",
         BrokerTimeoutException { InnerException: BrokerException last } when Refusal.Parse(last.Reason)?.Code == ErrorCode.NotController =>
-            $"{Begin(failure.Message)}. No node leads the metadata, for which most nodes have to be there: start them; if they are gone for good, see `actorbroker-node go-on-without`",
+            $"{Begin(failure.Message)}. There is no metadata leader, which needs a majority of the nodes: start them; if they are gone for good, see `actorbroker-node go-on-without`",
         BrokerTimeoutException when failure.Message.Contains("no metadata leader", StringComparison.Ordinal) =>
             $"{Begin(failure.Message)}. Start the missing nodes; if they are gone for good, see `actorbroker-node go-on-without`",
         BrokerTimeoutException { InnerException: BrokerUnavailableException } => $"{Begin(failure.Message)}. Start the nodes",

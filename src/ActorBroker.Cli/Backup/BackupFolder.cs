@@ -44,7 +44,7 @@ internal sealed class BackupFolder : IDisposable
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
         {
-            throw new CliException($"folder '{path}' cannot be written ({cause.Message}): another backup or restore works with it, or it needs other access rights", cause);
+            throw new CliException($"folder '{path}' cannot be written ({cause.Message}): another backup or restore is using it, or its file permissions are wrong", cause);
         }
 
         try
@@ -120,7 +120,7 @@ internal sealed class BackupFolder : IDisposable
     {
         var catalog = CheckedJson.Read(System.IO.Path.Combine(path, CatalogName), BackupJson.Default.BackupCatalog);
         return catalog is null or { Format: <= BackupCatalog.FormatNow } ? catalog
-            : throw new CliException($"the backup in '{path}' has format {catalog.Format}, and this program knows {BackupCatalog.FormatNow}: take a newer one");
+            : throw new CliException($"the backup in '{path}' has format {catalog.Format}, and this program supports {BackupCatalog.FormatNow}: use a newer version");
     }
 
     private static void Require(string path)

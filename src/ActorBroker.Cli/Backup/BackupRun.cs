@@ -120,7 +120,7 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
     {
         foreach (var topic in catalog.Topics.Where(topic => topic.Partitions.Exists(partition => partition.Files.Count > 0) && !Directory.Exists(folder.FolderOf(topic))).ToArray())
         {
-            Tell($"'{folder.FolderOf(topic)}' was deleted: {(topic.Gone is null ? $"topic {topic.Name} is copied anew" : "the backup forgets that topic")}");
+            Tell($"'{folder.FolderOf(topic)}' was deleted: {(topic.Gone is null ? $"topic {topic.Name} is copied again" : "the topic is dropped from the backup")}");
             catalog.Topics.Remove(topic);
         }
     }
@@ -170,7 +170,7 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
             await PartitionInventory.TakeAsync(path, part.Has, isThorough: true, Tell, cancellationToken);
             if (io.Clock.GetElapsedTime(began).TotalMilliseconds > part.Source.TombstonesKeptMs)
             {
-                Tell($"warning: {part.Name} was copied for longer than the cluster remembers deleted keys: some may be alive in the backup; set delete.retention.ms higher, and repeat the command after the next record");
+                Tell($"warning: {part.Name} took longer to copy than tombstones are retained: deleted keys may remain in the backup; set delete.retention.ms higher, and repeat the command after the next record");
             }
 
             lock (_gate)
@@ -181,7 +181,7 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
         }
         catch (DamagedBackupException wrong)
         {
-            throw new CliException($"the new copy of {part.Name} cannot be read as it was written, and the one from before stays: look at the disk of '{folder.Path}', and repeat the command ({wrong.Message})", wrong);
+            throw new CliException($"the new copy of {part.Name} failed verification, so the previous copy is kept: check the disk of '{folder.Path}', and repeat the command ({wrong.Message})", wrong);
         }
         finally
         {
@@ -252,7 +252,7 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
 
             if (!await again.WaitAsync(cancellationToken))
             {
-                throw new CliException($"{part.Name} had records up to offset {part.End} when the backup began, and has none at {from} now: look at the broker's log, and repeat the command, which goes on there");
+                throw new CliException($"{part.Name} had records up to offset {part.End} when the backup began, and has none at {from} now: look at the broker's log, and repeat the command, which resumes there");
             }
         }
 

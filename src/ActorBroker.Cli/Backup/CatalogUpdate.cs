@@ -69,12 +69,12 @@ internal sealed class CatalogUpdate(BackupCatalog catalog, DateTimeOffset now, A
         var entry = LiveEntry(source.Name) ?? Returned(source);
         if (entry is not null && entry.Id != source.Id)
         {
-            Leave(entry, $"topic {source.Name} was deleted and made anew since the last backup");
+            Leave(entry, $"topic {source.Name} was deleted and recreated since the last backup");
             entry = null;
         }
         else if (entry is not null && Shorter(entry, source) is { } partition)
         {
-            Leave(entry, $"{source.Name}-{partition} ends at {source.Partitions[partition].End} in the cluster, and did at {entry.Partitions[partition].End}: it has lost records");
+            Leave(entry, $"{source.Name}-{partition} ends at {source.Partitions[partition].End} in the cluster, but previously ended at {entry.Partitions[partition].End}: it has lost records");
             entry = null;
         }
 
@@ -103,7 +103,7 @@ internal sealed class CatalogUpdate(BackupCatalog catalog, DateTimeOffset now, A
     private void Leave(BackedUpTopic entry, string why)
     {
         entry.Gone = now;
-        tell(IsPruned(entry) ? why : $"{why}: what the folder has of it stays there as {entry.Folder}, and is restored only with --topics {entry.Folder}");
+        tell(IsPruned(entry) ? why : $"{why}: its earlier backup is kept as {entry.Folder}, and is restored only with --topics {entry.Folder}");
     }
 
     private string NewFolder(string name) => $"{name}@{1 + catalog.Topics.Where(topic => topic.Name == name).Select(topic => int.Parse(topic.Folder.AsSpan(name.Length + 1))).DefaultIfEmpty().Max()}";

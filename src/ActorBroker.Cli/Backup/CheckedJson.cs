@@ -44,7 +44,8 @@ internal static class CheckedJson
         }
         catch (JsonException wrong)
         {
-            throw new CliException($"'{path}' cannot be read: {wrong.Message}: it is of a newer version of this program, take that", wrong);
+            throw new CliException(
+                $"'{path}' cannot be read: {wrong.Message}: it was written by a newer version of this program; use that version", wrong);
         }
 
         throw new CliException($"'{path}' is damaged, or was changed by hand: its checksum is wrong; take it from a copy of the folder");

@@ -25,5 +25,5 @@ internal sealed record HiddenNames(IReadOnlySet<string> Topics, IReadOnlySet<str
     }
 
     public IEnumerable<string> GroupWarnings =>
-        Groups.Select(name => $"warning: group {name} is NOT backed up, as this user may not describe it; the folder keeps what it has of it. `actorbroker access allow` gives the right");
+        Groups.Select(name => $"warning: group {name} is NOT backed up, as this user may not describe it; the folder keeps its earlier copy. `actorbroker access allow` grants the permission");
 }

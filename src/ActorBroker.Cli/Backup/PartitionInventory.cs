@@ -19,7 +19,7 @@ internal static class PartitionInventory
     /// <exception cref="DamagedBackupException">What the catalog knows is not there, or not as it was written.</exception>
     public static async Task<long> TakeAsync(string folder, BackedUpPartition partition, bool isThorough, Action<string> tell, CancellationToken cancellationToken)
     {
-        foreach (var path in Files(folder).Where(path => StartOf(path) is null)) tell($"'{path}' is no file of the backup, and is left as it is");
+        foreach (var path in Files(folder).Where(path => StartOf(path) is null)) tell($"'{path}' is not part of the backup, and is left as it is");
         var known = partition.Files.ToDictionary(file => file.From);
         var first = partition.Files is [var oldest, ..] ? oldest.From : 0;
         var isNewest = known.Count == 0;
@@ -28,11 +28,11 @@ internal static class PartitionInventory
         {
             var path = Path.Combine(folder, FileName(from));
             if (known.Remove(from, out var file)) isNewest = known.Count == 0;
-            if (!isNewest && file is null) throw Damaged(path, 0, "it is between files of the backup, and none of them");
+            if (!isNewest && file is null) throw Damaged(path, 0, "it is an unexpected file between the backup's files");
             if (file is null) partition.Files.Add(file = new BackedUpFile { From = from });
             if (torn > 0) torn += new FileInfo(path).Length;    // written behind a gap
             else torn = await LookAsync(path, partition, file, isThorough, cancellationToken);
-            if (torn > 0 && !isNewest) throw Damaged(path, file.Bytes, "more follows than was written");
+            if (torn > 0 && !isNewest) throw Damaged(path, file.Bytes, "it has unexpected trailing data");
         }
 
         if (known.Count > 0) throw Damaged(Path.Combine(folder, FileName(known.Keys.Min())), 0, "it is missing");
@@ -102,5 +102,5 @@ internal static class PartitionInventory
     }
 
     private static DamagedBackupException Damaged(string path, long at, string why) => new(
-        $"'{path}' is damaged at byte {at} ({why}): take it from a copy of the folder; or delete the topic's folder '{Path.GetDirectoryName(Path.GetDirectoryName(path))}', and the next backup copies that topic anew");
+        $"'{path}' is damaged at byte {at} ({why}): take it from a copy of the folder; or delete the topic's folder '{Path.GetDirectoryName(Path.GetDirectoryName(path))}', and the next backup copies that topic again");
 }

@@ -33,8 +33,8 @@ internal static class Pruning
         folder.Save();    // first: a catalog that names files which are gone would be damaged
         files.ForEach(File.Delete);
         foreach (var path in gone.Select(topic => folder.FolderOf(topic)).Where(Directory.Exists)) Directory.Delete(path, recursive: true);
-        if (files.Count > 0) tell($"deleted from the backup: {Words.Count(files.Count, "file")} of records that the cluster has no longer");
-        foreach (var topic in gone) tell($"deleted from the backup: topic {topic.Folder}, which the cluster has no longer");
+        if (files.Count > 0) tell($"deleted from the backup: {Words.Count(files.Count, "file")} of records that the cluster no longer has");
+        foreach (var topic in gone) tell($"deleted from the backup: topic {topic.Folder}, which the cluster no longer has");
     }
 
     /// <summary>Whether a topic goes as a whole.</summary>

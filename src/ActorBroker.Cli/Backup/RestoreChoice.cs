@@ -24,6 +24,6 @@ internal sealed record RestoreChoice(NameFilter Topics, NameFilter Groups, strin
     {
         var chosen = Topics.Among(catalog.Topics.Where(topic => topic.Gone is null || Topics.Names(topic.Label)), topic => topic.Label, "topic of the backup");
         var twice = chosen.GroupBy(topic => topic.Name, StringComparer.Ordinal).FirstOrDefault(name => name.Count() > 1);
-        return twice is null ? chosen : throw new CliException($"--topics names {string.Join(" and ", twice.Select(topic => topic.Label))}, which were one after the other: restore one of them, or one after the other with different --prefix");
+        return twice is null ? chosen : throw new CliException($"--topics names {string.Join(" and ", twice.Select(topic => topic.Label))}, which are successive topics of the same name: restore one of them, or one after the other with different --prefix");
     }
 }

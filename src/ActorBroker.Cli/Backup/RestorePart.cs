@@ -15,7 +15,7 @@ internal sealed record RestorePart(string Folder, BackedUpPartition Stored, Targ
         using var batches = new StoredBatches(Folder, Stored);
         if (!await batches.SkipAsync(Target.Records, cancellationToken))
         {
-            throw new CliException($"{Target.Batches.Partition} has {Words.Count(Target.Records, "record")}, which is no batch's end in the backup: delete the topic, and repeat the command");
+            throw new CliException($"{Target.Batches.Partition} has {Words.Count(Target.Records, "record")}, which is not a batch boundary in the backup: delete the topic, and repeat the command");
         }
 
         List<BatchLease> sent = [];

@@ -52,7 +52,7 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, CliIo i
         catch (CliException wrong) when (topics.Any(topic => _state.Topics.Contains(topic.State)))
         {
             var begun = topics.Select(topic => topic.State).Where(_state.Topics.Contains).Select(topic => topic.Name);
-            throw new CliException($"{wrong.Message}. Unfinished in the cluster: {Names([.. begun])}: repeat the command when that is mended, or delete them", wrong);
+            throw new CliException($"{wrong.Message}. Unfinished in the cluster: {Names([.. begun])}: repeat the command when that is fixed, or delete them", wrong);
         }
 
         var count = await new RestoredPositions(admin, groups).SetAsync(topics, cancellationToken);
@@ -68,7 +68,7 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, CliIo i
         if (chosen.Any(choice.HoldsBack))
         {
             Tell(choice.Prefix.Length > 0
-                ? "connectors and schemas are not restored behind a prefix, where their own rights do not guard them, unless --topics names their topics"
+                ? "connectors and schemas are not restored under a prefix, where their ACLs do not protect them, unless --topics names their topics"
                 : $"connectors are not restored, as they would start at once: when the old ones have stopped, restore them with --topics '{OwnNames.ConnectPrefix}*'");
         }
 
@@ -129,7 +129,7 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, CliIo i
 
         if (topics.Find(topic => !topic.State.IsWritten && !topic.State.GoesOnWith(topic.Entry)) is { } cut)
         {
-            throw new CliException($"the backup of {cut.Entry.Name} has lost its oldest records, or was copied anew, since its restore began: delete topic {cut.State.Name}, and repeat the command");
+            throw new CliException($"the backup of {cut.Entry.Name} has lost its oldest records, or was copied again, since its restore began: delete topic {cut.State.Name}, and repeat the command");
         }
 
         RequirePartners(topics, [.. there.Keys, .. topics.Select(topic => topic.State.Name)]);
@@ -158,7 +158,7 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, CliIo i
     /// <summary>Reads what is to be restored, so that no topic is begun that cannot be finished.</summary>
     private async Task CheckAsync(IReadOnlyList<RestoreTopic> topics, CancellationToken cancellationToken)
     {
-        if (topics.Count > 0) Tell("reading the backup first, as only an undamaged one is restored");
+        if (topics.Count > 0) Tell("verifying the backup before restoring it");
         var parts = topics.SelectMany(topic => topic.Entry.Partitions.Select((partition, number) => (Folder: folder.FolderOf(topic.Entry, number), partition)));
         try
         {
@@ -193,7 +193,7 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, CliIo i
     private async Task TellPlanAsync(IReadOnlyList<RestoreTopic> topics, CancellationToken cancellationToken)
     {
         var catalog = folder.Catalog!;
-        if (catalog.Ended is null) Tell($"warning: a backup into this folder {catalog.WhyUnfinished()}: of those it may have old records, a part, or none, whatever time is told below, and groups may be where they were before; `actorbroker backup` would complete it");
+        if (catalog.Ended is null) Tell($"warning: a backup into this folder {catalog.WhyUnfinished()}: those topics may be stale, partial or missing despite the time shown below, and committed offsets may be stale; `actorbroker backup` would complete it");
         var partitions = topics.SelectMany(topic => topic.Entry.Partitions).ToArray();
         DateTimeOffset[] copied = [.. topics.Select(topic => topic.Entry.AsOf ?? catalog.Begun).DefaultIfEmpty(catalog.Begun)];
         var times = new[] { copied.Min(), copied.Max() }.Select(time => $"{time:yyyy-MM-dd HH:mm}").Distinct();
@@ -254,7 +254,7 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, CliIo i
         RestorePart[] parts = [.. topics.SelectMany(topic => topic.Parts)];
         await Crowd.ForEachAsync(topics.Where(topic => topic.Existing is not null).SelectMany(topic => topic.Parts), (part, end) => part.Target.LookAsync(end), cancellationToken);
         var there = parts.Sum(part => part.Target.Records);
-        if (there > 0) Tell($"going on behind {Words.Count(there, "record")} that an earlier run has written");
+        if (there > 0) Tell($"resuming after {Words.Count(there, "record")} that an earlier run restored");
         Progress = new CopyProgress(io, parts.Sum(part => part.Stored.Records) - there);
         using var progress = Progress;
         foreach (var turn in topics.GroupBy(topic => NodesTopics.StartsConnectors(topic.State.Name)).OrderBy(turn => turn.Key))

@@ -31,7 +31,7 @@ internal sealed class RestoredPositions(BrokerAdmin admin, IReadOnlyList<BackedU
         }
 
         return busy.Count == 0 ? groups.Length
-            : throw new CliException($"all records are restored, but not the positions of {string.Join(", ", busy)}: the group{(busy.Count == 1 ? " has" : "s have")} members; stop them, and repeat the command, or leave them out with --groups");
+            : throw new CliException($"all records are restored, but not the committed offsets of {string.Join(", ", busy)}: the group{(busy.Count == 1 ? " has" : "s have")} members; stop them, and repeat the command, or leave them out with --groups");
     }
 
     /// <summary>Where offsets of the old partitions are in the new ones.</summary>

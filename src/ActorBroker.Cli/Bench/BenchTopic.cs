@@ -86,11 +86,11 @@ internal sealed class BenchTopic : IAsyncDisposable
             if (answer.ErrorCode == 0 && answer.Partitions.Count > 0)
             {
                 await _warnings.WriteLineAsync(
-                    $"warning: this broker serves no CreateTopics: topic '{Name}' was created by asking for it, with {Words.Count(answer.Partitions.Count, "partition")} instead of {partitions}");
+                    $"warning: this broker serves no CreateTopics: topic '{Name}' was auto-created, with {Words.Count(answer.Partitions.Count, "partition")} instead of {partitions}");
                 return;
             }
 
-            if (!await backoff.WaitAsync(cancellationToken)) throw new CliException($"topic '{Name}' was not created, neither by CreateTopics, which this broker does not serve, nor by asking for it: {ErrorText.Of((ErrorCode)answer.ErrorCode)}");
+            if (!await backoff.WaitAsync(cancellationToken)) throw new CliException($"topic '{Name}' was not created, neither by CreateTopics, which this broker does not serve, nor by auto-creation: {ErrorText.Of((ErrorCode)answer.ErrorCode)}");
         }
     }
 

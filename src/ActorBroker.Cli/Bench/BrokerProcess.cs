@@ -36,7 +36,7 @@ internal sealed class BrokerProcess
     {
         const string Name = "VmRSS:";
         var line = Read("status").Split('\n').FirstOrDefault(line => line.StartsWith(Name, StringComparison.Ordinal))
-            ?? throw new CliException($"--pid {Id}: {_folder}/status tells no memory: is it a process that has ended?");
+            ?? throw new CliException($"--pid {Id}: {_folder}/status reports no memory usage: has the process exited?");
         return Number(line[Name.Length..].Replace("kB", "", StringComparison.Ordinal).Trim()) * ByteSizes.KiB;
     }
 

@@ -17,8 +17,8 @@ internal static class FetchAnswer
     {
         var reader = new WireReader(frame);
         var answer = ResponseDecoder.Decode(ApiKey.Fetch, version, ref reader, out var answered) as FetchResponse;
-        if (answered != correlationId) throw new ConnectionException(broker, $"it answers request {answered} where the answer to {correlationId} is due");
-        if (answer is null || reader.Error != WireError.None) throw new ConnectionException(broker, $"its Fetch answer in version {version} cannot be read ({reader.Error})");
+        if (answered != correlationId) throw new ConnectionException(broker, $"its response has correlation ID {answered}, expected {correlationId}");
+        if (answer is null || reader.Error != WireError.None) throw new ConnectionException(broker, $"its Fetch response in version {version} cannot be read ({reader.Error})");
         Refusal.ThrowIf(answer.ErrorCode, $"Topic '{topic}'");
         foreach (var partition in answer.Responses.SelectMany(one => one.Partitions))
         {

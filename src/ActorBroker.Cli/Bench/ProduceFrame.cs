@@ -65,7 +65,7 @@ internal sealed class ProduceFrame
         var isFlexible = ApiVersions.IsFlexible(ApiKey.Produce, version);
         var reader = new WireReader(answer);
         var answered = reader.ReadInt32();
-        if (answered != correlationId) throw new ConnectionException(broker, $"it answers request {answered} where the answer to {correlationId} is due");
+        if (answered != correlationId) throw new ConnectionException(broker, $"its response has correlation ID {answered}, expected {correlationId}");
         if (isFlexible) reader.SkipTags();
         var topics = reader.ReadArrayCount(isFlexible, 1);
         var nameBytes = isFlexible ? (int)reader.ReadUnsignedVarInt() - 1 : reader.ReadInt16();
@@ -74,7 +74,7 @@ internal sealed class ProduceFrame
         var partitions = reader.ReadArrayCount(isFlexible, 1);
         var partition = reader.ReadInt32();
         var error = (ErrorCode)reader.ReadInt16();
-        if (reader.Error != WireError.None || topics != 1 || partitions != 1) throw new ConnectionException(broker, $"its Produce answer in version {version} cannot be read ({reader.Error})");
+        if (reader.Error != WireError.None || topics != 1 || partitions != 1) throw new ConnectionException(broker, $"its Produce response in version {version} cannot be read ({reader.Error})");
         Refusal.ThrowIf((short)error, $"Topic '{topic}' partition {partition}", error == ErrorCode.None ? null : DetailOf(answer, version));
     }
 

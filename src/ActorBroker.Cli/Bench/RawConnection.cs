@@ -124,7 +124,7 @@ internal sealed class RawConnection : IDisposable
             case FrameOutcome.Incomplete:
                 return false;
             default:
-                throw new ConnectionException(Broker, $"its answer claims {length} bytes: is it a Kafka listener?");
+                throw new ConnectionException(Broker, $"its response claims {length} bytes: is it a Kafka listener?");
         }
     }
 
@@ -159,7 +159,7 @@ internal sealed class RawConnection : IDisposable
         RequestEncoder.Encode(writer, version, 0, CommandLine.Name, request);
         Send(writer.ToArray());
         var reader = new WireReader(Receive());
-        return ResponseDecoder.Decode(request.Api, version, ref reader, out _) ?? throw new ConnectionException(Broker, $"its answer to {request.Api} cannot be read");
+        return ResponseDecoder.Decode(request.Api, version, ref reader, out _) ?? throw new ConnectionException(Broker, $"its response to {request.Api} cannot be read");
     }
 
     private void ReceiveMore()

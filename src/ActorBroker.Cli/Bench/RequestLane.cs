@@ -95,7 +95,7 @@ internal abstract class RequestLane(RawConnection connection, TimeProvider clock
         var now = clock.GetTimestamp();
         do
         {
-            if (_answered == _sent) throw new ConnectionException(Connection.Broker, "it answers what was not asked");
+            if (_answered == _sent) throw new ConnectionException(Connection.Broker, "it sent an unexpected response");
             Look(_answered, frame);
             Finish(now);
         }

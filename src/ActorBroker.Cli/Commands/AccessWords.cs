@@ -24,8 +24,9 @@ internal static class AccessWords
         ["administrator"] = Enum.GetValues<ResourceKind>().Where(kind => kind != ResourceKind.Any).ToDictionary(kind => kind, _ => new[] { AccessOperation.All }),
     };
 
-    public const string Help = "reader (of topics and groups), writer (to topics, with transactional ids), operator (all but records, users and rights), administrator (all); or single operations: "
-        + "read, write, create, delete, alter, describe, describe-configs, alter-configs, idempotent-write, all.";
+    public const string Help = "reader (of topics and groups), writer (to topics, with transactional ids), operator (all but records, "
+        + "users and ACLs), administrator (all); or single operations: read, write, create, delete, alter, describe, describe-configs, "
+        + "alter-configs, idempotent-write, all.";
 
     public static string NameOf(AccessOperation operation) => Kebab(operation.ToString());
 
@@ -38,17 +39,17 @@ internal static class AccessWords
         var operations = Roles.GetValueOrDefault(word)
             ?? (Enum.GetValues<AccessOperation>().Where(each => each != AccessOperation.Any && NameOf(each) == word).ToArray() is [var single]
                 ? resources.Select(resource => resource.Kind).Distinct().ToDictionary(kind => kind, _ => new[] { single })
-                : throw new UsageException($"'{word}' is no role and no operation. There are: {Help}"));
+                : throw new UsageException($"'{word}' is not a role or an operation. Use: {Help}"));
         if (resources.Count == 0)
         {
             resources = word is "operator" or "administrator"
                 ? [.. operations.Keys.Select(kind => (kind, kind == ResourceKind.Cluster ? AccessRule.ClusterName : AccessRule.Everything))]
-                : throw new UsageException($"{word} what? Name it: --topic orders, --topic 'orders*', --group billing, --cluster");
+                : throw new UsageException($"{word} needs a resource: --topic orders, --topic 'orders*', --group billing, --cluster");
         }
 
         if (resources.FirstOrDefault(resource => !operations.ContainsKey(resource.Kind)) is { Name: { } name } wrong)
         {
-            throw new UsageException($"{word} does not go with {NameOf(wrong.Kind)} {name}");
+            throw new UsageException($"{word} does not apply to {NameOf(wrong.Kind)} {name}");
         }
 
         return

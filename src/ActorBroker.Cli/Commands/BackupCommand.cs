@@ -8,7 +8,7 @@ namespace ActorBroker.Cli.Commands;
 /// <summary><c>backup FOLDER</c></summary>
 internal sealed class BackupCommand
 {
-    private const string GoesOn = "the same command goes on from there";
+    private const string GoesOn = "the same command resumes from there";
     private readonly Argument<string> _folder = new("FOLDER") { Description = "Backup directory. An existing backup is updated incrementally." };
     private readonly Option<string?> _topics = Opt.Text("--topics", "Only these topics. Default: all except internal topics.", "NAME,PREFIX*");
     private readonly Option<string?> _groups = Opt.Text("--groups", "Only the committed offsets of these groups; '' for none. Default: all.", "NAME,PREFIX*");
@@ -64,7 +64,7 @@ internal sealed class BackupCommand
 
         if (run.Hidden.Count > 0)
         {
-            throw new CliException($"NOT backed up, as this user may not describe them: {string.Join(", ", run.Hidden)}. `actorbroker access allow` gives the right; to do without them, name another folder. {kept}");
+            throw new CliException($"NOT backed up, as this user may not describe them: {string.Join(", ", run.Hidden)}. `actorbroker access allow` grants the permission; to skip them, name another folder. {kept}");
         }
 
         if (run.Unreadable.Count > 0)
@@ -109,14 +109,15 @@ internal sealed class BackupCommand
         {
             if (waiting?.GetValueOrDefault(topic.Name) is > 0 and var count)
             {
-                await context.Io.WarnAsync($"NOT in the backup: {Words.Count(count, "record")} of {topic.Name} whose time has not come. After a restore "
-                    + "they never come, and groups that have handed them back are past them: back up again when they are due");
+                await context.Io.WarnAsync($"NOT in the backup: {Words.Count(count, "record")} of {topic.Name} not yet due. A restore does "
+                    + "not deliver them, and groups that scheduled them for retry have committed past them: back up again when "
+                    + "they are due");
             }
         }
 
         if (counted.Failure is { } failure && topics.Count > 0)
         {
-            await context.Io.WarnAsync($"records whose time has not come are NOT in the backup, and it is not known whether there are any: {ErrorText.Of(failure)}");
+            await context.Io.WarnAsync($"delayed records that are not yet due are NOT in the backup, and it is not known whether there are any: {ErrorText.Of(failure)}");
         }
 
         return waiting is null ? null : topics.Sum(topic => waiting.GetValueOrDefault(topic.Name));

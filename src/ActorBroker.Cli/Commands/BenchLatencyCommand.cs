@@ -24,7 +24,7 @@ internal sealed class BenchLatencyCommand
     {
         var (records, duration) = _shared.EndOf(context);
         var recordBytes = (int)context.Get(_shared.RecordBytes);
-        if (recordBytes < LatencyRun.RecordBytesMin) throw new UsageException($"--record-size {recordBytes} is too small for a mark and a time: give at least {LatencyRun.RecordBytesMin}");
+        if (recordBytes < LatencyRun.RecordBytesMin) throw new UsageException($"--record-size {recordBytes} is too small for a marker and a timestamp: give at least {LatencyRun.RecordBytesMin}");
         var settings = new LatencySettings(_shared.AcksOf(context), recordBytes, (int)context.Get(_shared.InFlight));
         await _shared.RepeatAsync(context, "latency", async (topic, meter) => meter.Stop(await new LatencyRun(context.Admin, topic.Name, settings)
             .RunAsync(meter.Start(() => new Workload(context.Io.Clock, records, duration, context.Get(_rate))), context.Cancellation)));

@@ -40,7 +40,8 @@ internal sealed class BenchOptions
     public (long? Records, TimeSpan? Duration) EndOf(CommandContext context)
     {
         var (records, seconds) = (context.Get(Records), context.Get(Duration));
-        if (records is not null && seconds is not null) throw new UsageException("--records and --duration are two ends: give one of them");
+        if (records is not null && seconds is not null) throw new UsageException(
+            "--records and --duration are mutually exclusive: give one of them");
         return (records, records is null ? TimeSpan.FromSeconds(seconds ?? DefaultSeconds) : null);
     }
 

@@ -67,7 +67,7 @@ internal sealed class BenchSuiteCommand
             foreach (var peer in peers) peer.Dispose();
         }
 
-        if (failures > 0) throw new CliException($"{failures} runs did not come to their end: see the warnings");
+        if (failures > 0) throw new CliException($"{failures} runs did not finish: see the warnings");
     }
 
     private void Open(CommandContext context, List<SuitePeer> peers)

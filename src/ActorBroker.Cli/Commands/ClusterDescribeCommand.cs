@@ -46,7 +46,7 @@ internal static class ClusterDescribeCommand
         var leader = state.Cluster.Controller == NodeId.None ? "no metadata leader" : $"metadata leader {state.Cluster.Controller}";
         output.WriteLine($"cluster {state.Id ?? "without an id"}: {Words.Count(state.Cluster.Nodes.Length, "node")}, {leader}");
         output.WriteLine($"{Words.Count(state.Topics.Count, "topic")}, {Words.Count(state.PartitionCount, "partition")}: {state.Offline.Count()} offline, {state.UnderReplicated.Count()} under-replicated, {moving.Length} moving");
-        if (lacking.Length > 0) output.WriteLine($"{Words.Count(lacking.Length, "partition")} shall have more replicas than there are nodes for: start another node");
+        if (lacking.Length > 0) output.WriteLine($"{Words.Count(lacking.Length, "partition")} cannot reach the replication factor with the available nodes: start another node");
         if (state.Cluster.Nodes.Length > 1 && state.SingleReplicas.Count() is > 0 and var single) output.WriteLine(SingleReplicas(state, single));
         if (quorum is not null)
         {
@@ -81,17 +81,18 @@ internal static class ClusterDescribeCommand
     }
 
     private static string SingleReplicas(ClusterState state, int count) =>
-        $"{Words.Count(count, "partition")} with one replica: offline while its node is away"
+        $"{Words.Count(count, "partition")} with one replica: offline while its node is down"
         + (state.UsableNodes.Count() < 3 ? "" : "; `actorbroker topics alter TOPIC --replication-factor 3` gives a topic more");
 
     /// <summary>About a majority that lacks, or partitions that are offline; null: nothing that a person has to do.</summary>
     private static string? WhatToDo(ClusterState state)
     {
         var away = state.Cluster.Nodes.Where(node => node.IsFenced).Select(node => node.Id).Where(node => state.Offline.Any(each => each.Partition.Replicas.Contains(node))).ToArray();
-        return state.Cluster.Controller == NodeId.None ? "start the nodes that are away: `actorbroker doctor` names those that do not answer, and what is offline with them"
-            : away.Length > 0 ? $"start {Words.Nodes(away)}; if one does not come back, `actorbroker cluster remove {away[0]}` has others take its place, and gives up data only with --accept-loss"
-            : state.Offline.Any() ? "their nodes are there: one that has just started has to catch up first, so look again. "
-                + "Only if it lasts, and some came back without their data: stop those, run `actorbroker topics elect --accept-loss`, and start them again"
+        return state.Cluster.Controller == NodeId.None ? "start the nodes that are down: `actorbroker doctor` names those that do not answer, and what is offline with them"
+            : away.Length > 0 ? $"start {Words.Nodes(away)}; if one does not come back, `actorbroker cluster remove {away[0]}` reassigns its replicas, and discards data only with --accept-loss"
+            : state.Offline.Any() ? "their nodes are online: one that has just started has to catch up first, so look again. Only if it "
+                + "persists, and some came back without their data: stop those, run `actorbroker topics elect --accept-loss`, and "
+                + "start them again"
             : null;
     }
 

@@ -18,8 +18,8 @@ internal static class ClusterDrainCommand
             var number = context.Get(node);
             if (context.Get(undo) && context.Get(wait)) throw new UsageException("there is nothing to wait for: give --undo or --wait");
             await context.Admin.DrainNodeAsync(new NodeId(number), !context.Get(undo), ct: context.Cancellation);
-            var kept = context.Get(wait) ? await WaitAsync(context, new NodeId(number)).OrSay($"node {number} goes on handing over: see `actorbroker cluster describe`, or end it with --undo") : 0;
-            var done = context.Get(undo) ? $"node {number} is used again"
+            var kept = context.Get(wait) ? await WaitAsync(context, new NodeId(number)).OrSay($"node {number} is still draining: see `actorbroker cluster describe`, or cancel with --undo") : 0;
+            var done = context.Get(undo) ? $"node {number} is back in service"
                 : !context.Get(wait) ? $"draining node {number}"
                 : kept == 0 ? $"drained node {number}: it holds no partition"
                 : $"drained node {number}: it leads nothing, and keeps {Words.Count(kept, "partition")} that every other node has as well";

@@ -17,7 +17,7 @@ internal static class ClusterRemoveCommand
         {
             var number = context.Get(node);
             var lost = await context.Admin.RemoveNodeAsync(new NodeId(number), context.Get(accept), ct: context.Cancellation);
-            if (context.Get(wait)) await WaitAsync(context, new NodeId(number)).OrSay($"the others go on taking over from node {number}: see `actorbroker cluster describe`");
+            if (context.Get(wait)) await WaitAsync(context, new NodeId(number)).OrSay($"reassignment from node {number} continues: see `actorbroker cluster describe`");
             context.Report(
                 $"{(context.Get(wait) ? "removed" : "removing")} node {number}{(lost is null ? "" : $"; without it, {lost}")}",
                 new() { ["node"] = number, ["removed"] = context.Get(wait), ["lost"] = lost });

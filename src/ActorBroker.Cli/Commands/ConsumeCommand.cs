@@ -36,7 +36,7 @@ internal sealed class ConsumeCommand
     {
         var start = ConsumeStart.Parse(context.Get(_from), context.Get(_offset), context.Get(_timestamp), context.Io.Clock.GetUtcNow());
         var topic = context.Get(_topic);
-        if (context.IsJson && context.Get(_format) is not null) throw new UsageException("--json and --format are two ways to print: give one of them");
+        if (context.IsJson && context.Get(_format) is not null) throw new UsageException("--json and --format are mutually exclusive: give one of them");
         IRecordWriter writer = context.IsJson
             ? new RecordJson(topic, context.Json)
             : new RecordFormat(context.Get(_format) ?? RecordFormat.Default, topic, context.Get(_nullText) ?? "null", context.Output);

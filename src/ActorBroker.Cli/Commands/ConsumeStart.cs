@@ -15,7 +15,7 @@ internal sealed record ConsumeStart(ConsumeStart.Kind From, long Value = 0)
     public static ConsumeStart Parse(string? from, long? offset, string? timestamp, DateTimeOffset now, string option = "--from")
     {
         var given = (from is null ? 0 : 1) + (offset is null ? 0 : 1) + (timestamp is null ? 0 : 1);
-        if (given > 1) throw new UsageException("--from, --offset and --timestamp say where to begin: give one of them");
+        if (given > 1) throw new UsageException("--from, --offset and --timestamp are mutually exclusive: give one of them");
         if (offset is { } number) return new ConsumeStart(Kind.Offset, number);
         if (timestamp is not null) return new ConsumeStart(Kind.Time, Times.Timestamp(timestamp, now));
         return from switch

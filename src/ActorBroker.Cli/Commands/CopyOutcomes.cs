@@ -27,7 +27,7 @@ internal static class CopyOutcomes
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            throw new CliException($"{failure.Message}: free some space, or mend the disk or its access rights; {advice}", failure);
+            throw new CliException($"{failure.Message}: free some space, or fix the disk or its file permissions; {advice}", failure);
         }
     }
 }

@@ -28,7 +28,7 @@ internal static class GroupsResetCommand
             var (group, shift) = (context.Get(name), (long?)context.Get(by));
             if ((context.Get(to) is null ? 0 : 1) + (context.Get(time) is null ? 0 : 1) + (shift is null ? 0 : 1) != 1)
             {
-                throw new UsageException("--to, --timestamp and --by say where to go on: give one of them");
+                throw new UsageException("--to, --timestamp and --by are mutually exclusive: give one of them");
             }
 
             var start = ConsumeStart.Parse(context.Get(to), null, context.Get(time), context.Io.Clock.GetUtcNow(), to.Name);
@@ -46,7 +46,7 @@ internal static class GroupsResetCommand
 
             if (!context.IsJson)
             {
-                context.Output.WriteLine(context.Get(execute) ? $"group {group} goes on here:" : $"group {group} would go on here; --execute does it{(members.Length > 0 ? $", once its {Words.Count(members.Length, "member")} {(members.Length == 1 ? "is" : "are")} stopped" : "")}:");
+                context.Output.WriteLine(context.Get(execute) ? $"group {group} was reset to:" : $"group {group} would be reset to these offsets; --execute applies them{(members.Length > 0 ? $", once its {Words.Count(members.Length, "member")} {(members.Length == 1 ? "is" : "are")} stopped" : "")}:");
             }
 
             var table = new TextTable("TOPIC", "PARTITION", "COMMITTED", "NEW");

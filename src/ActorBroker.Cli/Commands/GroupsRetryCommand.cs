@@ -37,7 +37,7 @@ internal static class GroupsRetryCommand
     private static void Report(CommandContext context, string group, RetrySettings settings)
     {
         var (retries, letters) = (RetryTopics.RetryOf(group), RetryTopics.DeadLettersOf(group));
-        context.Report($"group {group}: retries after {settings}; they come in {retries}, and end in {letters}", new()
+        context.Report($"group {group}: retries after {settings}; retry topic {retries}, dead-letter topic {letters}", new()
         {
             ["group"] = group,
             ["delaysMs"] = settings.Delays.ToJson(delay => (long)delay.TotalMilliseconds),

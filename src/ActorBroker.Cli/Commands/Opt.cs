@@ -54,7 +54,7 @@ internal static class Opt
             var text = result.Tokens.Count == 1 ? result.Tokens[0].Value : "";
             NodeId[] nodes = [.. text.Split(',').Select(each => new NodeId(int.TryParse(each, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : -1))];
             if (!nodes.Contains(NodeId.None)) return nodes;
-            result.AddError($"{name} {text} is not the number of a node, or several with commas between them");
+            result.AddError($"{name} {text} is not a node ID or a comma-separated list of node IDs");
             return [];
         },
     };

@@ -93,7 +93,7 @@ internal sealed class RecordPrinter(CommandContext context, Consumer<Ignore?, Ig
         if (records.Error == BatchError.None) return;
         var number = partition.Partition.Partition;
         throw new CliException(
-            $"topic '{topic}' partition {number}: the records of offsets {batch.BaseOffset} to {batch.LastOffset} cannot be read, as their producer wrote them ({records.Error}): --partition {number} --offset {batch.NextOffset} goes on behind them");
+            $"topic '{topic}' partition {number}: the records of offsets {batch.BaseOffset} to {batch.LastOffset} cannot be read, as their producer wrote them ({records.Error}): --partition {number} --offset {batch.NextOffset} skips them");
     }
 
     private CliException Damaged(AssignedPartition partition, BatchError error) =>
@@ -113,8 +113,8 @@ internal sealed class RecordPrinter(CommandContext context, Consumer<Ignore?, Ig
     private async Task MoveInsideAsync(TopicPartition partition, Offset gone)
     {
         var start = (await context.Admin.OffsetsAsync(topic, [partition.Partition], OffsetSpec.Earliest, context.Cancellation))[partition.Partition];
-        if (gone.Value >= start) throw new CliException($"topic '{topic}' partition {partition.Partition}: offset {gone} is behind its end: give another --from");
-        await context.Io.WarnAsync($"topic '{topic}' partition {partition.Partition}: offsets {gone} to {start - 1} are deleted, going on at {start}");
+        if (gone.Value >= start) throw new CliException($"topic '{topic}' partition {partition.Partition}: offset {gone} is beyond its end: give another --from");
+        await context.Io.WarnAsync($"topic '{topic}' partition {partition.Partition}: offsets {gone} to {start - 1} are deleted, resuming at {start}");
         await consumer.SeekAsync(partition, new Offset(start));
     }
 

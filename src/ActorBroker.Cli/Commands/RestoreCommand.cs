@@ -33,9 +33,9 @@ internal sealed class RestoreCommand
         using var folder = BackupFolder.Claim(context.Get(_folder), mayBeNew: false);
         using var admin = context.PatientAdmin();
         var run = new RestoreRun(admin, folder, context.Io, choice);
-        var (topics, groups) = await run.RunAsync(context.Cancellation).OrSay("the same command goes on behind what was restored");
+        var (topics, groups) = await run.RunAsync(context.Cancellation).OrSay("the same command resumes the restore");
         context.Report(
-            topics == 0 ? "nothing is left to restore" : $"restored {Words.Count(topics, "topic")}{(groups == 0 ? "" : $" and the positions of {Words.Count(groups, "group")}")}: {run.Progress.Summary}",
+            topics == 0 ? "nothing is left to restore" : $"restored {Words.Count(topics, "topic")}{(groups == 0 ? "" : $" and the committed offsets of {Words.Count(groups, "group")}")}: {run.Progress.Summary}",
             new()
             {
                 ["folder"] = folder.Path,

@@ -30,7 +30,11 @@ internal static class TopicsAlterCommand
             var sentences = changes.Select(change => change.Value is null ? $"{change.Key} back to its default" : $"{change.Key}={change.Value}");
             var json = new JsonObject { ["topic"] = topic, ["changed"] = changes.ToJson() };
             if (factor is not null) json["replicationFactor"] = factor;
-            if (factor is not null) sentences = sentences.Append($"replication factor {factor}{(context.Get(wait) ? "" : ", on its way")}");
+            if (factor is not null)
+            {
+                sentences = sentences.Append($"replication factor {factor}{(context.Get(wait) ? "" : ", in progress")}");
+            }
+
             context.Report($"changed topic {topic}: {string.Join(", ", sentences)}", json);
         });
     }

@@ -22,7 +22,7 @@ internal static class TopicsDescribeCommand
             var configs = await context.Admin.DescribeConfigsAsync(topic.Name, ct: context.Cancellation).IfServedAsync() ?? [];
             if (ends.Count < topic.Led().Count())
             {
-                await context.Io.WarnAsync("some leaders do not answer: this is how they were last known, and they may be away. `actorbroker doctor` says more");
+                await context.Io.WarnAsync("some leaders do not answer: this is the last known state, and they may be down. `actorbroker doctor` says more");
             }
 
             if (context.IsJson) context.Json.Write(ToJson(topic, starts, ends, configs));

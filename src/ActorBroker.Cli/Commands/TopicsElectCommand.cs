@@ -24,7 +24,7 @@ internal static class TopicsElectCommand
                 var names = string.Join(", ", elected);
                 context.Report(
                     elected.Length == 0 ? "all have their leaders"
-                    : context.Get(accept) ? $"{Words.Count(elected.Length, "partition")} {(elected.Length == 1 ? "goes" : "go")} on with what one node has, which may lack the latest records: {names}"
+                    : context.Get(accept) ? $"{Words.Count(elected.Length, "partition")} {(elected.Length == 1 ? "continues" : "continue")} from one surviving replica, which may lack the latest records: {names}"
                     : $"elected: {names}",
                     new() { ["elected"] = elected.ToJson(name => name) });
             }

@@ -20,9 +20,9 @@ internal static class TopicsMoveCommand
         return new Command("reassign", "Reassign partitions to other nodes.") { name, one, to, cancel, wait }.Does(io, async context =>
         {
             var nodes = context.Get(to) is [_, ..] given ? given : null;    // a list that is not given is empty
-            if (nodes is null == !context.Get(cancel)) throw new UsageException("where to? give --to NODE, or --cancel");
+            if (nodes is null == !context.Get(cancel)) throw new UsageException("no target: give --to NODE, or --cancel");
             if (context.Get(cancel) && context.Get(wait)) throw new UsageException("there is nothing to wait for: give --cancel or --wait");
-            if (await context.Admin.ListMovesAsync(ct: context.Cancellation).IfServedAsync() is null) throw new CliException("this broker does not move partitions");
+            if (await context.Admin.ListMovesAsync(ct: context.Cancellation).IfServedAsync() is null) throw new CliException("this broker does not support partition reassignment");
             var (topic, partitions, hint) = await FindAsync(context, context.Get(name), (int?)context.Get(one));
             var chosen = nodes is not null
                 ? await MoveAsync(context, topic, partitions, nodes, context.Get(wait))
@@ -40,7 +40,7 @@ internal static class TopicsMoveCommand
     private static string Sentence(string topic, int[] partitions, NodeId[]? nodes, bool isDone)
     {
         var names = MoveWaiting.Names(topic, partitions);
-        return nodes is null ? $"placed by the cluster again: {names}"
+        return nodes is null ? $"returned to automatic placement: {names}"
             : partitions.Length == 0 ? $"all of it is on {Words.Nodes(nodes)} already"
             : $"{(isDone ? "moved" : "moving")} to {Words.Nodes(nodes)}: {names}";
     }
@@ -92,7 +92,7 @@ internal static class TopicsMoveCommand
     private static async Task<int[]> CancelAsync(CommandContext context, string topic, IReadOnlyList<PartitionDescription> partitions)
     {
         var freed = await context.Admin.CancelMovesAsync(Names(topic, partitions), ct: context.Cancellation);
-        return freed.Count > 0 ? [.. freed.Select(partition => partition.Partition)] : throw new CliException($"nothing of topic '{topic}' moves, and nobody has placed it: see `actorbroker cluster describe`");
+        return freed.Count > 0 ? [.. freed.Select(partition => partition.Partition)] : throw new CliException($"topic '{topic}' has no reassignment in progress and no manual placement: see `actorbroker cluster describe`");
     }
 
     private static TopicPartition[] Names(string topic, IEnumerable<PartitionDescription> partitions) => [.. partitions.Select(partition => new TopicPartition(topic, partition.Number))];

@@ -13,7 +13,7 @@ internal static class TransactionsAbortCommand
         {
             var id = context.Get(name);
             var before = await context.Admin.DescribeTransactionAsync(id, ct: context.Cancellation)
-                ?? throw new CliException($"nobody has used the transactional id '{id}': see `actorbroker transactions list`");
+                ?? throw new CliException($"unknown transactional id '{id}': see `actorbroker transactions list`");
             if (before.StartedAt is null) throw new CliException($"{id} has no open transaction: it is {before.State}");
             await context.Admin.AbortTransactionAsync(id, ct: context.Cancellation);
             context.Report($"aborted the transaction of {id}", new() { ["transactionalId"] = id });

@@ -13,7 +13,7 @@ internal static class TransactionsDescribeCommand
         return new Command("describe", "Show a transactional id: its producer, and the partitions of its open transaction.") { name }.Does(io, async context =>
         {
             var found = await context.Admin.DescribeTransactionAsync(context.Get(name), ct: context.Cancellation)
-                ?? throw new CliException($"nobody has used the transactional id '{context.Get(name)}': see `actorbroker transactions list`");
+                ?? throw new CliException($"unknown transactional id '{context.Get(name)}': see `actorbroker transactions list`");
             var open = found.StartedAt is { } since ? $", open since {since:yyyy-MM-ddTHH:mm:ssZ}, aborted after {found.Timeout.TotalSeconds:0.###} s" : "";
             var partitions = found.Partitions.Select(partition => partition.ToString()).ToArray();
             context.Report(

@@ -57,7 +57,7 @@ internal sealed class WhyCommand
 
             if (events.Count == 0)
             {
-                await io.Error.WriteLineAsync("nothing of that is in the cluster's history (which nodes keep unless broker.events.enabled is off)");
+                await io.Error.WriteLineAsync("no matching events in the cluster's history (which nodes keep unless broker.events.enabled is off)");
             }
         });
     }
@@ -70,7 +70,7 @@ internal sealed class WhyCommand
         }
         catch (BrokerException refused) when (refused.Error == SessionError.NotAllowed)
         {
-            throw new CliException($"not allowed: the history takes Read on the topic {CausalEvent.Topic}, and Describe on the cluster");
+            throw new CliException($"not allowed: the history requires Read on the topic {CausalEvent.Topic}, and Describe on the cluster");
         }
     }
 
@@ -81,7 +81,7 @@ internal sealed class WhyCommand
 
     private static EventFilter OfNode(string name) => int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out var node)
         ? new EventFilter { Node = node }
-        : throw new UsageException($"'{name}' is not the number of a node");
+        : throw new UsageException($"'{name}' is not a node ID");
 
     private static string[] KindsOf(string? text)
     {

@@ -55,7 +55,7 @@ internal static class ConnectCommand
         var command = new Command("offsets", "Show or reset a connector's offsets.") { name, reset, ConnectorDesk.Set };
         return command.AlsoNamed("positions").Does(io, async context =>
         {
-            if (!context.Get(reset) && context.Get(ConnectorDesk.Set) is [_, ..]) throw new UsageException("--set changes settings, together with --reset; single positions cannot be set");
+            if (!context.Get(reset) && context.Get(ConnectorDesk.Set) is [_, ..]) throw new UsageException("--set changes settings, together with --reset; single offsets cannot be set");
             var desk = await ConnectorDesk.OpenAsync(context);
             var connector = await desk.FindAsync(context.Get(name));
             if (context.Get(reset))

@@ -59,7 +59,7 @@ internal static class ConnectCreateCommand
             .ToDictionary(each => each.Key, each => Flat("", each.Value).GroupBy(setting => setting.Key).ToDictionary(same => same.Key, same => same.Last().Value));
         return sections.Count == 0 ? throw new CliException($"{file} describes no connector") : [.. sections.Select(section => section.Value.Remove("kind", out var kind)
             ? new ConnectorDescription(section.Key, kind, section.Value)
-            : throw new CliException($"{file}: {section.Key} is no section with a kind, like {section.Key} {{ kind = postgres, … }}"))];
+            : throw new CliException($"{file}: {section.Key} is not a section with a kind, like {section.Key} {{ kind = postgres, … }}"))];
     }
 
     private static IEnumerable<KeyValuePair<string, string>> Flat(string path, HoconValue value) => value.GetObject() is { } section

@@ -31,7 +31,7 @@ internal sealed partial class ConnectorDesk(CommandContext context, ConnectorCat
         if (await LookAsync(Checked(connector.Name)) is { } old)
         {
             if (!mayReplace) throw new CliException($"there is a connector {old.Name} already: give another --name, or --replace its settings");
-            if (old.Kind != connector.Kind) throw new CliException($"{old} cannot become one of another kind: delete it first");
+            if (old.Kind != connector.Kind) throw new CliException($"{old} cannot change its kind: delete it first");
             await ChangeAsync(connector with { Lineage = old.Lineage });
         }
         else if (await PutAsync(WithSettings(connector, null)) is (var stored, { } error))
@@ -51,7 +51,7 @@ internal sealed partial class ConnectorDesk(CommandContext context, ConnectorCat
             : !stored.Settings.ToHashSet().SetEquals(old.Settings));
         if (isUndone) await catalog.PutAsync(old, context.Cancellation);
         if (stored.Lineage != old.Lineage) await catalog.PositionsOf(isUndone ? stored : old).DeleteAsync(context.Cancellation);
-        if (error is not null) throw new CliException($"connector {old.Name} {(isUndone ? "is left as it was" : "fails, and is tried again and again")}: {error}");
+        if (error is not null) throw new CliException($"connector {old.Name} {(isUndone ? "is left as it was" : "is failing, and is being retried")}: {error}");
     }
 
     public async Task DeleteAsync(ConnectorDescription connector)

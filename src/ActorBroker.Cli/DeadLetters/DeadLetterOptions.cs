@@ -28,7 +28,7 @@ internal sealed class DeadLetterOptions
 
     /// <exception cref="UsageException">It is none.</exception>
     public static DeadLetterId IdOf(string text) =>
-        DeadLetterId.Parse(text) ?? throw new UsageException($"'{text}' names no letter: write PARTITION@OFFSET, as `actorbroker dead-letters list NAME` shows it");
+        DeadLetterId.Parse(text) ?? throw new UsageException($"'{text}' is not a dead letter ID: write PARTITION@OFFSET, as `actorbroker dead-letters list NAME` shows it");
 
     /// <summary>The dead-letter topic that a name stands for. A topic whose name says nothing of dead letters, as a stream's may, is only meant where there is no such one,
     /// and if it begins with a letter.</summary>
@@ -42,7 +42,7 @@ internal sealed class DeadLetterOptions
             [var one, var other] => throw new CliException($"there are {one} and {other}: name one of them"),
             _ when !topics.Contains(name) => throw new CliException($"'{name}' has no dead-letter topic: see `actorbroker dead-letters list`"),
             _ when DeadLetterAdmin.IsDeadLetterTopic(name) || !await HasOtherRecordsAsync(context, name) => name,
-            _ => throw new CliException($"the records of topic '{name}' are no dead letters: name the group, stream or connector that reads it; see `actorbroker dead-letters list`"),
+            _ => throw new CliException($"the records of topic '{name}' are not dead letters: name the group, stream or connector that reads it; see `actorbroker dead-letters list`"),
         };
     }
 

@@ -24,7 +24,7 @@ internal static class DeadLettersListCommand
             if (context.Get(name) is not { } said)
             {
                 var isNarrowed = filter != new DeadLetterFilter() || context.Get(byReason) || context.Get(count) is not null;
-                await (isNarrowed ? throw new UsageException("whose letters? Name a group, stream or connector") : ListTopicsAsync(context));
+                await (isNarrowed ? throw new UsageException("a name is required: give a group, stream or connector") : ListTopicsAsync(context));
                 return;
             }
 
@@ -51,7 +51,7 @@ internal static class DeadLettersListCommand
         context.List(table, reasons, reason => new() { ["reason"] = reason.Reason, ["letters"] = reason.Count, ["last"] = reason.Last?.ToUnixTimeMilliseconds() });
         if (reasons.Sum(reason => reason.Count) == DeadLetterAdmin.CountedMax)
         {
-            await context.Io.WarnAsync($"only the first {DeadLetterAdmin.CountedMax} letters are counted");
+            await context.Io.WarnAsync($"only the first {DeadLetterAdmin.CountedMax} dead letters are counted");
         }
     }
 

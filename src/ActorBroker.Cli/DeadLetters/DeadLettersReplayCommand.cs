@@ -36,13 +36,13 @@ internal sealed class DeadLettersReplayCommand
         var filter = _which.Filter(context);
         var isNarrowed = filter with { WithReplayed = false } != new DeadLetterFilter();
         var isEdited = (context.Get(_key) ?? context.Get(_value) ?? context.Get(_valueFile)) is not null || context.Get(_headers) is [_, ..];
-        if (ids.Length > 0 == (isNarrowed || context.Get(_all))) throw new UsageException("which letters? Give either their ids, or --all, --reason, --key or --since");
-        if (isEdited && ids.Length != 1) throw new UsageException("letters are edited one at a time: give one id");
+        if (ids.Length > 0 == (isNarrowed || context.Get(_all))) throw new UsageException("no dead letters selected: give either their ids, or --all, --reason, --key or --since");
+        if (isEdited && ids.Length != 1) throw new UsageException("dead letters are edited one at a time: give one id");
         if (context.Get(_value) is not null && context.Get(_valueFile) is not null) throw new UsageException("--set-value and --set-value-from: give one of them");
 
         if (Opt.Pairs(_headers.Name, context.Get(_headers)).Select(header => header.Key).FirstOrDefault(name => !TextHeaders.IsOwn(new RecordHeader(name, null))) is { } taken)
         {
-            throw new UsageException($"--set-header {taken}: a letter is replayed at once, and without the headers of delays, retries and letters");
+            throw new UsageException($"--set-header {taken}: a dead letter is replayed at once, and without the delay, retry and dead-letter headers");
         }
 
         var topic = await DeadLetterOptions.TopicAsync(context, context.Get(_name));
@@ -50,7 +50,7 @@ internal sealed class DeadLettersReplayCommand
         foreach (var id in ids)
         {
             var letter = await DeadLettersShowCommand.FindAsync(context, topic, id);
-            if (letter.IsReplayed && !filter.WithReplayed) throw new CliException($"letter {id} was replayed before, so none is now: --replayed does it again");
+            if (letter.IsReplayed && !filter.WithReplayed) throw new CliException($"dead letter {id} was replayed before, so nothing was replayed: use --replayed to replay it again");
             if (isEdited) await context.Admin.ReplayDeadLetterAsync(await EditedAsync(context, letter), to, context.Cancellation);
         }
 
@@ -63,11 +63,11 @@ internal sealed class DeadLettersReplayCommand
     {
         if ((context.Get(_to) ?? DeadLetterAdmin.ReplayTopicOf(topic)) is { } to)
         {
-            return to == topic ? throw new UsageException($"--to {to} is where the letters are: name another topic") : (await context.Admin.TopicAsync(to, context.Cancellation)).Name;
+            return to == topic ? throw new UsageException($"--to {to} is the dead-letter topic itself: name another topic") : (await context.Admin.TopicAsync(to, context.Cancellation)).Name;
         }
 
         var first = await context.Admin.ReadDeadLettersAsync(topic, ct: context.Cancellation).FirstOrDefaultAsync(context.Cancellation);
-        throw new UsageException($"only groups have a topic of their own for letters to go back to: give --to {first?.Source?.Topic ?? "TOPIC"}, and all who read that see them");
+        throw new UsageException($"only groups have a retry topic to replay to: give --to {first?.Source?.Topic ?? "TOPIC"}; all consumers of that topic will see the records");
     }
 
     private async Task<DeadLetter> EditedAsync(CommandContext context, DeadLetter letter)

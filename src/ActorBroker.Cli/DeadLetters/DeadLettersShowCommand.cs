@@ -28,7 +28,7 @@ internal static class DeadLettersShowCommand
     /// <exception cref="CliException">There is none.</exception>
     public static async Task<DeadLetter> FindAsync(CommandContext context, string topic, DeadLetterId id) =>
         await context.Admin.FindDeadLetterAsync(topic, id, context.Cancellation)
-        ?? throw new CliException($"{topic} has no letter {id}: see `actorbroker dead-letters list {topic}`");
+        ?? throw new CliException($"{topic} has no dead letter {id}: see `actorbroker dead-letters list {topic}`");
 
     private static void WriteText(ByteOutput output, DeadLetter letter)
     {

@@ -44,8 +44,8 @@ internal static class DoctorCommand
                 if (load.State.Topics.Count > 0) configs = await admin.DescribeConfigsAsync([.. load.State.Topics.Select(topic => topic.Name)], ct: ct);
                 return [];
             }),
-            CheckAsync("disks", () => load.Figures.Count > 0 ? Task.FromResult<IEnumerable<Finding>>([]) : throw new CliException("no node tells its figures to this client")),
-            CheckAsync("positions of groups", groups.OfPositionsAsync),
+            CheckAsync("disks", () => load.Figures.Count > 0 ? Task.FromResult<IEnumerable<Finding>>([]) : throw new CliException("no node reports metrics to this client")),
+            CheckAsync("committed offsets", groups.OfPositionsAsync),
             CheckAsync("members of groups", () => load.Silent.Count == 0 ? groups.OfMembersAsync() : throw new CliException("a node does not answer")),
             CheckAsync("transactions", () => load.Silent.Count == 0 ? groups.OfTransactionsAsync() : throw new CliException("a node does not answer")),
             CheckAsync("dead letters", groups.OfDeadLettersAsync));
@@ -61,7 +61,7 @@ internal static class DoctorCommand
         }
         catch (Exception failure) when (failure is BrokerException or CliException)
         {
-            return [new Finding(Severity.Advice, NotChecked, what, $"{what} are not checked: {failure.Message.TrimEnd('.')}", "when that has changed, ask again", "doctor")];
+            return [new Finding(Severity.Advice, NotChecked, what, $"{what} are not checked: {failure.Message.TrimEnd('.')}", "fix that, then check again", "doctor")];
         }
     }
 

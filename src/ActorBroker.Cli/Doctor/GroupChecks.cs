@@ -62,7 +62,7 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterLoad load, Cancellat
         string[] read = [.. group.Members.SelectMany(member => member.Topics.Concat(member.Partitions.Select(each => each.Topic))).Distinct()];
         if (read.Length > 0 && partitions.ContainsKey(retries) && !read.Contains(retries))
         {
-            yield return new(Warning, "retries-unread", name, $"no member of group {name} reads {retries}: what it hands back never comes again",
+            yield return new(Warning, "retries-unread", name, $"no member of group {name} reads {retries}: its failed records are never retried",
                 "subscribe to it beside the other topics; the members are shown by", "groups", "describe", name);
         }
 
@@ -70,7 +70,7 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterLoad load, Cancellat
         if (largest is not null && partitions[largest] < group.Members.Length && group.Members.Count(member => member.Partitions.IsEmpty) is > 0 and var idle)
         {
             yield return new(Advice, "idle-members", name, $"{idle} of {group.Members.Length} members of group {name} have no partition",
-                "unless they stand by, add partitions; keys change theirs then", "topics", "add-partitions", largest, "--total", $"{group.Members.Length}");
+                "unless they are standbys, add partitions; this changes the partition of existing keys", "topics", "add-partitions", largest, "--total", $"{group.Members.Length}");
         }
     }
 
@@ -81,12 +81,12 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterLoad load, Cancellat
         [
             .. old.Where(transaction => transaction.State == "Ongoing").Select(transaction => new Finding(
                 Warning, "long-transaction", transaction.TransactionalId,
-                $"a transaction of {transaction.TransactionalId} is open for more than {LongTransaction.TotalMinutes} minutes: who reads what is committed waits for it",
-                "if its producer is stuck, shut it out", "transactions", "abort", transaction.TransactionalId)),
+                $"a transaction of {transaction.TransactionalId} is open for more than {LongTransaction.TotalMinutes} minutes: it blocks read_committed consumers",
+                "if its producer is stuck, fence it", "transactions", "abort", transaction.TransactionalId)),
         ];
         var hanging = _behind.Length == 0 ? null : await OpenTransactions.ReadAsync(admin, [.. _behind.Select(position => position.Partition).Distinct()], ct).IfServedAsync();
         findings.AddRange((hanging?.Hanging ?? []).Select(producer => producer.Partition.Topic).Distinct().Select(topic => new Finding(
-            Problem, "hanging-transaction", topic, $"a transaction is open in {topic} that no coordinator will end: who reads what is committed never comes past it",
+            Problem, "hanging-transaction", topic, $"a transaction is open in {topic} that no coordinator will end: it blocks read_committed consumers indefinitely",
             "abort it", "transactions", "hanging", topic, "--abort")));
         return findings;
     }
@@ -98,8 +98,8 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterLoad load, Cancellat
             .All(topic => topic.Numbers().All(number => reachable.Contains(new TopicPartition(topic.Name, number))));
         return (isWhole ? await admin.ListDeadLetterTopicsAsync(ct) : throw new CliException("not all of their partitions can be reached"))
             .Where(topic => topic.Count > 0).Select(topic => new Finding(
-                Warning, "dead-letters", topic.Name, $"{topic.Name} has {(topic.HasMore ? "more than " : "")}{Words.Count(topic.Count, "letter")} that nobody has replayed",
-                "see why, mend that, and replay them", "dead-letters", "list", topic.Name, "--by-reason"));
+                Warning, "dead-letters", topic.Name, $"{topic.Name} has {(topic.HasMore ? "more than " : "")}{Words.Count(topic.Count, "letter")} not yet replayed",
+                "see why, fix that, and replay them", "dead-letters", "list", topic.Name, "--by-reason"));
     }
 
     private static PositionFigures[] Behind(ClusterLoad load)

@@ -14,20 +14,20 @@ internal static class NodeChecks
         var cluster = load.State.Cluster;
         if (cluster.Controller == NodeId.None)
         {
-            yield return new(Problem, "no-metadata-leader", "", "no node leads the metadata: no topic can be changed, and no partition moves",
+            yield return new(Problem, "no-metadata-leader", "", "no metadata leader: topics cannot be changed, and partitions cannot be reassigned",
                 load.Absent.ToArray() is [_, ..] absent ? $"start {Words.Nodes(absent)} (if most are gone for good, see `actorbroker-node go-on-without`), and look again"
                 : "all nodes answer: look again in a moment, and then at their logs", "doctor");
         }
 
         if (cluster.Nodes.Length == 2)
         {
-            yield return new(Advice, "two-nodes", "", "two nodes have no majority when one is away", "start a third one, and see it join", "cluster", "nodes");
+            yield return new(Advice, "two-nodes", "", "two nodes have no majority when one is down", "start a third one, and see it join", "cluster", "nodes");
         }
 
         if (security is { UsesTls: false, Mechanism: null } && cluster.Nodes.FirstOrDefault(node => !IsLocal(node.Host)) is { } open)
         {
-            yield return new(Warning, "open-to-strangers", "", $"{open.Host}:{open.Port} lets in whoever reaches it, without a login or encryption",
-                "make certificates and settings that close it", ["security", "init", "closed", .. cluster.Nodes.SelectMany(node => new[] { "--node", node.Host })]);
+            yield return new(Warning, "open-to-strangers", "", $"{open.Host}:{open.Port} accepts any client, without authentication or encryption",
+                "generate certificates and settings to secure it", ["security", "init", "closed", .. cluster.Nodes.SelectMany(node => new[] { "--node", node.Host })]);
         }
 
         foreach (var finding in cluster.Nodes.SelectMany(node => OfNode(load, node))) yield return finding;
@@ -40,16 +40,16 @@ internal static class NodeChecks
         var (id, name) = ($"{node.Id}", $"node {node.Id} ({node.Host}:{node.Port})");
         if (node.IsFenced)
         {
-            yield return new(Problem, "node-away", id, $"{name} is away", "start it; if it does not come back, have others take its place", "cluster", "remove", id, "--wait");
+            yield return new(Problem, "node-away", id, $"{name} is away", "start it; if it does not come back, decommission it", "cluster", "remove", id, "--wait");
         }
         else if (load.Silent.TryGetValue(node.Id, out var silence))
         {
             yield return new(Problem, "node-silent", id, $"{name} is in the cluster, and does not answer here: {silence.TrimEnd('.')}",
-                "it has just ended, or tells clients an address that they cannot reach; look again", "cluster", "nodes");
+                "it has just stopped, or advertises an address that clients cannot reach; check again", "cluster", "nodes");
         }
         else if (load.State.Draining.Contains(node.Id) && !load.State.Partitions.Any(each => each.Partition.Replicas.Contains(node.Id)))
         {
-            yield return new(Advice, "node-drained", id, $"{name} is drained, and holds nothing", "stop it, or have it take partitions again", "cluster", "drain", id, "--undo");
+            yield return new(Advice, "node-drained", id, $"{name} is drained, and holds nothing", "stop it, or return it to service", "cluster", "drain", id, "--undo");
         }
 
         if (!load.Figures.TryGetValue(node.Id, out var figures)) yield break;
@@ -57,7 +57,7 @@ internal static class NodeChecks
         if (figures.Disk?.IsFull != true && figures.Topics.Sum(topic => topic.Replicas.Count(replica => replica.IsFenced)) is > 0 and var fenced)
         {
             yield return new(Problem, "storage-error", id, $"{name} has fenced {Words.Count(fenced, "partition")} after a storage error",
-                "its log says which; mend the disk and restart it, or hand its partitions over", "cluster", "drain", id, "--wait");
+                "its log says which; fix the disk and restart it, or drain the node", "cluster", "drain", id, "--wait");
         }
     }
 
@@ -71,7 +71,7 @@ internal static class NodeChecks
 
         // Giving up records is only worth naming where it makes room.
         return bytes < disk.Bytes / 20
-            ? new(severity, check, id, text, "no topic takes much of it: make room, or hand its partitions over", "cluster", "drain", id, "--wait")
+            ? new(severity, check, id, text, "no topic takes much of it: make room, or drain the node", "cluster", "drain", id, "--wait")
             : new(severity, check, id, text, $"make room; or delete the older half of {largest!.Name}, which takes {Words.Size(bytes)} there",
                 "topics", "alter", largest.Name, "--config", $"retention.bytes={largest.Replicas.Max(replica => replica.Bytes) / 2}");
     }

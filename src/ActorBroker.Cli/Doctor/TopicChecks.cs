@@ -33,15 +33,15 @@ internal static class TopicChecks
             if (Setting(topic, DeliverySettingNames.RetryDelays) is { Length: > 0 } && RetryTopics.GroupOf(topic.Name) is { } group
                 && RetryTopics.DeadLettersOf(group) is var letters && !names.Contains(letters))
             {
-                yield return new(Problem, "no-dead-letter-topic", topic.Name, $"{letters} is missing, so group {group} can hand no record back",
+                yield return new(Problem, "no-dead-letter-topic", topic.Name, $"{letters} is missing, so group {group} cannot retry records",
                     "create it", "topics", "create", letters, "--config", "retention.ms=-1");
             }
         }
 
         if (state.LackingNodes.Count() is > 0 and var lacking)
         {
-            yield return new(Warning, "too-few-nodes", "", $"{Words.Count(lacking, "partition")} shall have more replicas than there are nodes for",
-                "start another node, and see them move", "cluster", "describe");
+            yield return new(Warning, "too-few-nodes", "", $"{Words.Count(lacking, "partition")} cannot reach the replication factor with the available nodes",
+                "start another node, and watch the reassignment", "cluster", "describe");
         }
 
         string? Setting(TopicDescription topic, string name) => configs.GetValueOrDefault(topic.Name)?.FirstOrDefault(entry => entry.Name == name)?.Value;
@@ -55,7 +55,7 @@ internal static class TopicChecks
         {
             var away = load.Absent.Where(node => offline.Any(partition => partition.Replicas.Contains(node))).ToArray();
             yield return new(Problem, "offline", topic.Name, $"nobody leads {PartOf(topic, offline.Length)}",
-                away.Length > 0 ? $"start {Words.Nodes(away)}; the replicas are shown by" : "their nodes are there; if it lasts, see what is left of them",
+                away.Length > 0 ? $"start {Words.Nodes(away)}; the replicas are shown by" : "their nodes are online; if this persists, inspect the remaining replicas",
                 away.Length > 0 ? ["topics", "describe", topic.Name] : ["cluster", "describe"]);
         }
     }
@@ -67,18 +67,18 @@ internal static class TopicChecks
         if (led.Count(partition => partition.InSync.Length < Math.Min(least, partition.Replicas.Length)) is > 0 and var refusing)
         {
             yield return new(Problem, "too-few-in-sync", topic.Name, $"{PartOf(topic, refusing)}: fewer than {least} replicas are in sync, and producers with acks=all are refused",
-                "start the nodes that are away; or go on with fewer copies", "topics", "alter", topic.Name, "--config", $"{MinInSync}={Math.Max(1, led.Min(each => each.InSync.Length))}");
+                "start the nodes that are down; or lower min.insync.replicas", "topics", "alter", topic.Name, "--config", $"{MinInSync}={Math.Max(1, led.Min(each => each.InSync.Length))}");
         }
         else if (led.Count(partition => partition.InSync.Length < partition.Replicas.Length) is > 0 and var lagging)
         {
-            yield return new(isMoving ? Advice : Warning, "under-replicated", topic.Name, $"{PartOf(topic, lagging)}: a replica is {(isMoving ? "on its way" : "away or behind")}",
-                "see which, and start its node if that is away", "topics", "describe", topic.Name);
+            yield return new(isMoving ? Advice : Warning, "under-replicated", topic.Name, $"{PartOf(topic, lagging)}: a replica is {(isMoving ? "on its way" : "offline or lagging")}",
+                "see which, and start its node if it is down", "topics", "describe", topic.Name);
         }
 
         if (!isMoving && led.Count(partition => partition.Replicas is [var first, ..] && first != partition.Leader && partition.InSync.Contains(first) && HasRoom(first)) is > 0 and var other)
         {
             yield return new(Advice, "leader-not-preferred", topic.Name, $"{PartOf(topic, other)}: not led by the preferred node, so that the load is uneven",
-                "hand them back now", "topics", "elect", topic.Name);
+                "elect the preferred leaders now", "topics", "elect", topic.Name);
         }
 
         // A node whose disk is full hands its partitions over on purpose.
@@ -96,18 +96,18 @@ internal static class TopicChecks
         {
             yield return new(Problem, "min-in-sync-unreachable", topic.Name,
                 $"{topic.Name} has {Words.Count(replicas, "replica")} and {MinInSync}={least}: writes get fewer copies than configured",
-                "ask for no more than there are", lower);
+                "lower it to the replication factor", lower);
         }
         else if (least == replicas && replicas >= 3)
         {
             yield return new(Warning, "min-in-sync-all", topic.Name, $"{topic.Name} needs all {replicas} replicas for a write with acks=all: each restart of a node stops producers",
-                "ask for a majority", lower);
+                "require only a majority", lower);
         }
 
         if (replicas < 3 && !topic.IsInternal && state.UsableNodes.Count() >= 3)
         {
-            yield return new(Warning, "few-replicas", topic.Name, $"{topic.Name} has {Words.Count(replicas, "replica")}: it does not get over the loss of a node",
-                "give it three", "topics", "alter", topic.Name, "--replication-factor", "3", "--wait");
+            yield return new(Warning, "few-replicas", topic.Name, $"{topic.Name} has {Words.Count(replicas, "replica")}: it does not survive the loss of a node",
+                "raise the replication factor to 3", "topics", "alter", topic.Name, "--replication-factor", "3", "--wait");
         }
     }
 }

@@ -49,5 +49,5 @@ internal static class ClientConfigFile
         (settings.GetValueOrDefault("sasl.mechanism") ?? settings.GetValueOrDefault("sasl.mechanisms")) != "OAUTHBEARER" ? null
         : Uri.TryCreate(settings.GetValueOrDefault(TokenAddress), UriKind.Absolute, out var address) && address.IsFile && File.Exists(address.LocalPath)
             ? async cancel => (await File.ReadAllTextAsync(address.LocalPath, cancel)).Trim()
-            : throw new ArgumentException($"a login by OAUTHBEARER needs a file with a token: {TokenAddress}=file:///PATH");
+            : throw new ArgumentException($"authentication with OAUTHBEARER needs a file with a token: {TokenAddress}=file:///PATH");
 }

@@ -52,7 +52,8 @@ internal sealed class RecordFormat : IRecordWriter
         's' => (_, record) => _output.Write(record.Value.LengthOrMinusOne),
         'h' => (_, record) => WriteHeaders(record.Headers),
         '%' => Bytes((byte)'%'),
-        _ => throw new UsageException($"--format has '%{name}', which is no field: use %t %p %o %k %v %T %h %s, or %% for a percent sign"),
+        _ => throw new UsageException(
+            $"--format has '%{name}', which is not a field: use %t %p %o %k %v %T %h %s, or %% for a percent sign"),
     };
 
     private Part Bytes(params byte[] bytes) => (_, _) => _output.Write(bytes);

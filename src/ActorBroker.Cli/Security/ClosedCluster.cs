@@ -31,7 +31,7 @@ internal sealed class ClosedCluster(string folder, IReadOnlyList<string> hosts, 
     {
         if (Directory.Exists(folder) && Directory.EnumerateFileSystemEntries(folder).Any())
         {
-            throw new CliException($"{folder} is not empty: an authority that is written over takes all its certificates with it. Name a new folder");
+            throw new CliException($"{folder} is not empty: overwriting a CA invalidates all its certificates. Name a new folder");
         }
 
         if (administrator == NodesUser)

@@ -64,7 +64,7 @@ public sealed class PartitionInventoryTests : IDisposable
         var damage = await Assert.ThrowsAsync<DamagedBackupException>(() => _stored.TakeInventoryAsync(isThorough: true));
 
         Assert.Contains(_stored.FileOf(0), damage.Message, StringComparison.Ordinal);
-        Assert.Contains("copies that topic anew", damage.Message, StringComparison.Ordinal);
+        Assert.Contains("copies that topic again", damage.Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -82,7 +82,7 @@ public sealed class PartitionInventoryTests : IDisposable
         Assert.Equal(0, await _stored.TakeInventoryAsync(isThorough: true));
         PartitionInventory.Cut(_stored.Folder, _stored.Partition);
 
-        Assert.Equal([$"'{foreign}' is no file of the backup, and is left as it is"], _stored.Told);
+        Assert.Equal([$"'{foreign}' is not part of the backup, and is left as it is"], _stored.Told);
         Assert.Equal("mine", await File.ReadAllTextAsync(foreign));
         Assert.Equal(1, _stored.Partition.Records);
     }

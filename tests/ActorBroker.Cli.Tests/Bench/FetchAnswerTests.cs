@@ -24,7 +24,7 @@ public sealed class FetchAnswerTests
 
     [Fact]
     public void An_answer_to_another_request_is_refused() =>
-        Assert.Contains("answers request 6", Assert.Throws<ConnectionException>(() => Read(Answer(correlationId: 6), correlationId: 5)).Message, StringComparison.Ordinal);
+        Assert.Contains("has correlation ID 6", Assert.Throws<ConnectionException>(() => Read(Answer(correlationId: 6), correlationId: 5)).Message, StringComparison.Ordinal);
 
     [Fact]
     public void An_answer_that_is_cut_off_is_refused()

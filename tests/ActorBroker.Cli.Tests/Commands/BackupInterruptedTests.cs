@@ -98,7 +98,7 @@ public sealed class BackupInterruptedTests : IAsyncLifetime
 
         var next = (await _bed.RestoreAsync()).Ok();
 
-        Assert.Contains("that an earlier run has written", next.Error, StringComparison.Ordinal);
+        Assert.Contains("that an earlier run restored", next.Error, StringComparison.Ordinal);
         await _bed.AssertSameAsync("large");
         Assert.Equal(11, await _bed.Target.CommittedAsync("reader", "large"));
     }
@@ -115,7 +115,7 @@ public sealed class BackupInterruptedTests : IAsyncLifetime
         (await _bed.BackUpAsync()).Ok();
         using (HoldSecond(_bed.Target, ApiKey.Produce, isAnswerLost: true, out var second))
         {
-            Assert.Contains("error: interrupted; the same command goes on", await InterruptAsync(second, "restore", _bed.Folder, "--bootstrap", _bed.Target.Bootstrap), StringComparison.Ordinal);
+            Assert.Contains("error: interrupted; the same command resumes", await InterruptAsync(second, "restore", _bed.Folder, "--bootstrap", _bed.Target.Bootstrap), StringComparison.Ordinal);
         }
 
         (await _bed.RestoreAsync()).Ok();

@@ -76,7 +76,7 @@ public sealed class BackupOfClosedTests : IAsyncLifetime, IDisposable
         (await AsAdminAsync(_source, "access allow night reader --topic orders")).Ok();
         (await AsAdminAsync(_source, "access allow night describe-configs --topic orders")).Ok();
 
-        Assert.Contains("warning: records whose time has not come", (await AsNightAsync("backup FOLDER")).Ok().Error, StringComparison.Ordinal);
+        Assert.Contains("warning: delayed records that are not yet due", (await AsNightAsync("backup FOLDER")).Ok().Error, StringComparison.Ordinal);
         Assert.Contains("needs Write on a topic", (await AsNightAsync("restore FOLDER --prefix old-")).FailedWith(1).Error, StringComparison.Ordinal);
 
         (await AsAdminAsync(_source, "access allow night describe --cluster")).Ok();

@@ -64,7 +64,7 @@ public sealed class BackupOfCompactedTests : IAsyncLifetime, IDisposable
         await File.WriteAllTextAsync(note, "mine");
         Has(end: 3, StoredFiles.Batch(2, ["new"]));
 
-        Assert.Contains($"'{note}' is no file of the backup", (await BackUpAsync()).Ok().Error, StringComparison.Ordinal);
+        Assert.Contains($"'{note}' is not part of the backup", (await BackUpAsync()).Ok().Error, StringComparison.Ordinal);
 
         Assert.Equal([note], Directory.GetFiles(Path.Combine(Topic, "0@1")));
         Assert.Equal(["0@1", "0@2", "0@notes"], Directory.GetDirectories(Topic).Select(Path.GetFileName).Order());

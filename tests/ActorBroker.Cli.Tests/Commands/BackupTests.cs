@@ -36,7 +36,7 @@ public sealed class BackupTests : IAsyncLifetime
 
         var restore = (await _bed.RestoreAsync("--config", "retention.ms=-1")).Ok();
 
-        Assert.Contains("restored 2 topics and the positions of 1 group: 6 records", restore.Output, StringComparison.Ordinal);
+        Assert.Contains("restored 2 topics and the committed offsets of 1 group: 6 records", restore.Output, StringComparison.Ordinal);
         await _bed.AssertSameAsync("orders");
         await _bed.AssertSameAsync("empty");
         var settings = (await _bed.TargetAdmin.DescribeConfigsAsync("orders")).Where(setting => !setting.IsDefault).Select(setting => $"{setting.Name}={setting.Value}");
@@ -98,7 +98,7 @@ public sealed class BackupTests : IAsyncLifetime
 
         var second = (await _bed.BackUpAsync()).Ok();
 
-        Assert.Contains("topic twice was deleted and made anew since the last backup", second.Error, StringComparison.Ordinal);
+        Assert.Contains("topic twice was deleted and recreated since the last backup", second.Error, StringComparison.Ordinal);
         Assert.Contains("topic gone is gone from the cluster", second.Error, StringComparison.Ordinal);
         (await _bed.RestoreAsync()).Ok();
         Assert.Equal(["new"], await _bed.RestoredValuesAsync("twice"));
@@ -123,8 +123,8 @@ public sealed class BackupTests : IAsyncLifetime
 
         Assert.Equal(["kept@1", "mistake@1"], Directory.GetDirectories(Path.Combine(_bed.Folder, "topics")).Select(Path.GetFileName).Order(StringComparer.Ordinal));
         Assert.Contains("deleted from the backup: topic old@1", pruned.Error, StringComparison.Ordinal);
-        Assert.Contains("stays there as mistake@1", pruned.Error, StringComparison.Ordinal);
-        Assert.DoesNotContain("stays there as old@1", pruned.Error, StringComparison.Ordinal);
+        Assert.Contains("is kept as mistake@1", pruned.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("is kept as old@1", pruned.Error, StringComparison.Ordinal);
         (await _bed.RestoreAsync("--topics", "mistake@1")).Ok();
         Assert.Equal(["mistake"], await _bed.RestoredValuesAsync("mistake"));
     }
@@ -142,7 +142,7 @@ public sealed class BackupTests : IAsyncLifetime
 
         var pruned = (await _bed.BackUpAsync("--prune")).Ok();
 
-        Assert.Contains("it has lost records: what the folder has of it stays there as short@1", pruned.Error, StringComparison.Ordinal);
+        Assert.Contains("it has lost records: its earlier backup is kept as short@1", pruned.Error, StringComparison.Ordinal);
         Assert.Equal(["short@1", "short@2"], Directory.GetDirectories(Path.Combine(_bed.Folder, "topics")).Select(Path.GetFileName).Order(StringComparer.Ordinal));
     }
 
@@ -215,7 +215,7 @@ public sealed class BackupTests : IAsyncLifetime
         Assert.Empty(_bed.Target.Topics);
 
         Directory.Delete(Path.Combine(_bed.Folder, "topics", "a@1"), recursive: true);    // as the message says
-        Assert.Contains("topic a is copied anew", (await _bed.BackUpAsync()).Ok().Error, StringComparison.Ordinal);
+        Assert.Contains("topic a is copied again", (await _bed.BackUpAsync()).Ok().Error, StringComparison.Ordinal);
         (await CliRun.OfAsync("backup", _bed.Folder, "--check")).Ok();
         (await _bed.RestoreAsync()).Ok();
         Assert.Equal(["1"], await _bed.RestoredValuesAsync("a"));
@@ -231,7 +231,7 @@ public sealed class BackupTests : IAsyncLifetime
         var whole = await File.ReadAllBytesAsync(file);
         await File.WriteAllBytesAsync(file, [.. whole[..^1], (byte)(whole[^1] ^ 1)]);
 
-        Assert.Contains("Unfinished in the cluster: a: repeat the command when that is mended, or delete them", (await _bed.RestoreAsync()).Error, StringComparison.Ordinal);
+        Assert.Contains("Unfinished in the cluster: a: repeat the command when that is fixed, or delete them", (await _bed.RestoreAsync()).Error, StringComparison.Ordinal);
 
         await File.WriteAllBytesAsync(file, whole);
         (await _bed.RestoreAsync()).Ok();
@@ -289,7 +289,7 @@ public sealed class BackupTests : IAsyncLifetime
         var first = await _bed.RestoreAsync();
 
         Assert.Equal(1, first.ExitCode);
-        Assert.Contains("but not the positions of busy: the group has members", first.Error, StringComparison.Ordinal);
+        Assert.Contains("but not the committed offsets of busy: the group has members", first.Error, StringComparison.Ordinal);
         (await _bed.RestoreAsync()).Ok();
         Assert.Equal(1, await _bed.Target.CommittedAsync("busy", "a"));
         Assert.Equal(["1", "2"], await _bed.RestoredValuesAsync("a"));
@@ -325,7 +325,7 @@ public sealed class BackupTests : IAsyncLifetime
         await _bed.AppendAsync("a", 0, CompressionCodec.None, "2");
         (await _bed.BackUpAsync()).Ok();
 
-        Assert.Contains("has lost its oldest records, or was copied anew, since its restore began: delete topic a", (await _bed.RestoreAsync()).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains("has lost its oldest records, or was copied again, since its restore began: delete topic a", (await _bed.RestoreAsync()).FailedWith(1).Error, StringComparison.Ordinal);
 
         await _bed.TargetAdmin.DeleteTopicAsync("a");
         (await _bed.RestoreAsync()).Ok();

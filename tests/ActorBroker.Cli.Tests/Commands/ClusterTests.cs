@@ -32,7 +32,7 @@ public sealed class ClusterTests
 
         cluster.HasMajority = false;
 
-        Assert.StartsWith("warning: no node leads the metadata", (await cluster.RunAsync(command)).Ok().Error, StringComparison.Ordinal);
+        Assert.StartsWith("warning: no metadata leader", (await cluster.RunAsync(command)).Ok().Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -44,9 +44,9 @@ public sealed class ClusterTests
         var run = (await cluster.RunAsync("cluster describe --timeout 3")).Ok();
 
         Assert.Equal("cluster fake: 3 nodes, no metadata leader", run.Lines[0]);
-        Assert.Contains("\nstart the nodes that are away", run.Output, StringComparison.Ordinal);
+        Assert.Contains("\nstart the nodes that are down", run.Output, StringComparison.Ordinal);
         Assert.DoesNotContain("--accept-loss", run.Output, StringComparison.Ordinal);
-        Assert.StartsWith("warning: no node leads the metadata", run.Error, StringComparison.Ordinal);
+        Assert.StartsWith("warning: no metadata leader", run.Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -77,8 +77,8 @@ public sealed class ClusterTests
         var json = (await cluster.RunAsync("cluster describe --json")).Ok().Json.Single();
 
         Assert.Contains(
-            " 0 moving\n1 partition shall have more replicas than there are nodes for: start another node\n3 partitions with one replica: offline while its node is away\n", text, StringComparison.Ordinal);
-        Assert.Contains("\nstart node 3; if one does not come back, `actorbroker cluster remove 3` has others take its place, and gives up data only with --accept-loss\n", text, StringComparison.Ordinal);
+            " 0 moving\n1 partition cannot reach the replication factor with the available nodes: start another node\n3 partitions with one replica: offline while its node is down\n", text, StringComparison.Ordinal);
+        Assert.Contains("\nstart node 3; if one does not come back, `actorbroker cluster remove 3` reassigns its replicas, and discards data only with --accept-loss\n", text, StringComparison.Ordinal);
         Assert.Equal((1, 3, 0), (json.GetProperty("lackingNodes").GetArrayLength(), json.GetProperty("singleReplicas").GetInt32(), json.GetProperty("moves").GetArrayLength()));
     }
 
@@ -99,11 +99,11 @@ public sealed class ClusterTests
     public async Task What_is_given_up_is_said()
     {
         await using var cluster = Orders();
-        cluster.Loss = "1 partition begins anew, empty (orders-2)";
-        Assert.Equal("removing node 3; without it, 1 partition begins anew, empty (orders-2)\n", (await cluster.RunAsync("cluster remove 3 --accept-loss")).Ok().Output);
+        cluster.Loss = "1 partition restarts empty (orders-2)";
+        Assert.Equal("removing node 3; without it, 1 partition restarts empty (orders-2)\n", (await cluster.RunAsync("cluster remove 3 --accept-loss")).Ok().Output);
 
         var run = (await cluster.RunAsync("topics elect --accept-loss")).FailedWith(1);
-        Assert.Equal("1 partition goes on with what one node has, which may lack the latest records: orders-0\n", run.Output);
+        Assert.Equal("1 partition continues from one surviving replica, which may lack the latest records: orders-0\n", run.Output);
         Assert.Contains("orders-2 has no new leader", run.Error, StringComparison.Ordinal);
     }
 
@@ -133,7 +133,7 @@ public sealed class ClusterTests
         cluster.Missing.UnionWith([ApiKey.DescribeQuorum, ApiKey.ListPartitionReassignments, ApiKey.AlterPartitionReassignments, ApiKey.DescribeCluster, ApiKey.DescribeConfigs]);
 
         Assert.StartsWith("cluster fake: 2 nodes", (await cluster.RunAsync("cluster describe")).Ok().Output, StringComparison.Ordinal);
-        Assert.Contains("does not move partitions", (await cluster.RunAsync("topics move orders --to 1")).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains("does not support partition reassignment", (await cluster.RunAsync("topics move orders --to 1")).FailedWith(1).Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -161,7 +161,7 @@ public sealed class ClusterTests
         await using var cluster = Orders();
         Assert.Equal("draining node 1\n", (await cluster.RunAsync("cluster drain 1")).Ok().Output);
         Assert.Contains(1, cluster.Draining);
-        Assert.Equal("node 1 is used again\n", (await cluster.RunAsync("cluster drain 1 --undo")).Ok().Output);
+        Assert.Equal("node 1 is back in service\n", (await cluster.RunAsync("cluster drain 1 --undo")).Ok().Output);
         Assert.Empty(cluster.Draining);
     }
 
@@ -178,7 +178,7 @@ public sealed class ClusterTests
     {
         await using var cluster = Orders();
         cluster.Refusal = (ErrorCode.InvalidRequest, "there is no other node");
-        Assert.Contains("node 2 is not drained: there is no other node", (await cluster.RunAsync("cluster drain 2")).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains("could not drain node 2: there is no other node", (await cluster.RunAsync("cluster drain 2")).FailedWith(1).Error, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -195,8 +195,8 @@ public sealed class ClusterTests
     public async Task What_would_be_lost_with_a_node_is_said_instead()
     {
         await using var cluster = Orders();
-        cluster.Refusal = (ErrorCode.InvalidRequest, "Without node 3, 1 partition begins anew, empty (orders-2)");
-        Assert.Contains("node 3 is not removed: Without node 3, 1 partition begins anew", (await cluster.RunAsync("cluster remove 3")).FailedWith(1).Error, StringComparison.Ordinal);
+        cluster.Refusal = (ErrorCode.InvalidRequest, "Without node 3, 1 partition restarts empty (orders-2)");
+        Assert.Contains("could not remove node 3: Without node 3, 1 partition restarts empty", (await cluster.RunAsync("cluster remove 3")).FailedWith(1).Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -238,7 +238,7 @@ public sealed class ClusterTests
             "orders-0 has 2 replicas, and --to names 1 node", (await cluster.RunAsync("topics move orders --to 1")).FailedWith(1).Error, StringComparison.Ordinal);
         Assert.Equal("moved to nodes 2, 1: orders-0\n", (await cluster.RunAsync("topics move orders-0 --to 2,1 --wait")).Ok().Output);
         Assert.Equal([2, 1], cluster.Replicated[("orders", 0)]);
-        Assert.Contains("--to 1,x is not the number of a node", (await cluster.RunAsync("topics move orders --to 1,x")).FailedWith(2).Error, StringComparison.Ordinal);
+        Assert.Contains("--to 1,x is not a node ID", (await cluster.RunAsync("topics move orders --to 1,x")).FailedWith(2).Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -265,7 +265,7 @@ public sealed class ClusterTests
             (await cluster.RunAsync("topics move orders-1 --to 2")).Ok().Output);
         Assert.Equal("moving to node 3: orders-1\n", (await cluster.RunAsync("topics move orders --partition 1 --to 3")).Ok().Output);
         Assert.Equal([("orders", 1)], cluster.Moves.Keys);
-        Assert.Equal("placed by the cluster again: orders-1\n", (await cluster.RunAsync("topics move orders --partition 1 --cancel")).Ok().Output);
+        Assert.Equal("returned to automatic placement: orders-1\n", (await cluster.RunAsync("topics move orders --partition 1 --cancel")).Ok().Output);
         Assert.Contains("'orders-1' has no partition 1: it has 1", (await cluster.RunAsync("topics move orders-1 --partition 1 --to 1")).FailedWith(1).Error, StringComparison.Ordinal);
         Assert.Contains("topic 'orders-2' does not exist", (await cluster.RunAsync("topics move orders-2 --partition 1 --to 1")).FailedWith(1).Error, StringComparison.Ordinal);
     }
@@ -283,9 +283,9 @@ public sealed class ClusterTests
     {
         await using var cluster = Orders();
         cluster.Moves[("orders", 2)] = 1;
-        Assert.Equal("placed by the cluster again: orders-2\n", (await cluster.RunAsync("topics move orders --cancel")).Ok().Output);
+        Assert.Equal("returned to automatic placement: orders-2\n", (await cluster.RunAsync("topics move orders --cancel")).Ok().Output);
         Assert.Empty(cluster.Moves);
-        Assert.Contains("nothing of topic 'orders' moves", (await cluster.RunAsync("topics move orders --cancel")).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains("topic 'orders' has no reassignment in progress", (await cluster.RunAsync("topics move orders --cancel")).FailedWith(1).Error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -9,7 +9,7 @@ public sealed class CopyOutcomesTests
     {
         { new OperationCanceledException(), "interrupted; go on" },
         { new BrokerTimeoutException("Nothing came."), "nothing came: raise --timeout, or look at the broker's log; go on" },
-        { new IOException("No space left on device"), "No space left on device: free some space, or mend the disk or its access rights; go on" },
+        { new IOException("No space left on device"), "No space left on device: free some space, or fix the disk or its file permissions; go on" },
     };
 
     [Theory]

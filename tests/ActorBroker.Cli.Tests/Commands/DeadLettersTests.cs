@@ -31,7 +31,7 @@ public sealed class DeadLettersTests(BrokerFixture broker) : IClassFixture<Broke
         var json = (await broker.RunAsync("dead-letters", "show", "shown", "0@1", "--json")).Ok().Json.Single();
         Assert.Equal(("orders", 1, 17), (json.GetProperty("originTopic").GetString(), json.GetProperty("originPartition").GetInt32(), json.GetProperty("originOffset").GetInt32()));
         Assert.Equal("bare", (await broker.RunAsync("dead-letters", "show", "shown", "0@3", "--raw")).Ok().Output);
-        Assert.Contains("has no letter 0@4", (await broker.RunAsync("dead-letters", "show", "shown", "0@4")).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains("has no dead letter 0@4", (await broker.RunAsync("dead-letters", "show", "shown", "0@4")).FailedWith(1).Error, StringComparison.Ordinal);
         Assert.Contains("has no dead-letter topic", (await broker.RunAsync("dead-letters", "list", "nobody")).FailedWith(1).Error, StringComparison.Ordinal);
     }
 
@@ -45,7 +45,7 @@ public sealed class DeadLettersTests(BrokerFixture broker) : IClassFixture<Broke
         string[] replay = ["dead-letters", "replay", "sink", "--to", "orders"];
 
         Assert.Contains("give --to orders", (await broker.RunAsync("dead-letters", "replay", "sink", "--all")).FailedWith(2).Error, StringComparison.Ordinal);
-        Assert.Contains("which letters?", (await broker.RunAsync(replay)).FailedWith(2).Error, StringComparison.Ordinal);
+        Assert.Contains("no dead letters selected", (await broker.RunAsync(replay)).FailedWith(2).Error, StringComparison.Ordinal);
         Assert.Contains("replayed at once", (await broker.RunAsync([.. replay, "0@1", "--set-header", "deliver-after=1h"])).FailedWith(2).Error, StringComparison.Ordinal);
         (await broker.RunAsync("mended", [.. replay, "0@1", "--set-value-from", "-", "--set-header", "trace=8"])).Ok();
         Assert.Contains("was replayed before", (await broker.RunAsync([.. replay, "0@0", "0@1"])).FailedWith(1).Error, StringComparison.Ordinal);
@@ -73,7 +73,7 @@ public sealed class DeadLettersTests(BrokerFixture broker) : IClassFixture<Broke
         (await broker.RunAsync("groups", "retry", "billing", "--delays", "1000,90s")).Ok();
         (await broker.RunAsync("groups", "retry", "billing", "--attempts", "5", "--backoff", "1.5")).Ok();
         Assert.Equal(
-            "group billing: retries after 1s,90s, 5 attempts, back-off 1.5; they come in billing.retry, and end in billing.dead-letters\n",
+            "group billing: retries after 1s,90s, 5 attempts, back-off 1.5; retry topic billing.retry, dead-letter topic billing.dead-letters\n",
             (await broker.RunAsync("groups", "retry", "billing")).Ok().Output);
 
         await WriteAsync("billing.dead-letters", "a:1\n", "no stock", "--header", "dead-letter.group=billing");
@@ -91,8 +91,8 @@ public sealed class DeadLettersTests(BrokerFixture broker) : IClassFixture<Broke
         (await broker.RunAsync("one\n", ["produce", "plain"])).Ok();
         await WriteAsync("rejects", "a:1\n", "no stock");
 
-        Assert.Contains("are no dead letters", (await broker.RunAsync("dead-letters", "list", "plain")).FailedWith(1).Error, StringComparison.Ordinal);
-        Assert.Contains("are no dead letters", (await broker.RunAsync("dead-letters", "replay", "plain", "--all", "--to", "rejects")).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains("are not dead letters", (await broker.RunAsync("dead-letters", "list", "plain")).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains("are not dead letters", (await broker.RunAsync("dead-letters", "replay", "plain", "--all", "--to", "rejects")).FailedWith(1).Error, StringComparison.Ordinal);
         Assert.Equal(["0@0"], await IdsAsync("rejects"));
     }
 

@@ -67,7 +67,7 @@ public sealed class FollowTests(BrokerFixture broker) : IClassFixture<BrokerFixt
         var run = (await broker.RunAsync("consume", topic, "--group", "sleepers")).Ok();
 
         Assert.Equal("c\n", run.Output);
-        Assert.Contains("offsets 1 to 1 are deleted, going on at 2", run.Error, StringComparison.Ordinal);
+        Assert.Contains("offsets 1 to 1 are deleted, resuming at 2", run.Error, StringComparison.Ordinal);
     }
 
     [Fact]

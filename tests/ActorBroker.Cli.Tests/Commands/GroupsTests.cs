@@ -94,7 +94,7 @@ public sealed class GroupsTests(BrokerFixture broker) : IClassFixture<BrokerFixt
         Assert.StartsWith($"{topic} 1 - 1 - {member} reader ", rows[3], StringComparison.Ordinal);
 
         string[] reset = ["groups", "reset-offsets", group, "--topic", topic, "--to", "end"];
-        Assert.EndsWith("--execute does it, once its 1 member is stopped:", (await broker.RunAsync(reset)).Ok().Lines[0], StringComparison.Ordinal);
+        Assert.EndsWith("--execute applies them, once its 1 member is stopped:", (await broker.RunAsync(reset)).Ok().Lines[0], StringComparison.Ordinal);
         Assert.Contains("has 1 member: stop it first", (await broker.RunAsync([.. reset, "--execute"])).FailedWith(1).Error, StringComparison.Ordinal);
 
         static string[] Rows(CliRun run) => [.. run.Ok().Lines.Select(line => string.Join(' ', line.Split(' ', StringSplitOptions.RemoveEmptyEntries)))];

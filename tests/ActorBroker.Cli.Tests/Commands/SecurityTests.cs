@@ -29,7 +29,7 @@ public sealed class SecurityTests : IDisposable
 
         var shop = Write("shop", "open sesame", administrator);
         var wrong = Write("wrong", "open barley", administrator);
-        Assert.Matches("^error: the login has failed at .*wrong user or password", (await RunAsync(wrong, "", "topics", "list")).FailedWith(1).Error);
+        Assert.Matches("^error: authentication failed at .*wrong user or password", (await RunAsync(wrong, "", "topics", "list")).FailedWith(1).Error);
         await File.WriteAllTextAsync(_folder["doubtful"], "security.protocol=SSL\n");
         Assert.Contains("ssl.ca.location", (await RunAsync(_folder["doubtful"], "", "topics", "list")).FailedWith(1).Error, StringComparison.Ordinal);
         Assert.Empty((await RunAsync(shop, "", "topics", "list", "--json")).Ok().Json);

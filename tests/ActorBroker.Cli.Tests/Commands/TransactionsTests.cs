@@ -23,7 +23,7 @@ public sealed class TransactionsTests(BrokerFixture broker) : IClassFixture<Brok
 
         await Assert.ThrowsAnyAsync<BrokerException>(() => transaction.CommitAsync());
         Assert.Contains("has no open transaction", (await RunAsync("abort orders-1")).FailedWith(1).Error, StringComparison.Ordinal);
-        Assert.Contains("nobody has used", (await RunAsync("describe nobody")).FailedWith(1).Error, StringComparison.Ordinal);
+        Assert.Contains("unknown transactional id", (await RunAsync("describe nobody")).FailedWith(1).Error, StringComparison.Ordinal);
     }
 
     /// <summary>Its coordinator's data is lost.</summary>
