@@ -14,10 +14,10 @@ internal static class JsonText
     /// <summary>Reads what anybody may have written. Nothing that is asked of the result fails later.</summary>
     public static JsonObject? ObjectOf(ReadOnlySpan<byte> bytes, out string problem)
     {
-        problem = "the value is no JSON object";
+        problem = "the value is not a JSON object";
         if (bytes is [0, _, _, _, _, ..])
         {
-            problem += ": it begins as those of a schema registry's serializers do, and only plain JSON is taken here";
+            problem += ": it looks like the schema registry wire format, and only plain JSON is accepted here";
             return null;
         }
 

@@ -53,7 +53,7 @@ internal sealed class CsvTable(char separator)
     public JsonObject? RowOf(string line, out string problem)
     {
         var fields = FieldsOf(line);
-        problem = fields is null ? "it is no row of CSV: a quote or a line break is out of place"
+        problem = fields is null ? "it is not a valid CSV row: a quote or a line break is out of place"
             : fields.Length != _columns.Count ? $"it has {fields.Length} fields, and there are {_columns.Count} columns" : "";
         return problem.Length > 0 ? null : new JsonObject(_columns.Zip(fields!, (name, text) => KeyValuePair.Create(name, (JsonNode?)text)));
     }

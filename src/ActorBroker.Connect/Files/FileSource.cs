@@ -41,7 +41,7 @@ internal sealed class FileSource(ConnectorContext context) : SourceConnector
         var survey = new FileSurvey(_selection, MarksOf(positions));
         var bytes = survey.Files.Sum(file => survey.Marks.TryGetValue(file.Path, out var mark) ? Math.Max(0, file.Length - mark.Offset) : 0);
         var isMissing = !survey.Files.Any(file => file.IsWanted) && !Directory.Exists(_selection.From);
-        return Task.FromResult<ConnectorLag?>(new(bytes, "bytes", isMissing ? $"there is no file of text {_selection.From} yet" : null));
+        return Task.FromResult<ConnectorLag?>(new(bytes, "bytes", isMissing ? $"there is no text file {_selection.From} yet" : null));
     }
 
     private static Dictionary<string, FileMark> MarksOf(IReadOnlyDictionary<string, string> positions) => positions.ToDictionary(each => each.Key, each => FileMark.Parse(each.Value));

@@ -17,7 +17,7 @@ internal sealed class LineReader(ConnectorSettings settings)
         null => null,
         "tab" => '\t',
         [var letter and not ('"' or '\r' or '\n')] when char.IsAscii(letter) && !char.IsLetterOrDigit(letter) => letter,
-        _ => throw settings.Wrong("separator", "is neither one sign of ASCII, like ;, nor the word tab"),
+        _ => throw settings.Wrong("separator", "is neither one ASCII character, like ;, nor the word tab"),
     };
 
     /// <param name="finalLength">Where the last line ends even without a line break; null: more of it may come.</param>
@@ -54,11 +54,11 @@ internal sealed class LineReader(ConnectorSettings settings)
         if (_columns.Count > 0) return (first, table);
         if (rest.IsEmpty) return null;
         var end = table.EndOfRow(rest);
-        if (end < 0 && bytes.Length > _lineMax) throw new ConnectorException($"the header of {path} has more than {_lineMax} bytes: raise the setting line-max, or mend the file");
+        if (end < 0 && bytes.Length > _lineMax) throw new ConnectorException($"the header of {path} has more than {_lineMax} bytes: raise the setting line-max, or fix the file");
         if (end < 0 && bytes.Length != finalLength) return null;
         var header = end < 0 ? rest : rest[..end];
         table.NameColumns((AsUtf8(header.ToArray()) is { } text ? table.FieldsOf(Encoding.UTF8.GetString(text).TrimEnd('\r')) : null)
-            ?? throw new ConnectorException($"the header of {path} is no row of CSV: mend the file, or see the settings separator and encoding"));
+            ?? throw new ConnectorException($"the header of {path} is not a valid CSV row: fix the file, or see the settings separator and encoding"));
         return (first + header.Length, table);
     }
 
@@ -110,7 +110,7 @@ internal sealed class LineReader(ConnectorSettings settings)
         var row = table is null ? JsonText.ObjectOf(text, out var problem) : table.RowOf(Encoding.UTF8.GetString(text), out problem);
         if (row is null && table is null && text.AsSpan().Trim(" \t\r"u8) is [(byte)'[', ..] or [(byte)']'] or [.., (byte)','])
         {
-            return "it is of a JSON array, and each line has to be an object: `jq -c '.[]'` makes such lines of the file";
+            return "it is part of a JSON array, and each line has to be an object: `jq -c '.[]'` makes such lines of the file";
         }
 
         return row is null ? problem : _topic.Add(batch, table is null ? text : JsonText.BytesOf(row), row);

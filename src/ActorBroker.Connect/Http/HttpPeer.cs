@@ -29,7 +29,7 @@ internal sealed class HttpPeer : IDisposable
         (_settings, _clock, _setting) = (context.Settings, context.Clock, setting);
         Address = Uri.TryCreate(_settings.Text(setting, "an address, like https://example.org/orders"), UriKind.Absolute, out var address) && address is { Scheme: "http" or "https", UserInfo: "" }
             ? address
-            : throw new ConnectorException($"the setting {setting} must begin with http:// or https://, and have no login in it: there are the settings user and password");
+            : throw new ConnectorException($"the setting {setting} must begin with http:// or https://, and have no credentials in it: use the settings user and password");
         _headers = new(_settings.Section("headers"), StringComparer.OrdinalIgnoreCase);
         var password = _settings.Conceal(_settings.OptionalText("password") ?? "");
         if (_settings.OptionalText("user") is { } user) _headers["Authorization"] = $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{password}"))}";
@@ -67,7 +67,7 @@ internal sealed class HttpPeer : IDisposable
             }
             catch (Exception cause) when (cause is HttpRequestException or IOException or OperationCanceledException && !ct.IsCancellationRequested)
             {
-                trouble = cause is OperationCanceledException ? $"{this} does not answer within {_timeout} (timeout)" : $"{this} is not reached: {cause.GetBaseException().Message}";
+                trouble = cause is OperationCanceledException ? $"{this} does not answer within {_timeout} (timeout)" : $"{this} is unreachable: {cause.GetBaseException().Message}";
             }
 
             if (attempt == Retries) throw new ConnectorException($"{trouble}; tried {attempt + 1} times (retries)");
@@ -103,7 +103,7 @@ internal sealed class HttpPeer : IDisposable
         {
             if (value.Any(letter => letter is < ' ' or > '~') || !request.Headers.TryAddWithoutValidation(name, value))
             {
-                throw new ConnectorException($"the setting headers.{name} cannot be sent: it must be one line of ASCII, and no header of the content");
+                throw new ConnectorException($"the setting headers.{name} cannot be sent: it must be one line of ASCII, and not a content header");
             }
         }
 

@@ -19,7 +19,7 @@ internal sealed class PollSource(ConnectorContext context) : SourceConnector
     private readonly string? _items = context.Settings.OptionalText("items");
     private readonly string? _cursor = context.Settings.OptionalText("cursor");
     private readonly string? _itemCursor = context.Settings.OptionalText("item-cursor") is not { } field ? null
-        : context.Settings.OptionalText("cursor") is null ? field : throw context.Settings.Wrong("item-cursor", "does not go with the setting cursor: give one of them");
+        : context.Settings.OptionalText("cursor") is null ? field : throw context.Settings.Wrong("item-cursor", "cannot be combined with the setting cursor: give one of them");
 
     private readonly string _parameter = context.Settings.OptionalText("cursor-parameter") ?? "cursor";
     private readonly int _answerMax = (int)context.Settings.Bytes("answer-max", 8 * ByteSizes.MiB, 16, 128 * ByteSizes.MiB);
@@ -72,12 +72,12 @@ internal sealed class PollSource(ConnectorContext context) : SourceConnector
             JsonValueKind.Array => [.. found.EnumerateArray()],
             JsonValueKind.Object => [found],
             JsonValueKind.Null => [],
-            _ => throw new ConnectorException($"the answer of {_peer} has no array or object at {_items ?? "its top"}: see the setting items"),
+            _ => throw new ConnectorException($"the response of {_peer} has no array or object at {_items ?? "its top"}: see the setting items"),
         };
-        if (items.Length > ItemsMax) throw new ConnectorException($"the answer of {_peer} has {items.Length} items, and {ItemsMax} are taken: ask for pages, with the setting cursor");
+        if (items.Length > ItemsMax) throw new ConnectorException($"the response of {_peer} has {items.Length} items, and the limit is {ItemsMax}: ask for pages, with the setting cursor");
         var seen = AddUnseen(items, before.Seen, batch);
         var cursor = _itemCursor is null || items.Length == 0 ? CursorAt(document.RootElement, _cursor) ?? before.Cursor
-            : items.Select(item => CursorAt(item, _itemCursor)).LastOrDefault(text => text is not null) ?? throw context.Settings.Wrong("item-cursor", $"is a field of no item that {_peer} gives");
+            : items.Select(item => CursorAt(item, _itemCursor)).LastOrDefault(text => text is not null) ?? throw context.Settings.Wrong("item-cursor", $"is not a field of any item that {_peer} returns");
         var etag = answer.Headers.NonValidated.TryGetValues("ETag", out var tags) ? tags.ToString() : null;
 
         // Pages have nothing in common, but "since this item" may mean "with it".
@@ -105,14 +105,14 @@ internal sealed class PollSource(ConnectorContext context) : SourceConnector
     private JsonDocument Parse(HttpAnswer answer)
     {
         if (!answer.IsSuccess) throw new ConnectorException(_peer.Describe(answer));
-        if (answer.IsCut) throw new ConnectorException($"the answer of {_peer} has more than {_answerMax} bytes: ask for less, or raise the setting answer-max");
+        if (answer.IsCut) throw new ConnectorException($"the response of {_peer} has more than {_answerMax} bytes: ask for less, or raise the setting response-max");
         try
         {
             return JsonDocument.Parse(answer.Body.AsMemory(answer.Body.AsSpan().StartsWith(Encoding.UTF8.Preamble) ? 3 : 0));
         }
         catch (JsonException)
         {
-            throw new ConnectorException($"no JSON has come (see the settings from and headers.Accept): {_peer.Describe(answer)}");
+            throw new ConnectorException($"the response is not JSON (see the settings from and headers.Accept): {_peer.Describe(answer)}");
         }
     }
 

@@ -17,7 +17,7 @@ internal sealed class WebhookSink(ConnectorContext context) : SinkConnector
     private readonly WebhookSigner _signer = new(context.Settings);
     private readonly MediaTypeHeaderValue _type = MediaTypeHeaderValue.TryParse(context.Settings.OptionalText("content-type") ?? "application/json", out var type)
         ? type
-        : throw context.Settings.Wrong("content-type", "is no type of content, like text/plain");
+        : throw context.Settings.Wrong("content-type", "is not a content type, like text/plain");
 
     /// <summary>Few: after a failure all of a batch are posted again.</summary>
     public override SinkBatching Batching => new(RecordsMax: 50);

@@ -22,7 +22,7 @@ internal sealed class S3Store : ILakeStore, IDisposable
 
         // The worker's own role is shown to nobody but Amazon.
         var keys = endpoint is null && settings.OptionalText("access-key") is null ? null : new BasicAWSCredentials(
-            settings.Text("access-key", "who the server knows you as"), settings.Conceal(settings.Text("secret-key", "the secret of the access key, like {env:CONNECT_S3_SECRET}")));
+            settings.Text("access-key", "the access key ID"), settings.Conceal(settings.Text("secret-key", "the secret of the access key, like {env:CONNECT_S3_SECRET}")));
         _client = new(() =>
         {
             var config = endpoint is null ? new AmazonS3Config { RegionEndpoint = RegionEndpoint.GetBySystemName(region) } : new AmazonS3Config

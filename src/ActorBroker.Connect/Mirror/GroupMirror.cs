@@ -80,7 +80,8 @@ internal sealed class GroupMirror(BrokerAdmin there, BrokerAdmin here, MirrorSet
         }
         catch (BrokerException cause)
         {
-            (IsBehind, Trouble) = (false, Trouble ?? $"not all positions of groups are mirrored (see the setting groups): {cause.Message}");
+            (IsBehind, Trouble) = (false, Trouble ?? "not all committed offsets of groups are mirrored (see the "
+                + $"setting groups): {cause.Message}");
         }
     }
 

@@ -35,7 +35,7 @@ internal sealed class RecordMirror(BrokerAdmin there, MirrorSettings settings, M
         var next = positions.NextOf(partition) ?? start;
         if (next < start && !settings.SkipsGaps)
         {
-            throw new ConnectorException($"the source has deleted offsets {next} to {start.Value - 1} of {partition} before they were copied: the setting gaps = skip goes on without them");
+            throw new ConnectorException($"the source has deleted offsets {next} to {start.Value - 1} of {partition} before they were copied: the setting gaps = skip continues without them");
         }
 
         try
@@ -44,8 +44,8 @@ internal sealed class RecordMirror(BrokerAdmin there, MirrorSettings settings, M
         }
         catch (OffsetOutOfRangeException) when (next > end)
         {
-            throw new ConnectorException($"{partition} ends at offset {end} at the source, and was copied up to {next}: "
-                + $"delete {mirrored.Here.Partition.Topic} here to have it copied anew, or name it in the setting exclude");
+            throw new ConnectorException($"{partition} ends at offset {end} at the source, and was copied up to {next}: delete "
+                + $"{mirrored.Here.Partition.Topic} here to have it copied again, or name it in the setting exclude");
         }
     }
 

@@ -24,7 +24,7 @@ internal sealed class SettingsMirror(BrokerAdmin here, MirrorPositions positions
     public async Task AlignAsync(string topic, string copy, IReadOnlyList<ConfigEntry>? entries, CancellationToken ct)
     {
         if (positions[NameOf(topic)] is not { } stored) return;
-        positions.Alarm(NameOf(topic), entries is null ? $"the source does not tell the settings of {topic}: allow DescribeConfigs there" : null);
+        positions.Alarm(NameOf(topic), entries is null ? $"the source does not return the settings of {topic}: allow DescribeConfigs there" : null);
         if (entries is null) return;
         var (before, wanted) = (JsonSerializer.Deserialize<Dictionary<string, string>>(stored)!, Wanted(entries));
         var changed = wanted.Keys.Union(before.Keys).Where(name => wanted.GetValueOrDefault(name) != before.GetValueOrDefault(name));

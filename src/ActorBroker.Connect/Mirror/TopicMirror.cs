@@ -20,7 +20,7 @@ internal sealed class TopicMirror(BrokerAdmin there, BrokerAdmin here, MirrorSet
         if (source == own) throw new ConnectorException($"the setting from leads to this cluster itself, {own}: name brokers of the other one");
         if ((positions["cluster"] ??= source) != source)
         {
-            throw new ConnectorException($"the setting from leads to cluster {source}, and the positions are of {positions["cluster"]}: give that cluster a connector of its own");
+            throw new ConnectorException($"the setting from leads to cluster {source}, and the offsets are of {positions["cluster"]}: give that cluster a connector of its own");
         }
 
         var (topics, audit) = (await settings.TopicsAsync(there, ct), await AuditTopicAsync(cluster, ct));
@@ -34,7 +34,7 @@ internal sealed class TopicMirror(BrokerAdmin there, BrokerAdmin here, MirrorSet
         foreach (var topic in topics.Where(topic => topic.Partitions.Length > 0 && topic.Name != skipped))
         {
             var name = settings.Route(topic.Name);
-            if (OwnNames.HasPrefix(name)) throw new ConnectorException($"{topic.Name} is routed to {name}: names that begin with __ are the cluster's own");
+            if (OwnNames.HasPrefix(name)) throw new ConnectorException($"{topic.Name} is routed to {name}: names that begin with __ are reserved for internal topics");
 
             // Two mirrors that rename would make empty copies of each other's copies without end.
             if (!copies.TryGetValue(name, out var copy) && name != topic.Name && await IsUnusedAsync(there, topic, ct)) continue;
@@ -63,7 +63,7 @@ internal sealed class TopicMirror(BrokerAdmin there, BrokerAdmin here, MirrorSet
         if (positions[$"topic {topic.Name}"]?.Split(' ') is [var id, var copyId] && copyId == $"{copy.Id}")
         {
             return id == $"{topic.Id}" || id == $"{Guid.Empty}" ? id : throw new ConnectorException(
-                $"topic {topic.Name} was deleted and created again at the source: delete {copy.Name} here to have it copied anew, or name it in the setting exclude");
+                $"topic {topic.Name} was deleted and created again at the source: delete {copy.Name} here to have it copied again, or name it in the setting exclude");
         }
 
         positions[$"topic {topic.Name}"] = $"{topic.Id} {copy.Id}";

@@ -25,7 +25,7 @@ internal sealed class Database(string address) : IAsyncDisposable
         }
         catch (Exception cause) when (cause is ArgumentException or FormatException or KeyNotFoundException)
         {
-            throw new ConnectorException($"the setting {setting} is no connection string of Npgsql, like '{Example}'");
+            throw new ConnectorException($"the setting {setting} is not an Npgsql connection string, like '{Example}'");
         }
 
         settings.Conceal(address.Password ?? "");

@@ -31,7 +31,7 @@ internal sealed class PostgresSource : SourceConnector
     {
         _context = context;
         _address = Database.AddressOf(context, "from");
-        _names = context.Settings.List("tables", "whose changes to take, like public.orders,public.users");
+        _names = context.Settings.List("tables", "the tables to capture, like public.orders,public.users");
         _chunkRows = context.Settings.Count("chunk-rows", 100_000, 1, 10_000_000);
         _repeatsSnapshots = context.Settings.Choice("on-schema-change", "snapshot", "go-on") == "snapshot";
         _truncatesFirst = context.Settings.Flag("truncate-first");
@@ -54,7 +54,7 @@ internal sealed class PostgresSource : SourceConnector
         }
 
         progress.Batch.Positions[ServerHistory.Name] = server ?? throw new ConnectorException(
-            $"the server lacks changes before {progress.Next} that were read: it is another one, was set back, or was a standby that lagged. {_slot.WayBack}");
+            $"the server lacks changes before {progress.Next} that were read: it is a different server, was restored to an earlier state, or was a standby that lagged. {_slot.WayBack}");
         await PlanAsync(tables, positions, progress, ct);
         yield return progress.TakeBatch();
         await _slot.PublishAsync(tables, ct);

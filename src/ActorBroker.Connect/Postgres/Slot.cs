@@ -12,7 +12,7 @@ internal sealed class Slot(ConnectorContext context, Database database)
 
     public string Name { get; } = $"actorbroker_{context.Name.Replace('-', '_')}";
 
-    public string WayBack => $"Changes are missing. `actorbroker connect positions {context.Name} --reset` begins anew with a snapshot; "
+    public string WayBack => $"Changes are missing. `actorbroker connect positions {context.Name} --reset` starts over with a snapshot; "
         + "with `--set truncate-first=on`, sinks also lose the rows that were deleted meanwhile";
 
     /// <summary>Has the tables published. Before there is a slot: it reads each change with the publication of that change's time.</summary>
@@ -52,7 +52,7 @@ internal sealed class Slot(ConnectorContext context, Database database)
     public async Task<bool> ReachesAsync(ChangePosition position, CancellationToken ct)
     {
         var state = await ReadAsync(ct) ?? throw new ConnectorException(Lost());
-        if (state.Confirmed > position.Commit) throw new ConnectorException($"somebody else has read from the slot {Name}, or made it anew. {WayBack}");
+        if (state.Confirmed > position.Commit) throw new ConnectorException($"another client has read from the slot {Name}, or recreated it. {WayBack}");
         return state.End >= position.Commit;
     }
 
@@ -65,7 +65,7 @@ internal sealed class Slot(ConnectorContext context, Database database)
         {
             return state.HeldBytes <= _alarmBytes ? lag : lag with
             {
-                Alarm = $"the slot {Name} holds back more than {Words.Size(_alarmBytes)} of the server's log (slot-alarm), and is given up at {Words.Size(_limitBytes)} (slot-limit)",
+                Alarm = $"the slot {Name} retains more than {Words.Size(_alarmBytes)} of WAL (slot-alarm), and is dropped at {Words.Size(_limitBytes)} (slot-limit)",
             };
         }
 
@@ -103,7 +103,7 @@ internal sealed class Slot(ConnectorContext context, Database database)
         }
     }
 
-    private string Lost() => $"the slot {Name} is lost: somebody has dropped it, or it has held back too much (slot-limit, max_slot_wal_keep_size). {WayBack}";
+    private string Lost() => $"the slot {Name} is lost: it was dropped, or it retained too much WAL (slot-limit, max_slot_wal_keep_size). {WayBack}";
 
     private async Task DropAsync(CancellationToken ct) =>
         await database.QueryAsync("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = $1 AND database = current_database()", ct, Name);

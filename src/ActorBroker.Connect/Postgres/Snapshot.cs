@@ -74,6 +74,6 @@ internal sealed class Snapshot(string address, ChangeRecords records, SourceProg
             SELECT bool_or(relfilenode <> pg_relation_filenode(oid)), bool_or(relkind = 'p') FROM pg_class
             WHERE oid = $1 OR oid IN (SELECT relid FROM pg_partition_tree($1))
             """, ct, $"{table.Id}"))[0];
-        return found[0] == "t" ? throw new ConnectorException($"{table} was written anew while its snapshot began") : found[1] == "t" ? "" : "ONLY";
+        return found[0] == "t" ? throw new ConnectorException($"{table} was rewritten while its snapshot began") : found[1] == "t" ? "" : "ONLY";
     }
 }

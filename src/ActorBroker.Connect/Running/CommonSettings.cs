@@ -7,7 +7,7 @@ namespace ActorBroker.Connect.Running;
 /// <summary>The settings that the frame reads for every connector.</summary>
 internal sealed class CommonSettings(ConnectorSettings settings, string name, bool isSink)
 {
-    private readonly IReadOnlyList<string> _topics = isSink ? settings.List("topics", "which topics to read, with commas between them; * stands for any letters") : [];
+    private readonly IReadOnlyList<string> _topics = isSink ? settings.List("topics", "which topics to read, comma-separated; * is a wildcard") : [];
 
     public Transforms Transforms { get; } = new(settings);
 
@@ -27,7 +27,7 @@ internal sealed class CommonSettings(ConnectorSettings settings, string name, bo
     {
         [] => null,
         var missing when missing.FirstOrDefault(pattern => pattern.Contains('*', StringComparison.Ordinal) && NeedsWholeName(pattern)) is { } futile =>
-            $"{futile} finds nothing: name each topic of retries, of dead letters or of the cluster's own in full",
+            $"{futile} matches nothing: name retry, dead-letter and internal topics in full",
         var missing => $"there is no topic {string.Join(", ", missing)} yet",
     };
 

@@ -36,7 +36,7 @@ internal sealed class ConnectorLog(WorkerSite site, ConnectorDescription descrip
     public async ValueTask<(int Partitions, long BytesMax)> TopicAsync(string topic, bool isFresh, CancellationToken ct)
     {
         if (!isFresh && _topics.TryGetValue(topic, out var known)) return known;
-        if (OwnNames.HasPrefix(topic)) throw new ConnectorException($"no connector writes to {topic}: names that begin with __ are the cluster's own");
+        if (OwnNames.HasPrefix(topic)) throw new ConnectorException($"no connector writes to {topic}: names that begin with __ are reserved for internal topics");
         var found = await site.Client.Admin.EnsureTopicAsync(
             new NewTopic(topic, common.Partitions, Configs: new Dictionary<string, string> { [LimitSetting] = $"{RecordBytesMax}" }), ct);
         var limit = (await site.Client.Admin.DescribeConfigsAsync(topic, ct: ct)).FirstOrDefault(entry => entry.Name == LimitSetting)?.Value;
@@ -78,7 +78,7 @@ internal sealed class ConnectorLog(WorkerSite site, ConnectorDescription descrip
             if (sent.IsCompleted) break;
             ct.ThrowIfCancellationRequested();
             var present = (await site.Client.Admin.ListTopicsAsync(ct: ct)).Select(topic => topic.Name);
-            if (records.Select(record => record.Topic).Except(present).FirstOrDefault() is { } gone) throw new ConnectorException($"topic {gone} was deleted: it is made again, without what it had");
+            if (records.Select(record => record.Topic).Except(present).FirstOrDefault() is { } gone) throw new ConnectorException($"topic {gone} was deleted: it is recreated empty");
         }
 
         await sent;

@@ -15,9 +15,9 @@ internal sealed class ConnectorMeter : IDisposable
     {
         Gauge("lag", "What the source has beyond what is stored, in the connector's own unit.", status => status.Lag?.Amount);
         Gauge("stuck", "1 while it fails, or is stalled.", status => status.State is ConnectorState.Failing or ConnectorState.Stalled ? 1 : 0);
-        Gauge("alarm", "1 while somebody should see to its source, such as a replication slot that holds back too much.", status => status.Lag?.Alarm is null ? 0 : 1);
-        _meter.CreateObservableCounter("actorbroker.connector.records", () => Each(status => status.Records), "{record}", "Passed on, since it came to this worker.");
-        _meter.CreateObservableCounter("actorbroker.connector.dead_letters", () => Each(status => status.DeadLetters), "{record}", "Given up, since it came to this worker.");
+        Gauge("alarm", "1 while its source needs attention, such as a replication slot that retains too much WAL.", status => status.Lag?.Alarm is null ? 0 : 1);
+        _meter.CreateObservableCounter("actorbroker.connector.records", () => Each(status => status.Records), "{record}", "Records delivered since the connector started on this worker.");
+        _meter.CreateObservableCounter("actorbroker.connector.dead_letters", () => Each(status => status.DeadLetters), "{record}", "Records rejected since the connector started on this worker.");
     }
 
     public void Show(string connector, ConnectorStatus status) => _statuses[connector] = status;

@@ -12,7 +12,7 @@ namespace ActorBroker.Connect.Running;
 /// the id of the topic that these are about.</remarks>
 internal sealed class SinkRun(WorkerSite site, SinkConnector sink, CommonSettings common, ConnectorLog log)
 {
-    public const string WayBack = "`actorbroker connect positions NAME --reset` begins anew with what is there";
+    public const string WayBack = "`actorbroker connect positions NAME --reset` starts over with what is there";
     private const string Note = "note ";
 
     /// <summary>Without any wait, a batch would end with each answer of a node.</summary>

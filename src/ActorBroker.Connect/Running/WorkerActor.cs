@@ -122,7 +122,7 @@ internal sealed class WorkerActor : ReceiveActor, IWithTimers, IDisposable
     private void Retry(object what, string trouble)
     {
         if (_isStopping) return;
-        if (trouble != _lastTrouble) _log.Warning("The descriptions of connectors cannot be read, which is tried again: {0}", trouble);
+        if (trouble != _lastTrouble) _log.Warning("Could not read the connector definitions; retrying: {0}", trouble);
         _lastTrouble = trouble;
         Timers.StartSingleTimer(what, what, RetryPause);
     }

@@ -80,7 +80,7 @@ internal sealed record Candidate(SchemaText Text, IParsedSchema Parsed)
                 letters += target.Schema.Length;
                 if (names.Count > ReferencesMax || letters > ReferencedLettersMax)
                 {
-                    throw RegistryException.InvalidSchema($"its references lead to more than {ReferencesMax} schemas, or {ReferencedLettersMax} letters. Use fewer.");
+                    throw RegistryException.InvalidSchema($"its references lead to more than {ReferencesMax} schemas, or {ReferencedLettersMax} characters. Use fewer.");
                 }
 
                 Follow(target);

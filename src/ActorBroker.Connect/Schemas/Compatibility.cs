@@ -8,7 +8,7 @@ internal static class Compatibility
     private static readonly string[] Levels = [None, Default, "BACKWARD_TRANSITIVE", "FORWARD", "FORWARD_TRANSITIVE", "FULL", "FULL_TRANSITIVE"];
 
     public static string Checked(string? level) => Array.Find(Levels, each => each.Equals(level, StringComparison.OrdinalIgnoreCase))
-        ?? throw new RegistryException(RegistryError.InvalidLevel, $"'{level}' is no level of compatibility. Use one of: {string.Join(", ", Levels)}.");
+        ?? throw new RegistryException(RegistryError.InvalidLevel, $"'{level}' is not a compatibility level. Use one of: {string.Join(", ", Levels)}.");
 
     /// <param name="earlier">The oldest first.</param>
     /// <returns>Null: the candidate may follow them.</returns>

@@ -23,13 +23,13 @@ internal static class RegistryCommands
 
         if (state.All(withDeleted: true).Count() >= VersionsMax || LettersOf(state.Texts.Values) >= LettersMax)
         {
-            throw new RegistryException(RegistryError.NotPermitted, $"The registry is full: it holds {VersionsMax} versions and {LettersMax} letters at most. Delete some with permanent=true.");
+            throw new RegistryException(RegistryError.NotPermitted, $"The registry is full: it holds {VersionsMax} versions and {LettersMax} characters at most. Delete some with permanent=true.");
         }
 
         if (request.User is { } user && state.All(withDeleted: true).Where(each => each.User == user).ToArray() is var own
             && (own.Length >= VersionsMax / UserShares || LettersOf(own.DistinctBy(each => each.Id).Select(each => state.Text(each.Id))) >= LettersMax / UserShares))
         {
-            throw new RegistryException(RegistryError.NotPermitted, $"{user} has the {VersionsMax / UserShares} versions or {LettersMax / UserShares} letters that one user may have. Delete some with permanent=true.");
+            throw new RegistryException(RegistryError.NotPermitted, $"{user} has the {VersionsMax / UserShares} versions or {LettersMax / UserShares} characters that one user may have. Delete some with permanent=true.");
         }
 
         var same = candidate.FindIn(state, state.All(withDeleted: true));
@@ -64,7 +64,7 @@ internal static class RegistryCommands
     /// <inheritdoc cref="SetLevel"/>
     public static Decision DeleteLevel(RegistryState state, string? subject) => subject is null || state.Levels.ContainsKey(subject)
         ? new(new { compatibilityLevel = state.LevelOf(subject) }, new LevelSet(subject))
-        : throw new RegistryException(RegistryError.SubjectNotFound, $"Subject '{subject}' has no level of compatibility of its own.");
+        : throw new RegistryException(RegistryError.SubjectNotFound, $"Subject '{subject}' has no compatibility level of its own.");
 
     /// <summary>Softly first, and then for good.</summary>
     private static void CheckOrder(string what, bool isDeleted, bool isPermanent, RegistryError error)

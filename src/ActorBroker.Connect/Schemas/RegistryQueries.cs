@@ -15,7 +15,7 @@ internal sealed class RegistryQueries(RegistryState state, RegistryRequest reque
     {
         var page = Page(request.Flag("latestOnly") ? Listed().GroupBy(each => each.Subject, (_, versions) => versions.Last()) : Listed());
         return page.Sum(each => (long)state.Text(each.Id).Schema.Length) is > ListedLettersMax and var letters
-            ? throw new RegistryException(RegistryError.BadRequest, $"These schemas have {letters} letters, and an answer has {ListedLettersMax} at most. Use offset and limit.")
+            ? throw new RegistryException(RegistryError.BadRequest, $"These schemas have {letters} characters, and an answer has {ListedLettersMax} at most. Use offset and limit.")
             : page.Select(each => new SchemaView(state.Text(each.Id), each));
     }
 
@@ -41,7 +41,7 @@ internal sealed class RegistryQueries(RegistryState state, RegistryRequest reque
 
     public object Level(string? subject) => subject is null || state.Levels.ContainsKey(subject) || request.Flag("defaultToGlobal")
         ? new { compatibilityLevel = state.LevelOf(subject) }
-        : throw new RegistryException(RegistryError.LevelNotSet, $"Subject '{subject}' has no level of compatibility of its own. Set defaultToGlobal=true for the one that counts.");
+        : throw new RegistryException(RegistryError.LevelNotSet, $"Subject '{subject}' has no compatibility level of its own. Set defaultToGlobal=true for the one that counts.");
 
     public SchemaView LookUp(string subject)
     {
@@ -78,8 +78,8 @@ internal sealed class RegistryQueries(RegistryState state, RegistryRequest reque
         var holders = state.All(withDeleted: true).Where(each => each.Id == number).ToArray();
         if (holders.Length == 0) throw new RegistryException(RegistryError.SchemaNotFound, $"Schema {id} not found.");
         if (holders.Any(each => request.MaySee(each.Subject))) return holders;
-        request.Audit($"{AccessOperation.Describe} schema {id}", "no rule allows it");
-        throw new RegistryException(RegistryError.Forbidden, $"Schema {id} needs the right to describe a topic that has it. An administrator gives it: actorbroker access allow.");
+        request.Audit($"{AccessOperation.Describe} schema {id}", "no ACL allows it");
+        throw new RegistryException(RegistryError.Forbidden, $"Schema {id} needs permission to describe a topic that has it. An administrator can grant it: actorbroker access allow.");
     }
 
     private SchemaView ViewOf(SubjectVersion version) => new(TextOf(version), version);

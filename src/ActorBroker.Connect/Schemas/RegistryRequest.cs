@@ -28,8 +28,8 @@ public sealed record RegistryRequest(string Method, IReadOnlyList<string> Path, 
         var topic = subject is null ? null : TopicOf(subject);
         if (Allows(operation, topic)) return;
         var lack = topic is null ? $"{operation} Cluster" : $"{operation} Topic {topic}";
-        Audit(lack, "no rule allows it");
-        throw new RegistryException(RegistryError.Forbidden, $"This needs the right {lack}. An administrator gives it: actorbroker access allow.");
+        Audit(lack, "no ACL allows it");
+        throw new RegistryException(RegistryError.Forbidden, $"This needs the permission {lack}. An administrator can grant it: actorbroker access allow.");
     }
 
     /// <summary>Whose rights count for a subject.</summary>

@@ -44,7 +44,7 @@ internal sealed record RegistryState
         if (IsLatest(version)) return Subject(subject, withDeleted)[^1];
         if (!int.TryParse(version, CultureInfo.InvariantCulture, out var number) || number < 1)
         {
-            throw new RegistryException(RegistryError.InvalidVersion, $"'{version}' is no version. Use a number from 1 to {int.MaxValue}, or latest.");
+            throw new RegistryException(RegistryError.InvalidVersion, $"'{version}' is not a version. Use a number from 1 to {int.MaxValue}, or latest.");
         }
 
         return Subject(subject, withDeleted).Find(each => each.Version == number)

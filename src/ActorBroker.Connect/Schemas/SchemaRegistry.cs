@@ -37,7 +37,7 @@ public sealed class SchemaRegistry(ActorSystem system, Func<Guid>? newId = null)
         }
         catch (OperationCanceledException)
         {
-            return Refusal(RegistryError.TimedOut, $"The time is up: the registry is busy, or the topic {Topic} has no leader. A change may have been made. Try again.");
+            return Refusal(RegistryError.TimedOut, $"The request timed out: the registry is busy, or the topic {Topic} has no leader. A change may have been made. Try again.");
         }
     }
 
@@ -104,7 +104,7 @@ public sealed class SchemaRegistry(ActorSystem system, Func<Guid>? newId = null)
         {
             if (subject is not null && (subject.Length is 0 or > SubjectLettersMax || subject.Any(char.IsControl)))
             {
-                throw new RegistryException(RegistryError.InvalidSubject, $"'{subject}' cannot be a subject. Use 1 to {SubjectLettersMax} letters that can be printed.");
+                throw new RegistryException(RegistryError.InvalidSubject, $"'{subject}' cannot be a subject. Use 1 to {SubjectLettersMax} printable characters.");
             }
 
             request.Demand(operation, subject);

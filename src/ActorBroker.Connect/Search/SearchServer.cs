@@ -77,7 +77,7 @@ internal sealed class SearchServer(HttpPeer peer)
     private JsonArray Each(HttpAnswer answer, string name, int count, string failure) =>
         Read(answer, failure)[name] is JsonArray all && all.Count == count ? all : throw Failed(answer, $"{failure}, as {count} {name} are expected");
 
-    private JsonObject Read(HttpAnswer answer, string failure) => answer.IsCut ? throw Failed(answer, $"{failure}, as the answer has more than {AnswerBytesMax} bytes")
+    private JsonObject Read(HttpAnswer answer, string failure) => answer.IsCut ? throw Failed(answer, $"{failure}, as the response has more than {AnswerBytesMax} bytes")
         : (answer.IsSuccess ? JsonText.ObjectOf(answer.Body, out _) : null) ?? throw Failed(answer, failure);
 
     private ConnectorException Failed(HttpAnswer answer, string failure) => new($"{failure}: {peer.Describe(answer)}");

@@ -65,7 +65,7 @@ internal sealed class SqlSink(ConnectorContext context) : SinkConnector
         var note = $"{partition} in {table}";
         if (batch.Notes.TryGetValue(note, out var written) && (next < long.Parse(written, CultureInfo.InvariantCulture) || await _target.KeyOfAsync(table, ct) is null))
         {
-            throw new ConnectorException($"the table {table} lacks what was written to it: it was dropped, or the database is another one or was set back. {SinkRun.WayBack}");
+            throw new ConnectorException($"the table {table} lacks what was written to it: it was dropped, or the database is a different one or was restored to an earlier state. {SinkRun.WayBack}");
         }
 
         // What was rejected is remembered until it is a dead letter for certain.
@@ -156,7 +156,7 @@ internal sealed class SqlSink(ConnectorContext context) : SinkConnector
             {
                 // A database's changes have no stray keys: all that follow would be dead letters, too.
                 var keys = $"the key of {row.Record.TopicPartition}@{row.Record.Offset} has values for ({string.Join(", ", row.Key.Where(field => field.Value is not null).Select(field => field.Key))}), and that of the table is ({string.Join(", ", key)})";
-                throw row.IsOfDatabase ? new ConnectorException($"{keys}: if a column was renamed, set rename.NEW=OLD; if the key is another one now, drop the table and reset the positions of source and sink, with a new topic") : new DataException(keys);
+                throw row.IsOfDatabase ? new ConnectorException($"{keys}: if a column was renamed, set rename.NEW=OLD; if the key is another one now, drop the table and reset the offsets of source and sink, with a new topic") : new DataException(keys);
             }
 
             var id = string.Join('\0', key.Select(name => JsonText.TextOf(row.Key[name])));

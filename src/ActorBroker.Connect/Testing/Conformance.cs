@@ -23,7 +23,7 @@ public static class Conformance
         var runs = 0;
         for (; pieces.Count < recordCount; runs++) await ReadAsync(create, positions, pieces, pieces.Count + 1, limit.Token);
         Require(runs > 1, "all records came in one batch, which shows nothing: give the source more");
-        Require(whole.SequenceEqual(pieces), $"started again from its positions, it gives other records from number {whole.Zip(pieces).TakeWhile(pair => pair.First == pair.Second).Count()} on");
+        Require(whole.SequenceEqual(pieces), $"started again from its offsets, it gives other records from number {whole.Zip(pieces).TakeWhile(pair => pair.First == pair.Second).Count()} on");
         await using var source = create();
         Require(await source.MeasureAsync(new Dictionary<string, string>(), limit.Token) is null or { Amount: > 0 }, "it has no lag before anything is read");
         Require(await source.MeasureAsync(positions, limit.Token) is null or { Amount: 0 }, "it has a lag when all is read");

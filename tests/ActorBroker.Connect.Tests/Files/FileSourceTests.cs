@@ -32,7 +32,7 @@ public sealed class FileSourceTests : IDisposable
     [InlineData("a.csv", "a\n1,2\n3", "2 fields")]
     [InlineData("a.csv", "a\n\"1\n3\n", "not closed")]
     [InlineData("a.csv", "a\n\"1\"2\n3\n", "out of place")]
-    [InlineData("a.jsonl", "\r\n{oh\n{\"a\":\"3\"}", "no JSON object")]
+    [InlineData("a.jsonl", "\r\n{oh\n{\"a\":\"3\"}", "not a JSON object")]
     [InlineData("a.jsonl", "\r\n{}\n{\"a\":\"3\"}", "no field a")]
     public async Task A_bad_line_spoils_no_other(string name, string content, string reason)
     {

@@ -46,7 +46,7 @@ public sealed class PollSourceTests
 
     [Theory]
     [InlineData(200, "[1,2,3,4,5,6,7,8,9]", "answer-max=16", "more than 16 bytes")]
-    [InlineData(200, "<html>", "key=id", "no JSON")]
+    [InlineData(200, "<html>", "key=id", "not JSON")]
     [InlineData(200, "{}", "items=data", "no array or object at data")]
     [InlineData(302, "", "key=id", "redirections are not followed")]
     [InlineData(503, "", "retries=1", "tried 2 times")]

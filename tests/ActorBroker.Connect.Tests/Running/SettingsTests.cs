@@ -13,9 +13,9 @@ public sealed class SettingsTests
     [InlineData("flatten=on mask=a_b,d", "{'a':{'b':1,'c':2},'d':{'e':3}}", "{'a_b':'***','a_c':2,'d':'***'}")]
     [InlineData("mask=a", "{'before':{'a':1},'after':{'a':2},'op':'u','source':{}}", "{'before':{'a':'***'},'after':{'a':'***'},'op':'u','source':{}}")]
     [InlineData("rename.a=b", "{'a':1,'b':2}", "two fields would have the name b")]
-    [InlineData("mask=a", "{'a':1,'a':2}", "the value is no JSON object")]
-    [InlineData("mask=a", "{'b':'\\ud800'}", "the value is no JSON object")]
-    [InlineData("mask=a", "\0\0\0\0\u0001{'a':1}", "the value is no JSON object: it begins as those of a schema registry")]
+    [InlineData("mask=a", "{'a':1,'a':2}", "the value is not a JSON object")]
+    [InlineData("mask=a", "{'b':'\\ud800'}", "the value is not a JSON object")]
+    [InlineData("mask=a", "\0\0\0\0\u0001{'a':1}", "the value is not a JSON object: it looks like the schema registry")]
     public void Transforms_change_rows_or_say_why_not(string settings, string given, string expected)
     {
         byte[]? key = null, value = Batches.Bytes(given.Replace('\'', '"'));

@@ -11,7 +11,7 @@ internal static class AvroDecoding
     public static void Write(Schema schema, WireBytes bytes, BoundedJson json)
     {
         WriteValue(schema, bytes, json);
-        if (!json.IsFull && !bytes.IsEmpty) throw new FormatException("It does not fit its schema: bytes are left at its end.");
+        if (!json.IsFull && !bytes.IsEmpty) throw new FormatException("It does not match its schema: bytes are left at its end.");
     }
 
     private static void WriteValue(Schema schema, WireBytes bytes, BoundedJson json)
@@ -81,5 +81,5 @@ internal static class AvroDecoding
 
     private static T Choose<T>(IList<T> choices, WireBytes bytes) => bytes.ZigZag() is var index && index >= 0 && index < choices.Count
         ? choices[(int)index]
-        : throw new FormatException($"It does not fit its schema: choice {index} of {choices.Count}.");
+        : throw new FormatException($"It does not match its schema: choice {index} of {choices.Count}.");
 }

@@ -29,7 +29,7 @@ internal sealed class AvroSchema : IParsedSchema
     public string? FindProblemReading(IParsedSchema writer, Effort effort) => new AvroResolution(_aliases, effort).FindProblem(_schema, ((AvroSchema)writer)._schema);
 
     private static string FullName(string name, string space) =>
-        name.Length + space.Length > NameLettersMax ? throw new FormatException($"a name has {name.Length + space.Length} letters, and the limit is {NameLettersMax}. Shorten it.")
+        name.Length + space.Length > NameLettersMax ? throw new FormatException($"a name has {name.Length + space.Length} characters, and the limit is {NameLettersMax}. Shorten it.")
         : space.Length == 0 || name.Contains('.', StringComparison.Ordinal) || Primitives.Contains(name) ? name : $"{space}.{name}";
 
     /// <summary>The parser lets some unknown names pass, and has no schema there.</summary>

@@ -26,7 +26,7 @@ internal sealed class JsonSchema : IParsedSchema
         {
             var reference = schema["$ref"].Text()!;
             var target = Find(At(_bases[schema], reference)) ?? (reference.StartsWith('#') ? null : Find(At(Home, reference)))
-                ?? throw new FormatException($"$ref {reference} leads nowhere. Nothing is fetched: register what it means, and name that in references.");
+                ?? throw new FormatException($"$ref {reference} cannot be resolved. Nothing is fetched: register its target, and name that in references.");
             _targets[schema] = target;
             Visit(target, _bases.GetValueOrDefault(target.Root, Home));
         }
@@ -42,7 +42,7 @@ internal sealed class JsonSchema : IParsedSchema
 
     private static Uri At(Uri from, string address) => new Uri(from, address) is { AbsoluteUri.Length: <= AddressLettersMax } found
         ? found
-        : throw new FormatException($"an $id, a $ref or the name of a reference has more than {AddressLettersMax} letters. Shorten it.");
+        : throw new FormatException($"an $id, a $ref or the name of a reference has more than {AddressLettersMax} characters. Shorten it.");
 
     private static bool IsFlag(JsonNode? node) => node?.GetValueKind() is JsonValueKind.True or JsonValueKind.False;
 
@@ -78,7 +78,7 @@ internal sealed class JsonSchema : IParsedSchema
     private void Visit(JsonNode? node, Uri address)
     {
         if (IsFlag(node)) return;
-        if (node is not JsonObject schema) throw new FormatException($"{node?.GetPath() ?? "null"} is no schema. Write an object, true or false.");
+        if (node is not JsonObject schema) throw new FormatException($"{node?.GetPath() ?? "null"} is not a schema. Write an object, true or false.");
         if (_bases.ContainsKey(schema)) return;
         if ((schema["$id"] ?? schema["id"]).Text() is { Length: > 0 } id)
         {

@@ -10,7 +10,7 @@ internal static class JsonTrees
 
     public static JsonNode Parse(string text) =>
         JsonNode.Parse(text, documentOptions: new() { MaxDepth = DepthMax, AllowDuplicateProperties = false, CommentHandling = JsonCommentHandling.Skip })
-        ?? throw new FormatException("null is no schema.");
+        ?? throw new FormatException("null is not a schema.");
 
     /// <summary>Without spaces, and with names in order.</summary>
     public static string Canonical(this JsonNode? node) => Sorted(node)?.ToJsonString() ?? "null";

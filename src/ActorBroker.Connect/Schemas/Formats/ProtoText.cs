@@ -59,7 +59,7 @@ internal sealed partial class ProtoText
                 throw new FormatException($"a quote {token} is not closed in its line.");
             case "{" or "[" or "<" or "(":
                 _open.Push(token[0]);
-                Limit(_open.Count, DepthMax, "brackets in one another");
+                Limit(_open.Count, DepthMax, "nested brackets");
                 Limit(_braces += token is "{" or "<" ? 1 : 0, BracesMax, "of { and <");
                 break;
             case "}" or "]" or ">" or ")":
@@ -69,7 +69,7 @@ internal sealed partial class ProtoText
 
         _nameParts = token is ";" or "=" or "," or ":" or "{" ? 0 : _nameParts + 1 + token.AsSpan().Count('.');
         Limit(_nameParts, NamePartsMax, "words and parts of names in a row");
-        Limit(token.Length, NameLettersMax, "letters in a name");
+        Limit(token.Length, NameLettersMax, "characters in a name");
         return token;
     }
 }

@@ -34,7 +34,7 @@ internal sealed class ProtobufDecoding(ProtobufSchema schema, BoundedJson json)
     }
 
     private static DescriptorProto Among(List<DescriptorProto> messages, long index) =>
-        index >= 0 && index < messages.Count ? messages[(int)index] : throw new FormatException($"It does not fit its schema: message {index} of {messages.Count}.");
+        index >= 0 && index < messages.Count ? messages[(int)index] : throw new FormatException($"It does not match its schema: message {index} of {messages.Count}.");
 
     private static Value Read(WireType type, WireBytes bytes) => type switch
     {
@@ -42,7 +42,7 @@ internal sealed class ProtobufDecoding(ProtobufSchema schema, BoundedJson json)
         WireType.Fixed64 => new(type, BinaryPrimitives.ReadUInt64LittleEndian(bytes.Take(sizeof(ulong)).Span)),
         WireType.Fixed32 => new(type, BinaryPrimitives.ReadUInt32LittleEndian(bytes.Take(sizeof(uint)).Span)),
         WireType.Sized => new(type, 0, bytes.Take((long)bytes.Varint())),
-        _ => throw new FormatException($"It does not fit its schema, or has groups: wire type {(int)type}."),
+        _ => throw new FormatException($"It does not match its schema, or has groups: wire type {(int)type}."),
     };
 
     private static WireType WireTypeOf(ProtoType? type) => type switch

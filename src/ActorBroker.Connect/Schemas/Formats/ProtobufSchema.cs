@@ -93,7 +93,7 @@ internal sealed class ProtobufSchema : IParsedSchema
         foreach (var message in messages)
         {
             var name = $"{scope}.{message.Name}";
-            ProtoText.Limit(name.Length, ProtoText.NameLettersMax, "letters in the full name of a message");
+            ProtoText.Limit(name.Length, ProtoText.NameLettersMax, "characters in the full name of a message");
             if (!Messages.TryAdd(name, (message, isOwn))) throw new FormatException($"message {name[1..]} is there twice. Rename one.");
             if (message.Fields.DistinctBy(field => field.Number).Count() < message.Fields.Count) throw new FormatException($"two fields of {name[1..]} have one number. Change one.");
             foreach (var field in message.Fields.Where(field => field.JsonName == JsonNameOf(field.Name))) field.ResetJsonName();

@@ -10,7 +10,7 @@ internal sealed class WireBytes(ReadOnlyMemory<byte> bytes)
 
     public ReadOnlyMemory<byte> Take(long count)
     {
-        if (count < 0 || count > _rest.Length) throw new FormatException($"It does not fit its schema: {count} bytes are to come, and {_rest.Length} are left.");
+        if (count < 0 || count > _rest.Length) throw new FormatException($"It does not match its schema: {count} bytes are to come, and {_rest.Length} are left.");
         var taken = _rest[..(int)count];
         _rest = _rest[(int)count..];
         return taken;
@@ -26,7 +26,7 @@ internal sealed class WireBytes(ReadOnlyMemory<byte> bytes)
             if (next < 0x80) return value;
         }
 
-        throw new FormatException("It does not fit its schema: a number has more than 64 bits.");
+        throw new FormatException("It does not match its schema: a number has more than 64 bits.");
     }
 
     public long ZigZag()
