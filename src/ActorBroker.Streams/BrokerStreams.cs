@@ -87,9 +87,9 @@ public static class BrokerStreams
     private static ConsumerOptions<TKey, TValue> Manual<TKey, TValue>(ConsumerOptions<TKey, TValue> options)
     {
         ArgumentNullException.ThrowIfNull(options);
-        return options.GroupId is null ? throw new ArgumentException("Positions are committed for a group: set GroupId in the options.", nameof(options))
+        return options.GroupId is null ? throw new ArgumentException("Offsets are committed for a group: set GroupId in the options.", nameof(options))
             : options.CommitMode is null or { Interval: null } ? options with { CommitMode = CommitMode.Manual }
-            : throw new ArgumentException("The stream commits positions, and nobody else: leave CommitMode out of the options.", nameof(options));
+            : throw new ArgumentException("The stream commits offsets itself: leave CommitMode out of the options.", nameof(options));
     }
 
     private static OpenConsumer<TKey, TValue> Open<TKey, TValue>(

@@ -75,5 +75,5 @@ public sealed record Serde<T>(ISerializer<T> Serializer, IDeserializer<T> Deseri
     internal T Read(byte[]? bytes) =>
         bytes is not null ? Deserializer.Deserialize(bytes)
         : HasNull ? default!
-        : throw new RecordFormatException($"it is null, and no {typeof(T).Name} is: read it as a type that can be null, such as {typeof(T).Name}?");
+        : throw new RecordFormatException($"it is null, and {typeof(T).Name} is not nullable: read it as a type that can be null, such as {typeof(T).Name}?");
 }

@@ -31,7 +31,7 @@ public sealed class StreamStores
         var at = (listen ?? "").LastIndexOf(':');
         if (at < 1 || !ushort.TryParse(listen.AsSpan(at + 1), out var port))
         {
-            throw new ArgumentException($"'{listen}' is no host:port, such as 127.0.0.1:{FirstPort}.", nameof(listen));
+            throw new ArgumentException($"'{listen}' is not a host:port, such as 127.0.0.1:{FirstPort}.", nameof(listen));
         }
 
         (_host, _port, _advertised, _patience) = (listen![..at], port, advertise, timeout ?? TimeSpan.FromSeconds(10));
@@ -168,7 +168,7 @@ public sealed class StreamStores
 
     internal static bool IsInOrder(byte[] from, byte[] to) => State.ByteOrder.Instance.Compare(from, to) <= 0;
 
-    internal static string OrderRule(string from, string to) => $"{from} stands behind {to}: keys are in the order of their bytes, where negative numbers come after positive ones.";
+    internal static string OrderRule(string from, string to) => $"{from} sorts after {to}: keys are in the order of their bytes, where negative numbers come after positive ones.";
 
     /// <summary>The next key that there can be.</summary>
     internal static byte[] After(byte[] key) => [.. key, 0];

@@ -30,7 +30,8 @@ public sealed partial class Topology
     {
         if (name is null || !NameForm().IsMatch(name))
         {
-            throw new ArgumentException($"'{name}' names no topology: 1 to 100 letters, digits, '.', '_' and '-' do.", nameof(name));
+            throw new ArgumentException(
+                $"'{name}' is not a valid topology name: use 1 to 100 letters, digits, '.', '_' and '-'.", nameof(name));
         }
 
         Name = name;
@@ -209,7 +210,8 @@ public sealed partial class Topology
     {
         if (!NameForm().IsMatch(name))
         {
-            throw new ArgumentException($"'{name}' names no store: 1 to 100 letters, digits, '.', '_' and '-' do.", nameof(name));
+            throw new ArgumentException(
+                $"'{name}' is not a valid store name: use 1 to 100 letters, digits, '.', '_' and '-'.", nameof(name));
         }
 
         Take(name, "each store has a name of its own");

@@ -68,7 +68,7 @@ internal sealed class MemberReporter(Topology topology, string member, BrokerCli
         }
         catch (BrokerException later)
         {
-            log.Debug("{0}: the others are not told what is here: {1}", topology.Name, later.Message);
+            log.Debug("{0}: could not publish this member's state: {1}", topology.Name, later.Message);
         }
     }
 }

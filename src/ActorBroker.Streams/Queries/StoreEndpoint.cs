@@ -49,7 +49,7 @@ internal sealed class StoreEndpoint : IAsyncDisposable
                 listener.Close();
                 if (tried >= triesMax)
                 {
-                    throw new InvalidOperationException($"Topology {topology.Name} cannot answer questions for its tables on {address}: {taken.Message}", taken);
+                    throw new InvalidOperationException($"Topology {topology.Name} cannot serve queries for its tables on {address}: {taken.Message}", taken);
                 }
             }
         }
@@ -95,7 +95,7 @@ internal sealed class StoreEndpoint : IAsyncDisposable
     {
         try
         {
-            return request.HttpMethod != "GET" ? Say(HttpStatusCode.MethodNotAllowed, "Tables are read, by GET: the events of their topics change them.")
+            return request.HttpMethod != "GET" ? Say(HttpStatusCode.MethodNotAllowed, "Tables are read-only: use GET. Only the events of their topics change them.")
                 : request.Url?.AbsolutePath.Split('/', StringSplitOptions.RemoveEmptyEntries).Select(Uri.UnescapeDataString).ToArray() switch
                 {
                     ["stores"] => Json(to => JsonSerializer.Serialize(to, _topology.Tables.Keys)),
@@ -115,7 +115,7 @@ internal sealed class StoreEndpoint : IAsyncDisposable
     {
         try
         {
-            return Interlocked.Increment(ref _asked) > AtOnceMax ? Say(HttpStatusCode.TooManyRequests, $"{AtOnceMax} others ask now: try again.")
+            return Interlocked.Increment(ref _asked) > AtOnceMax ? Say(HttpStatusCode.TooManyRequests, $"{AtOnceMax} queries are in progress, the limit: try again.")
                 : await TellAsync(name, request).ConfigureAwait(false);
         }
         finally
@@ -135,12 +135,12 @@ internal sealed class StoreEndpoint : IAsyncDisposable
         var limit = LimitDefault;
         if (limitText is not null && (!int.TryParse(limitText, CultureInfo.InvariantCulture, out limit) || limit is < 1 or > StreamStores.PageMax))
         {
-            return Say(HttpStatusCode.BadRequest, $"limit={limitText}: 1 to {StreamStores.PageMax} keys can be had at once. Go on from the last one.");
+            return Say(HttpStatusCode.BadRequest, $"limit={limitText}: 1 to {StreamStores.PageMax} keys can be fetched at once. Continue from the last one.");
         }
 
         if (new[] { key, from, to }.FirstOrDefault(text => text is not null && table.KeyOf(text) is null) is { } wrong)
         {
-            return Say(HttpStatusCode.BadRequest, $"'{wrong}' is no key of table '{name}'.");
+            return Say(HttpStatusCode.BadRequest, $"'{wrong}' is not a key of table '{name}'.");
         }
 
         if (request.QueryString.AllKeys.FirstOrDefault(name => name is not ("key" or "from" or "to" or "limit")) is { } unknown)
@@ -181,7 +181,7 @@ internal sealed class StoreEndpoint : IAsyncDisposable
 
     private async Task<(HttpStatusCode, string, byte[])> ReadAsync(string name, string partition, HttpListenerRequest request) =>
         StoreWire.Read(name, partition, request.QueryString["from"], request.QueryString["end"], request.QueryString["limit"]) is not { } query
-            ? Say(HttpStatusCode.BadRequest, "Members of a topology ask here. For others there is /stores/NAME?key=KEY.")
+            ? Say(HttpStatusCode.BadRequest, "This route is for members of the topology. Use /stores/NAME?key=KEY.")
             : await _stores.ReadHereAsync(query).ConfigureAwait(false) is { } found ? (HttpStatusCode.OK, "application/octet-stream", StoreWire.Write(found))
             : Say(StoreWire.Elsewhere, $"Partition {partition} of '{name}' is not here.");
 

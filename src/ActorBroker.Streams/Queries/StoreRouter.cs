@@ -16,7 +16,7 @@ internal sealed class StoreRouter(StreamStores stores, Topology topology, string
     /// <exception cref="BrokerTimeoutException">Nobody does.</exception>
     public async Task<IReadOnlyList<KeyValuePair<byte[], byte[]>>> AskAsync(StoreQuery query, CancellationToken ct)
     {
-        var problem = "nobody says that it has it";
+        var problem = "no member reports owning it";
         for (var began = clock.GetTimestamp(); ; await Task.Delay(Pause, clock, ct).ConfigureAwait(false))
         {
             if (await stores.ReadHereAsync(query).WaitAsync(ct).ConfigureAwait(false) is { } here)

@@ -65,7 +65,7 @@ internal static class StoreWire
             at += sizeof(int);
             if (length < 0 || length > bytes.Length - at)
             {
-                throw new HttpRequestException("the answer ends in the middle of an entry");
+                throw new HttpRequestException("the response ends in the middle of an entry");
             }
 
             at += length;

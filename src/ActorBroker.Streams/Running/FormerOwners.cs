@@ -35,7 +35,7 @@ internal sealed class FormerOwners(Topology topology, BrokerClient client, strin
                 await using var producer = client.CreateProducer(new ProducerOptions<byte[], byte[]> { TransactionalId = StreamOutlet.TransactionalIdOf(topology, member) });
                 await using (await producer.BeginTransactionAsync(ct).ConfigureAwait(false))
                 {
-                    log.Info("{0}: member {1} is gone, and what it had not committed", topology.Name, member);
+                    log.Info("{0}: member {1} is gone, and its uncommitted work is discarded", topology.Name, member);
                 }
 
                 await using var reports = client.CreateProducer<string, string?>();

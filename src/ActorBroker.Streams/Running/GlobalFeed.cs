@@ -73,7 +73,7 @@ internal sealed class GlobalFeed(BrokerClient client, Topology topology, TimePro
             return null;
         }
 
-        var (what, cause) = ($"global table {node.Name}", new RecordFormatException(record.Key is null ? "the record has no key, and a table needs one" : "its value is none of the table's type"));
+        var (what, cause) = ($"global table {node.Name}", new RecordFormatException(record.Key is null ? "the record has no key, and a table needs one" : "its value is not of the table's type"));
         return topology.DeadLetterTopic is { } topic
             ? new Outgoing(topic, record.Key, record.Value, record.TimestampMs, DeadLetter.HeadersFor(record.Headers, $"{what}: {cause.Message}", $"{record.From}@{record.Offset}", now))
             : throw new StreamException(what, record.From, record.Offset, cause);

@@ -61,12 +61,12 @@ internal sealed class HangWatch : IDisposable
 
             if (stood.Ticks % WarningTime.Ticks == 0)
             {
-                log.Warning("A record has been processed for more than {0} s: {1}, {2} at offset {3}. Nothing else is meanwhile", stood.TotalSeconds, @operator, partition, offset);
+                log.Warning("A record has been processed for more than {0} s: {1}, {2} at offset {3}. All other processing is blocked", stood.TotalSeconds, @operator, partition, offset);
             }
         }
     }
 
-    private void End() => _ = Interlocked.Exchange(ref _working, null) ?? throw new TimeoutException("An operator has returned after it was given up.");
+    private void End() => _ = Interlocked.Exchange(ref _working, null) ?? throw new TimeoutException("An operator has returned after it timed out.");
 
     internal readonly struct Turn(HangWatch watch) : IDisposable
     {

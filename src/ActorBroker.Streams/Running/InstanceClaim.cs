@@ -39,7 +39,7 @@ internal sealed class InstanceClaim(Topology topology, string id, BrokerClient c
             await Task.Delay(Pause, clock, ct).ConfigureAwait(false);
         }
 
-        throw new ProducerFencedException($"Topology {topology.Name}: a process that has started later has InstanceId '{id}', too, and goes on in place of this one. Each needs its own.");
+        throw new ProducerFencedException($"Topology {topology.Name}: a process that has started later has InstanceId '{id}', too, and replaces this one. Each needs its own.");
     }
 
     /// <returns>False: the topic cannot be read just now.</returns>

@@ -45,7 +45,7 @@ internal sealed class ReadRecordsSweep(Topology topology, BrokerClient client, S
             }
             catch (BrokerException later)
             {
-                log.Debug("{0}: what was read is deleted later: {1}", partition, later.Message);
+                log.Debug("{0}: could not delete consumed records; will retry: {1}", partition, later.Message);
             }
         }
     }

@@ -41,7 +41,7 @@ internal sealed class SenderWatch(Topology topology, BrokerClient client, Stream
             }
             catch (BrokerException later)
             {
-                log.Debug("{0}: who is behind is found out later: {1}", topology.Name, later.Message);
+                log.Debug("{0}: could not determine which members lag; will retry: {1}", topology.Name, later.Message);
                 (last, _ends, _behind) = (last?.WithAll(isBehind: options.Clock.GetElapsedTime(heardAt) < AwayMax), null, null);
             }
 

@@ -63,7 +63,7 @@ internal sealed class StandbyFeed(BrokerClient client, TimeProvider clock, ILogg
             }
             catch (Exception passing) when (passing is BrokerException or ClientClosedException)
             {
-                log.Debug("State of other members is followed again in {0} s: {1}", Pause.TotalSeconds, passing.Message);
+                log.Debug("Standby replication resumes in {0} s: {1}", Pause.TotalSeconds, passing.Message);
                 await Task.Delay(Pause, clock, end).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }

@@ -23,11 +23,11 @@ internal static class StoreForms
             var changelog = topology.ChangelogOf(name);
             if (before[name].TopicId != form.TopicId)
             {
-                log.Warning("Store '{0}' of topology {1} begins empty, where its group has read to: its topic '{2}' was deleted", name, topology.Name, changelog);
+                log.Warning("Store '{0}' of topology {1} starts empty at its group's committed offsets: its topic '{2}' was deleted", name, topology.Name, changelog);
             }
             else if (form.FindChange(before[name]) is { } change)
             {
-                refusals.Add($"Store '{name}' of topology {topology.Name} {change}: give it another name, or delete its topic '{changelog}' and have it begin anew.");
+                refusals.Add($"Store '{name}' of topology {topology.Name} {change}: give it another name, or delete its topic '{changelog}' to start over.");
             }
         }
 

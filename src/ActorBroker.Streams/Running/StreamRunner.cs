@@ -45,7 +45,7 @@ internal static class StreamRunner
             }
             catch (BrokerException passing) when (passing.IsRetriable || passing is ProducerFencedException)
             {
-                log.Warning("{0} begins again from its last commit: {1}", name, passing.Message);
+                log.Warning("{0} restarts from its last commit: {1}", name, passing.Message);
             }
 
             if (clock.GetElapsedTime(began) > Pauses.Max)

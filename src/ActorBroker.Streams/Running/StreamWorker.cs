@@ -367,7 +367,7 @@ internal sealed class StreamWorker : IAsyncDisposable
         }
         catch (BrokerException tooLarge) when (_oversize.Take(tooLarge))
         {
-            _log.Warning("{0} looks for the record that has led to something too large: {1}", _topology.Name, tooLarge.Message);
+            _log.Warning("{0} is locating the record that caused an oversized result: {1}", _topology.Name, tooLarge.Message);
             await RewindAsync().ConfigureAwait(false);
             return;
         }

@@ -7,7 +7,7 @@ namespace ActorBroker.Streams.Running;
 internal sealed class TopicPlan
 {
     /// <summary>What to do when a topic that is read has other partitions than before.</summary>
-    public const string BeginAnew = "Give the topology another name, or delete its own topics and have it begin anew.";
+    public const string BeginAnew = "Give the topology another name, or delete its own topics to start over.";
 
     private readonly Topology _topology;
     private readonly Dictionary<string, int> _partitions;
@@ -72,8 +72,8 @@ internal sealed class TopicPlan
         if (part.Needs is { } what && read.DistinctBy(topic => topic.Count).Count() > 1)
         {
             throw new InvalidOperationException(
-                $"Topology {_topology.Name}, {what}: it finds the same keys in partitions of the same number, and the topics have different ones ({string.Join(", ", read.Select(topic => $"{topic.Topic} {topic.Count}"))}). "
-                + "KeyBy sends events to partitions that fit.");
+                $"Topology {_topology.Name}, {what}: the topics must be co-partitioned, but their partition counts differ "
+                + $"({string.Join(", ", read.Select(topic => $"{topic.Topic} {topic.Count}"))}). KeyBy repartitions a stream.");
         }
     }
 

@@ -45,7 +45,7 @@ internal sealed class StateFolder : IDisposable
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
         {
-            throw new InvalidOperationException($"State folder '{path}' cannot be made: {cause.Message}", cause);
+            throw new InvalidOperationException($"State folder '{path}' cannot be created: {cause.Message}", cause);
         }
 
         try

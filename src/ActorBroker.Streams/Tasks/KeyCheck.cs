@@ -28,14 +28,14 @@ internal sealed class KeyCheck(Topology topology, Part part, int partitions, Act
             return null;
         }
 
-        var problem = $"its key belongs to partition {wanted}: give producers on librdkafka (kcat, Confluent.Kafka) partitioner=murmur2_random, or have KeyBy share the topic out anew";
+        var problem = $"its key belongs to partition {wanted}: give producers on librdkafka (kcat, Confluent.Kafka) partitioner=murmur2_random, or have KeyBy repartition the topic";
         if (_meetsOwn)
         {
             return new InvalidOperationException($"it would not be found, since {problem}");
         }
 
         _looksLeft = 0;
-        warn($"{record.From}@{record.Offset}: {problem}. Until then, questions for a key, and joins with topics of other producers, may find nothing");
+        warn($"{record.From}@{record.Offset}: {problem}. Until then, queries for a key, and joins with topics of other producers, may find nothing");
         return null;
     }
 }

@@ -241,7 +241,7 @@ public sealed class EventStream<TKey, TValue>
     {
         if (topology != Topology)
         {
-            throw new ArgumentException($"It is of topology {topology.Name}, and this stream of {Topology.Name}: streams of one topology can be brought together.");
+            throw new ArgumentException($"It belongs to topology {topology.Name}, and this stream to {Topology.Name}: only streams of the same topology can be combined.");
         }
     }
 

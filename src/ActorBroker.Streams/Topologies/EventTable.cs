@@ -130,7 +130,7 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
 
         if (Store.IsSource)
         {
-            throw new InvalidOperationException($"Table '{Store.Name}' has what its topic has: who writes that deletes keys by records without a value.");
+            throw new InvalidOperationException($"Table '{Store.Name}' mirrors its topic: delete keys by producing tombstones to that topic.");
         }
 
         _isExpiring = true;

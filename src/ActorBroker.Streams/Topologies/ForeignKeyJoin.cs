@@ -94,5 +94,5 @@ internal sealed class ForeignKeyJoin(string name, string asks, string answers, F
 
     private static (bool IsThere, byte[] Hash, byte[] Content) Read(byte[]? message) => message is { Length: > HashBytes }
         ? (message[0] == 1, message[1..(1 + HashBytes)], message[(1 + HashBytes)..])
-        : throw new RecordFormatException("it is none of those by which tables of this topology find each other: somebody else has written to a topic of its own");
+        : throw new RecordFormatException("it is not a foreign-key join record: another producer has written to an internal topic of this topology");
 }

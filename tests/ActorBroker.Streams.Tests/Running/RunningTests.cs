@@ -208,7 +208,7 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
         var topology = new Topology($"unequal-{orders}");
         topology.Stream<string, string>(orders).Join(topology.Table<string, string>(users), (order, user) => order + user).To("out");
         var unequal = await Assert.ThrowsAsync<InvalidOperationException>(() => Outcome(topology.RunAsync(node.System)));
-        Assert.Contains($"join {users}: it finds the same keys in partitions of the same number, and the topics have different ones ({orders} 3, {users} 2)", unequal.Message, StringComparison.Ordinal);
+        Assert.Contains($"join {users}: the topics must be co-partitioned, but their partition counts differ ({orders} 3, {users} 2)", unequal.Message, StringComparison.Ordinal);
 
         var missing = new Topology("missing");
         missing.Stream<string, string>("nowhere").To("out");
@@ -272,7 +272,7 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
         topology.Stream<string, string>(await node.NewTopicAsync()).Count("counted").To("out");
         var path = Path.Combine(typeof(RunningTests).Assembly.Location, "state");
         var refused = await Assert.ThrowsAsync<InvalidOperationException>(() => Outcome(topology.RunAsync(node.System, new StreamOptions { StateFolder = path })));
-        Assert.StartsWith($"State folder '{path}' cannot be made: ", refused.Message, StringComparison.Ordinal);
+        Assert.StartsWith($"State folder '{path}' cannot be created: ", refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]

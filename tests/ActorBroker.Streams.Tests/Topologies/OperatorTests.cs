@@ -180,7 +180,7 @@ public sealed class OperatorTests
     [Fact]
     public void A_wrong_topology_says_what_is_wrong_when_it_is_built()
     {
-        Assert.Contains("'a b' names no topology", Assert.Throws<ArgumentException>(() => new Topology("a b")).Message, StringComparison.Ordinal);
+        Assert.Contains("'a b' is not a valid topology name", Assert.Throws<ArgumentException>(() => new Topology("a b")).Message, StringComparison.Ordinal);
         var topology = new Topology("t");
         var stream = topology.Stream<string, string>("in");
         stream.Count("counts");
