@@ -125,13 +125,13 @@ internal sealed class ConsoleSite(ConsoleHost host) : IAsyncDisposable
             case BadHttpRequestException wrong:
                 return new(wrong.StatusCode, wrong.Message);
             case ObjectDisposedException or ClientClosedException:
-                return new(StatusCodes.Status503ServiceUnavailable, "The node ends. Try again, or ask another one.");
+                return new(StatusCodes.Status503ServiceUnavailable, "The node is stopping. Try again, or use another node.");
             case OperationCanceledException:
-                return new(StatusCodes.Status503ServiceUnavailable, $"No answer within {Patience.TotalSeconds} s, or the node ends. A change may have been made.");
+                return new(StatusCodes.Status503ServiceUnavailable, $"No answer within {Patience.TotalSeconds} s, or the node is stopping. A change may have been made.");
             case BrokerException refused:
                 return Refusal.Of(refused);
             case ConfigurationException:
-                return new(StatusCodes.Status500InternalServerError, $"The node's own client cannot be made: {cause.Message}");
+                return new(StatusCodes.Status500InternalServerError, $"The node's own client cannot be created: {cause.Message}");
             default:
                 host.Node.System.Log.Error(cause, "The console has failed at a request");
                 return new(StatusCodes.Status500InternalServerError, "This is a defect of the console. The node's log says more.");

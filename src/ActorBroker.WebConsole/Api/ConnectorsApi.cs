@@ -19,7 +19,7 @@ internal sealed record ConnectorView(
     string Name,
     string Kind,
     ConnectorGoal Goal,
-    [property: Description("Missing: no worker has lately told of it as it is now.")] ConnectorStatus? Status,
+    [property: Description("Missing: no worker has recently reported its current state.")] ConnectorStatus? Status,
     bool MayControl);
 
 /// <summary>Connectors, as their workers tell of them. Settings are never shown: they may hold secrets.</summary>

@@ -16,7 +16,7 @@ internal sealed record LetterView(
     string? Origin,
     [property: Description("That of the origin, where this is a place in a topic.")] string? SourceTopic,
     int? Attempts,
-    [property: Description("When it was given up.")] DateTimeOffset? Time,
+    [property: Description("When it became a dead letter.")] DateTimeOffset? Time,
     bool IsReplayed);
 
 internal sealed record LettersView(
@@ -34,7 +34,7 @@ internal sealed record LetterEdit(
     [property: Description("It is replayed without a value.")] bool IsTombstone = false,
     [property: Description("Also if it was replayed before.")] bool IsAgain = false);
 
-internal sealed record Replayed(long Count, [property: Description("False: the time was up. The same request goes on where this one has stopped.")] bool IsDone);
+internal sealed record Replayed(long Count, [property: Description("False: the request timed out. Repeat it to resume.")] bool IsDone);
 
 /// <summary>Records that groups, streams and connectors have given up.</summary>
 internal static class DeadLettersApi
@@ -46,7 +46,7 @@ internal static class DeadLettersApi
     public static readonly Parameter[] Query =
     [
         new("reason", "Only those of this one of the reasons that are counted."),
-        new("after", "The id of the last letter of the page before."),
+        new("after", "The id of the last dead letter of the page before."),
         new("replayed", "Also those that are replayed.", "boolean"),
     ];
 
@@ -83,7 +83,7 @@ internal static class DeadLettersApi
     public static async Task ReplayOneAsync(Call call, LetterEdit edit)
     {
         var (letter, target) = (await FindAsync(call), TargetOf(call));
-        if (letter.IsReplayed && !edit.IsAgain) throw new Refusal(StatusCodes.Status409Conflict, $"Letter {letter.Id} was replayed before. Say isAgain to send it once more.");
+        if (letter.IsReplayed && !edit.IsAgain) throw new Refusal(StatusCodes.Status409Conflict, $"Dead letter {letter.Id} was replayed before. Set isAgain to send it once more.");
         call.Details = edit.Value is not null || edit.IsTombstone ? "edited" : "";
         await call.Admin.ReplayDeadLetterAsync(letter with { Value = edit.IsTombstone ? null : edit.Value?.ToBytes() ?? letter.Value }, target, call.Ct);
     }
@@ -107,16 +107,16 @@ internal static class DeadLettersApi
         ? call["topic"]
         : throw Refusal.NotFound($"Topic {call["topic"]} has no dead letters: such topics are called GROUP.dead-letters, or NAME-dead-letters.");
 
-    private static DeadLetterId IdOf(string text) => DeadLetterId.Parse(text) ?? throw Refusal.BadRequest("The id of a letter is PARTITION@OFFSET, such as 0@17.");
+    private static DeadLetterId IdOf(string text) => DeadLetterId.Parse(text) ?? throw Refusal.BadRequest("The id of a dead letter is PARTITION@OFFSET, such as 0@17.");
 
     private static async Task<DeadLetter> FindAsync(Call call) =>
-        await call.Admin.FindDeadLetterAsync(TopicOf(call), IdOf(call["id"]), call.Ct) ?? throw Refusal.NotFound("There is no such letter, or not any more.");
+        await call.Admin.FindDeadLetterAsync(TopicOf(call), IdOf(call["id"]), call.Ct) ?? throw Refusal.NotFound("There is no such dead letter, or not any more.");
 
     private static string TargetOf(Call call)
     {
         var (target, marks) = (RecordsApi.Writable(call, call.Topic("target")).Name, call["topic"] + OwnNames.ReplayedSuffix);
         if (call.Image.Topic(marks) is null) call.Demand(new Need(AccessOperation.Create, ResourceKind.Topic, marks, OrOnCluster: true));
-        return target == call["topic"] ? throw Refusal.BadRequest("Letters are replayed to another topic than their own.") : target;
+        return target == call["topic"] ? throw Refusal.BadRequest("Dead letters cannot be replayed to their own topic.") : target;
     }
 
     private static async Task<LetterView> ViewOfAsync(DeadLetter letter, RecordViewer viewer)

@@ -30,11 +30,11 @@ internal sealed record NodeView(
     string Address,
     string? Rack,
     NodeState State,
-    [property: Description("Somebody wants it to be empty.")] bool IsToDrain,
-    [property: Description("It leads the metadata.")] bool IsController,
+    [property: Description("The node is being drained.")] bool IsToDrain,
+    [property: Description("The node is the metadata leader.")] bool IsController,
     int Leaders,
     int Replicas,
-    [property: Description("Partitions that it has still to hand over, where it is to be empty.")] int Left,
+    [property: Description("Partitions still to be reassigned from a draining node.")] int Left,
     int Fenced,
     long? Bytes,
     DiskFigures? Disk,
@@ -113,7 +113,7 @@ internal static class NodesApi
     {
         call.Details = $"to {string.Join(", ", wish.Nodes)}";
         return wish.Nodes.Length == 0 || wish.Nodes.Min() < 0
-            ? throw Refusal.BadRequest("Name the nodes that shall have the partition: one at least.")
+            ? throw Refusal.BadRequest("Name at least one target node for the partition.")
             : call.Admin.MovePartitionsAsync([call.Partition()], [.. wish.Nodes.Select(node => new NodeId(node))], ct: call.Ct);
     }
 

@@ -73,7 +73,7 @@ internal static class OffsetsApi
         var ends = await call.Admin.OffsetsAsync([.. offsets.Keys.Select(each => new TopicPartition(topic.Name, each))], OffsetSpec.Latest, ct: call.Ct);
         if (ends.FirstOrDefault(each => offsets[each.Key.Partition] > each.Value.Offset.Value) is { Value: { } end } beyond)
         {
-            throw Refusal.BadRequest($"{beyond.Key} ends at offset {end.Offset}: the group cannot go on at {offsets[beyond.Key.Partition]}.");
+            throw Refusal.BadRequest($"{beyond.Key} ends at offset {end.Offset}: the group cannot resume at {offsets[beyond.Key.Partition]}.");
         }
 
         call.Details = string.Join(", ", offsets.Select(each => $"{each.Key} to {each.Value}"));

@@ -51,7 +51,7 @@ internal static class OpenApi
         {
             ["operationId"] = route.Name,
             ["summary"] = route.Summary,
-            ["description"] = route.IsPublic ? "Needs no login."
+            ["description"] = route.IsPublic ? "Needs no authentication."
                 : route.Rights.Length == 0 ? "Has what the caller may see."
                 : $"Needs: {string.Join("; ", route.Rights.Select(right => right.NeedOf(names)))}.",
             ["parameters"] = new JsonArray(

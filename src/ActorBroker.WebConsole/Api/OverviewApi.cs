@@ -24,7 +24,7 @@ internal sealed record Overview(
     RateHistory Rates,
     GroupRow[] WorstLags,
     TopicRow[] Busiest,
-    [property: Description("Missing for who may not describe the cluster.")] NodeView[]? Nodes);
+    [property: Description("Missing if the caller may not describe the cluster.")] NodeView[]? Nodes);
 
 /// <summary>Whether all is well, as far as the caller may see.</summary>
 internal static class OverviewApi
@@ -43,11 +43,11 @@ internal static class OverviewApi
         Trouble?[] troubles =
         [
             call.Services.Host.Node.Metadata.Leader == NodeId.None
-                ? new Trouble(Severity.Error, "No node leads the metadata, which takes most of them. Nodes and partitions are shown as they were known last.", [])
+                ? new Trouble(Severity.Error, "There is no metadata leader, which needs a majority of the nodes. Nodes and partitions show their last known state.", [])
                 : null,
             .. (nodes ?? []).SelectMany(TroublesOf),
             Count(rows, row => row.Offline, Severity.Error, "offline: no leader serves producers and consumers"),
-            Count(rows, row => row.UnderReplicated, Severity.Warning, "under-replicated: replicas are away or behind"),
+            Count(rows, row => row.UnderReplicated, Severity.Warning, "under-replicated: replicas are offline or lagging"),
             sample.Trouble is { } why ? new Trouble(Severity.Warning, $"Rates, sizes and lags are incomplete. {(caller.SeesCluster ? why : "")}".Trim(), []) : null,
         ];
         return new Overview(

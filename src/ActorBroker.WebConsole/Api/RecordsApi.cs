@@ -130,7 +130,7 @@ internal static class RecordsApi
     {
         if (TopicNames.IsInternal(topic.Name) || ReservedNames.Has(ResourceKind.Topic, topic.Name))
         {
-            throw new Refusal(StatusCodes.Status409Conflict, $"Topic {topic.Name} is the cluster's own, and takes no records from the console.");
+            throw new Refusal(StatusCodes.Status409Conflict, $"Topic {topic.Name} is an internal topic, and accepts no records from the console.");
         }
 
         if (RetryPartner.Of(topic.Name, call.Image) is { } letters)

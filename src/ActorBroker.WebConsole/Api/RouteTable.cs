@@ -54,12 +54,12 @@ internal static class RouteTable
             .Does<Dictionary<int, long>>(OffsetsApi.SetAsync).AsChange(),
 
         new Route("ListDeadLetterTopics", Get, "dead-letters", "Topics with dead letters.").Tells(DeadLettersApi.ListAsync),
-        new Route("ListDeadLetters", Get, "dead-letters/{topic}", "Letters, and how many there are of each reason.", OnTopic(Read)) { Query = DeadLettersApi.Query }
+        new Route("ListDeadLetters", Get, "dead-letters/{topic}", "Dead letters, with counts by reason.", OnTopic(Read)) { Query = DeadLettersApi.Query }
             .Tells(DeadLettersApi.ReadAsync),
-        new Route("ReadDeadLetter", Get, "dead-letters/{topic}/letters/{id}", "One letter, with its exception.", OnTopic(Read)).Tells(DeadLettersApi.ShowAsync),
-        new Route("ReplayDeadLetter", Post, "dead-letters/{topic}/letters/{id}/replay/{target}", "Replays a letter, as it is or with another value.", ToReplay())
+        new Route("ReadDeadLetter", Get, "dead-letters/{topic}/letters/{id}", "One dead letter, with its exception.", OnTopic(Read)).Tells(DeadLettersApi.ShowAsync),
+        new Route("ReplayDeadLetter", Post, "dead-letters/{topic}/letters/{id}/replay/{target}", "Replays a dead letter, as it is or with another value.", ToReplay())
             .Does<LetterEdit>(DeadLettersApi.ReplayOneAsync).AsChange(),
-        new Route("ReplayDeadLetters", Post, "dead-letters/{topic}/replay/{target}", "Replays the letters that wait.", ToReplay())
+        new Route("ReplayDeadLetters", Post, "dead-letters/{topic}/replay/{target}", "Replays the pending dead letters.", ToReplay())
             .Tells<ReplayWish, Replayed>(DeadLettersApi.ReplayAllAsync).AsChange(),
 
         new Route("ListStreams", Get, "streams", "Stream topologies.") { Query = Call.Paging }.Tells(StreamsApi.ListAsync),
@@ -69,13 +69,13 @@ internal static class RouteTable
         new Route("ControlConnector", Post, "connectors/{workers}/{name}", "Pauses, resumes or restarts a connector.", OnConnectors(Read), OnConnectors(Write))
             .Does<ConnectorOrder>(ConnectorsApi.ControlAsync).AsChange(),
 
-        new Route("ListNodes", Get, "nodes", "Nodes, and the partitions that move between them.", OnCluster(Describe)).Tells(NodesApi.ListAsync),
+        new Route("ListNodes", Get, "nodes", "Nodes, and partition reassignments in progress.", OnCluster(Describe)).Tells(NodesApi.ListAsync),
         new Route("ListPlacement", Get, "placement", "Where the replicas and leaders of topics are.", OnCluster(Describe)) { Query = Call.Paging }.Tells(NodesApi.PlacementAsync),
-        new Route("DrainNode", Put, "nodes/{node}/drain", "Has a node hand over its partitions, or be used again.", OnCluster(AlterConfigs))
+        new Route("DrainNode", Put, "nodes/{node}/drain", "Drains a node, or returns it to service.", OnCluster(AlterConfigs))
             .Does<DrainWish>(NodesApi.DrainAsync).AsChange(),
-        new Route("MovePartition", Put, "topics/{topic}/partitions/{partition}/replicas", "Begins to move a partition to these nodes.", OnCluster(Alter))
+        new Route("MovePartition", Put, "topics/{topic}/partitions/{partition}/replicas", "Starts reassigning a partition to these nodes.", OnCluster(Alter))
             .Does<MoveWish>(NodesApi.MoveAsync).AsChange(),
-        new Route("CancelMove", Remove, "topics/{topic}/partitions/{partition}/replicas", "Ends a move, and leaves the partition to the cluster's own placement.", OnCluster(Alter))
+        new Route("CancelMove", Remove, "topics/{topic}/partitions/{partition}/replicas", "Cancels a reassignment, and returns the partition to automatic placement.", OnCluster(Alter))
             .Does(NodesApi.CancelMoveAsync).AsChange(),
 
         new Route("ListEvents", Get, "events", "What has happened and why, the newest first.") { Query = EventsApi.Query }.Tells(EventsApi.ListAsync),

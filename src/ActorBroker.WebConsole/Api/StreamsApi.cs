@@ -7,7 +7,7 @@ using ActorBroker.WebConsole.Records;
 namespace ActorBroker.WebConsole.Api;
 
 /// <summary>Between a part of a topology and a topic.</summary>
-internal sealed record StreamEdge(string Topic, [property: Description("Records a second, of all members, as they have told last.")] double Rate)
+internal sealed record StreamEdge(string Topic, [property: Description("Records per second over all members, as last reported.")] double Rate)
 {
     [Description("Of a topic that is read: records that wait.")]
     public long? Lag { get; init; }
@@ -18,9 +18,9 @@ internal sealed record StreamPart(string[] Operators, StreamEdge[] Reads, Stream
 
 internal sealed record StreamMember(string Name, string? Address, int Partitions, long Lag, double ReadRate, double WriteRate);
 
-internal sealed record StreamRow(string Name, [property: Description("That have told of themselves lately.")] int Members, long Lag, double ReadRate, double WriteRate);
+internal sealed record StreamRow(string Name, [property: Description("Members that have reported recently.")] int Members, long Lag, double ReadRate, double WriteRate);
 
-internal sealed record StreamView(StreamRow Stream, [property: Description("Empty where no member has told them.")] StreamPart[] Parts, StreamMember[] Members);
+internal sealed record StreamView(StreamRow Stream, [property: Description("Empty where no member has reported them.")] StreamPart[] Parts, StreamMember[] Members);
 
 /// <summary>Stream topologies, by what their members write to the topic NAME-members.</summary>
 internal static class StreamsApi

@@ -14,7 +14,7 @@ internal sealed record TopicRow(
     [property: Description("Of one replica of each partition.")] long Bytes,
     [property: Description("A second.")] Rates Rates,
     [property: Description("Partitions without a leader.")] int Offline,
-    [property: Description("Partitions with a leader, and replicas that are away or behind.")] int UnderReplicated)
+    [property: Description("Partitions with a leader, and replicas that are offline or lagging.")] int UnderReplicated)
 {
     public static TopicRow Of(TopicImage topic, ClusterImage image, Sample sample)
     {

@@ -13,7 +13,7 @@ internal static class TopicsApi
     [
         .. Call.Paging,
         new("sort", "name, or the largest first: partitions, size, in, out."),
-        new("internal", "Also those that the cluster keeps for itself.", "boolean"),
+        new("internal", "Include internal topics.", "boolean"),
     ];
 
     public static async Task<Page<TopicRow>> ListAsync(Call call)

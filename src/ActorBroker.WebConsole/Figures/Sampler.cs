@@ -115,7 +115,7 @@ internal sealed class Sampler
         {
             Silent = [.. asked.Where(each => !each.Value.IsCompletedSuccessfully).Select(each => each.Key)],
             Trouble = asked.Where(each => !nodes.ContainsKey(each.Key))
-                .Select(each => each.Value.Exception?.InnerException?.Message ?? $"Node {each.Key} is of a version that tells no figures.").FirstOrDefault(),
+                .Select(each => each.Value.Exception?.InnerException?.Message ?? $"Node {each.Key} runs a version that reports no metrics.").FirstOrDefault(),
         };
         var taken = new Taken(sample, began);
         if (_base is null || since >= RatesOverMin)

@@ -22,7 +22,7 @@ internal sealed class Call(HttpContext context, IReadOnlyDictionary<string, stri
     public static readonly Parameter[] Paging =
     [
         new("filter", "A part of the name, in any case."),
-        new("skip", "So many are left out at the beginning.", "integer"),
+        new("skip", "Number of items to skip.", "integer"),
         new("take", $"At most so many: 1 to {PageSizeMax}; 50 where it is not given.", "integer"),
     ];
 

@@ -53,7 +53,7 @@ internal sealed class RecordSearch
         if (query.WorkBytes is < 1 or > SearchQuery.WorkBytesMax) throw Refusal.BadRequest($"workBytes = {query.WorkBytes}: use 1 to {SearchQuery.WorkBytesMax}.");
         if (new[] { query.Key, query.Text, query.Header }.Max(text => text?.Length) is > RecordFilter.LettersMax and var letters)
         {
-            throw Refusal.BadRequest($"What is looked for has {letters} letters, and the limit is {RecordFilter.LettersMax}. Look for a part of it.");
+            throw Refusal.BadRequest($"The search text has {letters} characters, and the limit is {RecordFilter.LettersMax}. Search for a part of it.");
         }
 
         if (query.Partition is { } number && topic.Partition(number) is null)

@@ -69,6 +69,6 @@ internal enum SearchStop
 internal sealed record SearchEnd(
     SearchStop Stop,
     SearchProgress Progress,
-    [property: Description("The query that goes on from here; missing at the end.")] SearchQuery? Next,
+    [property: Description("The query that continues from here; missing at the end.")] SearchQuery? Next,
     [property: Description("By partition: the offset behind the last record that there was to look at.")] IReadOnlyDictionary<int, long> Ends,
     [property: Description("Partitions without a leader, which are left out.")] IReadOnlyList<int> Offline);
