@@ -17,7 +17,7 @@ internal sealed class ConsoleRoutes(BrokerNode node, OwnClient client, DataRoute
     /// <summary>While there is no node: a page that looks again by itself, or a refusal in the console's form.</summary>
     public static Task TellNotReadyAsync(HttpContext context)
     {
-        const string Message = "This node starts, ends, or waits for most of the others of its cluster. Its log says which; another node may tell more.";
+        const string Message = "This node is starting, stopping, or waiting for a majority of its cluster. See its log, or try another node.";
         var response = context.Response;
         response.StatusCode = StatusCodes.Status503ServiceUnavailable;
         if (!IsPage(context.Request)) return response.WriteAsJsonAsync(new { status = response.StatusCode, Message }, context.RequestAborted);

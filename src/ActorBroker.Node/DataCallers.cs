@@ -24,7 +24,7 @@ internal static class DataCallers
             ?? throw HttpRefusal.WrongLogin();
         return user is not null || (isOpen && caller.SeesSomeTopic)
             ? caller
-            : throw TurnAway(node, context, StatusCodes.Status401Unauthorized, $"This node serves no strangers from {address} (broker.kafka, broker.security). Send user and password.");
+            : throw TurnAway(node, context, StatusCodes.Status401Unauthorized, $"This node serves no unauthenticated clients from {address} (broker.kafka, broker.security). Send user and password.");
     }
 
     /// <summary>Who asks for the node's state: there the rules alone say what a stranger may.</summary>

@@ -61,7 +61,8 @@ internal sealed class DataRoutes(BrokerNode node, OwnClient client) : IAsyncDisp
         BadHttpRequestException { StatusCode: StatusCodes.Status413PayloadTooLarge } large => new(large.StatusCode, $"The body has more than {BodyBytesMax} bytes. Send less at a time."),
         ObjectDisposedException or ClientClosedException => HttpRefusal.NotReady(),
         OperationCanceledException => new(StatusCodes.Status408RequestTimeout, $"The body did not come within {Patience.TotalSeconds} s, or before the node ended. Send it again."),
-        ConfigurationException => new(StatusCodes.Status500InternalServerError, $"The node's own client cannot be made: {cause.Message}"),
+        ConfigurationException => new(StatusCodes.Status500InternalServerError,
+            $"The node's own client cannot be created: {cause.Message}"),
         _ => null,
     };
 
@@ -74,7 +75,7 @@ internal sealed class DataRoutes(BrokerNode node, OwnClient client) : IAsyncDisp
     {
         if (context.Request.Headers.ContentEncoding is [not "identity" and var encoding, ..])
         {
-            throw new HttpRefusal(StatusCodes.Status415UnsupportedMediaType, $"A body in {encoding} is not unpacked. Send it without Content-Encoding.");
+            throw new HttpRefusal(StatusCodes.Status415UnsupportedMediaType, $"A body in {encoding} is not supported. Send it without Content-Encoding.");
         }
 
         context.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = BodyBytesMax;

@@ -130,7 +130,7 @@ internal sealed class HealthEndpoint : IAsyncDisposable
 
     /// <summary>A link on another site may lead to a page of the console: pages hold no data, and cannot be framed.</summary>
     private Task AnswerAsync(HttpContext context) => _hasConsole && ConsoleRoutes.IsPage(context.Request) ? AnswerForConsoleAsync(context)
-        : IsForged(context.Request) ? DataCallers.TurnAway(Node, context, StatusCodes.Status403Forbidden, "A page of another site has asked, or this node was asked by a name that is not its own.").SendAsync(context)
+        : IsForged(context.Request) ? DataCallers.TurnAway(Node, context, StatusCodes.Status403Forbidden, "The request came from another site, or its Host header does not name this node.").SendAsync(context)
         : _hasConsole && ConsoleRoutes.IsApi(context.Request.Path) ? AnswerForConsoleAsync(context)
         : DataRoutes.Has(context.Request.Path) ? Data?.AnswerAsync(context) ?? HttpRefusal.NotReady().SendAsync(context)
         : HttpMethods.IsGet(context.Request.Method) ? TellAsync(context) : RefuseAsync(context);
@@ -171,7 +171,7 @@ internal sealed class HealthEndpoint : IAsyncDisposable
         if (DataCallers.Observer(node, context) is not { } caller) return HttpRefusal.WrongLogin().SendAsync(context);
         if (caller.SeesCluster) return TellMetricsAsync(context);
         var refusal = caller.User == ClientRights.Anonymous
-            ? DataCallers.TurnAway(node, context, StatusCodes.Status401Unauthorized, "Metrics are for who may describe the cluster. Send user and password.")
+            ? DataCallers.TurnAway(node, context, StatusCodes.Status401Unauthorized, "Metrics require permission to describe the cluster. Send user and password.")
             : caller.Forbid("Metrics", Need.OnCluster(AccessOperation.Describe));
         return refusal.SendAsync(context);
     }

@@ -18,7 +18,7 @@ internal sealed class HttpRefusal(int status, string message) : Exception(messag
     /// <summary>After which a request that may pass later is worth sending again.</summary>
     public int RetrySeconds { get; init; } = 1;
 
-    public static HttpRefusal NotReady() => new(StatusCodes.Status503ServiceUnavailable, "The node starts, or ends. Try again, or ask another one.");
+    public static HttpRefusal NotReady() => new(StatusCodes.Status503ServiceUnavailable, "The node is starting or stopping. Try again, or use another node.");
 
     public static HttpRefusal WrongLogin() => new(StatusCodes.Status401Unauthorized, "Wrong user or password.");
 

@@ -18,7 +18,7 @@ internal static class NodeHost
             var outage = new StrongBox<CausalEvent?>();
             while (await RunOnceAsync(options, outage, output, end).ConfigureAwait(false))
             {
-                await SayAsync(output, "the node has lost touch with its cluster: it starts again").ConfigureAwait(false);
+                await SayAsync(output, "the node was isolated from its cluster; restarting to rejoin").ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException) when (end.Token.IsCancellationRequested)

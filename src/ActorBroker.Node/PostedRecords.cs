@@ -22,7 +22,7 @@ internal static class PostedRecords
         {
             Headers = [.. query["header"].Select(HeaderOf)],
             Partition = (string?)query["partition"] is not { } text ? null
-                : int.TryParse(text, CultureInfo.InvariantCulture, out var partition) ? partition : throw HttpRefusal.BadRequest($"partition={text} is no number. Give one, or leave it out."),
+                : int.TryParse(text, CultureInfo.InvariantCulture, out var partition) ? partition : throw HttpRefusal.BadRequest($"partition={text} is not a number. Give one, or leave it out."),
         };
     }
 

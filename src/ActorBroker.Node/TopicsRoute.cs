@@ -42,7 +42,7 @@ internal sealed class TopicsRoute(BrokerNode node, BrokerClient client)
         caller.Demand(Action, new Need(AccessOperation.Write, ResourceKind.Topic, topic));
         if (TopicNames.IsInternal(topic) || ReservedNames.Has(ResourceKind.Topic, topic))
         {
-            throw new HttpRefusal(StatusCodes.Status403Forbidden, $"Topic {topic} is the cluster's own, and takes no records by HTTP. Use another one.");
+            throw new HttpRefusal(StatusCodes.Status403Forbidden, $"Topic {topic} is an internal topic, and accepts no records by HTTP. Use another one.");
         }
 
         if (RetryPartner.Of(topic, node.Metadata.Current) is { } letters) caller.Demand(Action, new Need(AccessOperation.Write, ResourceKind.Topic, letters));
@@ -67,7 +67,7 @@ internal sealed class TopicsRoute(BrokerNode node, BrokerClient client)
             SessionError.InvalidBatch or SessionError.InvalidTopicName => (StatusCodes.Status400BadRequest, cause!.Message),
             SessionError.UnknownTopicOrPartition => (StatusCodes.Status404NotFound, cause!.Message),
             SessionError.NotAllowed => (StatusCodes.Status500InternalServerError, $"The node's own client is refused (actorbroker.client.security): {cause!.Message}"),
-            _ => (StatusCodes.Status503ServiceUnavailable, $"It may or may not be stored; send it again. {cause?.Message ?? "The time is up, or the node ends."}"),
+            _ => (StatusCodes.Status503ServiceUnavailable, $"It may or may not be stored; send it again. {cause?.Message ?? "The request timed out, or the node is stopping."}"),
         };
         return (status, new { error_code = status, message });
     }

@@ -40,7 +40,7 @@ internal static class TraceExport
             var result = base.Export(activityBatch);
             if (result == ExportResult.Failure && _lines.TryPass(out var held))
             {
-                log.Warning("Spans are lost: {0} does not take them. Is an OTLP receiver there, with this protocol (broker.traces)?{1}", _receiver, LogGate.More(held));
+                log.Warning("Spans are lost: {0} does not accept them. Is an OTLP receiver there, with this protocol (broker.traces)?{1}", _receiver, LogGate.More(held));
             }
 
             return result;

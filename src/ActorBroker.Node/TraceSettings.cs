@@ -27,7 +27,7 @@ internal sealed record TraceSettings(Uri Endpoint, TraceProtocol Protocol, doubl
     {
         if (!Uri.TryCreate(endpoint, UriKind.Absolute, out var address) || address.Scheme is not ("http" or "https"))
         {
-            throw at.Wrong("endpoint", "is no address of an OTLP receiver, such as \"http://127.0.0.1:4317\"");
+            throw at.Wrong("endpoint", "is not an address of an OTLP receiver, such as \"http://127.0.0.1:4317\"");
         }
 
         if (!double.TryParse(at.Text("sample-ratio"), CultureInfo.InvariantCulture, out var ratio) || ratio is not (>= 0 and <= 1))

@@ -26,13 +26,13 @@ public sealed class OutageTests
             await TextAsync("/api/v1/overview");
 
             Array.ForEach(nodes[1..], node => node.Signal("KILL"));
-            await Eventually.GetAsync(() => TextAsync("/api/v1/overview"), told => told.Contains("No node leads the metadata", StringComparison.Ordinal), Patience);
-            await Eventually.GetAsync(() => TextAsync("/console/"), page => page.StartsWith("This node starts", StringComparison.Ordinal), Patience);
+            await Eventually.GetAsync(() => TextAsync("/api/v1/overview"), told => told.Contains("There is no metadata leader", StringComparison.Ordinal), Patience);
+            await Eventually.GetAsync(() => TextAsync("/console/"), page => page.StartsWith("This node is starting", StringComparison.Ordinal), Patience);
             var back = DateTimeOffset.UtcNow;
             Array.ForEach(nodes[1..], node => node.Dispose());
             (nodes[1], nodes[2]) = (Start(1), Start(2));
 
-            var events = await Eventually.GetAsync(HistoryAsync, all => all.Any(told => told.What == "node 1 is with a majority again" && told.Time > back), Patience);
+            var events = await Eventually.GetAsync(HistoryAsync, all => all.Any(told => told.What == "node 1 rejoined the majority" && told.Time > back), Patience);
             Assert.Contains(events, told => told.Time < back && told.Sentence.StartsWith("node 1 lost the majority: nodes 2, 3 cannot be reached", StringComparison.Ordinal));
 
             // The port is closed for a moment when the node starts again.

@@ -51,7 +51,7 @@ public sealed class TraceExportTests
     }
 
     [Theory]
-    [InlineData("endpoint = \"collector:4317\"", "is no address of an OTLP receiver")]
+    [InlineData("endpoint = \"collector:4317\"", "is not an address of an OTLP receiver")]
     [InlineData("sample-ratio = 10", "is not a number from 0 to 1")]
     [InlineData("sample-ratio = NaN", "is not a number from 0 to 1")]
     [InlineData("protocol = json", "grpc")]
