@@ -20,6 +20,7 @@ public sealed class ClusterTests
     {
         var present = await ClientDrivers.PresentAsync();
         await using var cluster = await ThreeNodes.StartAsync();
+        var lastStop = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var loads = new List<(ClientDriver Client, bool IsIdempotent, List<KafkaRecord> Sent, AckLog Acks, Task Producing)>();
         foreach (var (name, codec, isIdempotent) in ((string, string, bool)[])[("native", "zstd", true), ("confluent-kafka", "zstd", true), ("kafka-java", "none", true), ("kafka-python", "lz4", false)])
         {
@@ -27,7 +28,8 @@ public sealed class ClusterTests
             {
                 await cluster[0].CreateTopicAsync(name, Partitions);
                 var (sent, acks) = (Records(name), new AckLog());
-                loads.Add((client, isIdempotent, sent, acks, client.ProduceAsync(cluster.Brokers, sent, new ProduceOptions(codec, "all", isIdempotent, RecordsPerSecond), acks)));
+                var options = new ProduceOptions(codec, "all", isIdempotent, RecordsPerSecond) { LastFault = lastStop.Task };
+                loads.Add((client, isIdempotent, sent, acks, client.ProduceAsync(cluster.Brokers, sent, options, acks)));
             }
         }
 
@@ -36,8 +38,8 @@ public sealed class ClusterTests
         {
             var reached = Task.WhenAll(loads.Select(load => load.Acks.ReachesAsync((i + 1) * Count / 15)));
             if (await Task.WhenAny(reached, producing).WaitAsync(Patience) == producing) await producing;
-            // On a slow machine the last one may go when all is written.
-            Assert.True(i == cluster.Nodes.Count - 1 || !producing.IsCompleted, "all was produced before the nodes were restarted");
+            Assert.False(producing.IsCompleted, "all was produced before the nodes were restarted");
+            if (i == cluster.Nodes.Count - 1) lastStop.SetResult();
             Assert.Equal(0, await cluster[i].StopAsync());
             await cluster[i].StartAgainAsync();
         }

@@ -25,8 +25,7 @@ public sealed class KilledNodeTests
         var acks = new AckLog();
 
         var options = new ProduceOptions(codec, "all", IsIdempotent: true, RecordsPerSecond);
-        var producing = producer.ProduceAsync(node.Broker, sent, options, acks);
-        await KillTwiceAsync(node, producing, acks, sent.Count);
+        await ProduceAndKillTwiceAsync(node, producer, sent, options, acks);
 
         Assert.Equal(sent.Count, acks.Count);
         var received = await producer.ConsumeAsync(node.Broker, ["killed"]);
@@ -46,8 +45,7 @@ public sealed class KilledNodeTests
         var acks = new AckLog();
 
         var options = new ProduceOptions(codec, "all", IsIdempotent: false, RecordsPerSecond);
-        var producing = producer.ProduceAsync(node.Broker, sent, options, acks);
-        await KillTwiceAsync(node, producing, acks, sent.Count);
+        await ProduceAndKillTwiceAsync(node, producer, sent, options, acks);
 
         var received = await producer.ConsumeAsync(node.Broker, ["killed"]);
         RoundTrip.OffsetsHaveNoGaps(received);
@@ -77,13 +75,18 @@ public sealed class KilledNodeTests
         RoundTrip.HasAllAcknowledged(sent, acks, received);
     }
 
-    private static async Task KillTwiceAsync(NodeProcess node, Task producing, AckLog acks, int count)
+    private static async Task ProduceAndKillTwiceAsync(
+        NodeProcess node, ClientDriver producer, List<KafkaRecord> sent, ProduceOptions options, AckLog acks)
     {
-        foreach (var acknowledged in new[] { count / 6, count / 3 })
+        var lastKill = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var producing = producer.ProduceAsync(node.Broker, sent, options with { LastFault = lastKill.Task }, acks);
+        int[] killAt = [sent.Count / 6, sent.Count / 3];
+        foreach (var acknowledged in killAt)
         {
             await ReachAsync(acknowledged, producing, acks);
             Assert.False(producing.IsCompleted, "all was produced before the node was killed");
             await node.KillAsync();
+            if (acknowledged == killAt[^1]) lastKill.SetResult();
             await node.StartAgainAsync();
         }
         await producing;

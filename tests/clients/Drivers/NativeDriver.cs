@@ -23,6 +23,7 @@ internal sealed class NativeDriver() : ClientDriver("native", ClientPrograms.Nat
         using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(10));
         for (var i = 0; i < records.Count; i++)
         {
+            if (i == options.PauseAt(records.Count)) await options.LastFault!.WaitAsync(Patience);
             if (options.RecordsPerSecond > 0 && i % Math.Max(1, options.RecordsPerSecond / 100) == 0) await pace.WaitForNextTickAsync();
             sending.Add(SendAsync(producer, records[i], i, acks));
         }

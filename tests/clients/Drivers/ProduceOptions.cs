@@ -9,4 +9,12 @@ namespace ActorBroker.Clients.Acceptance.Drivers;
 /// and commits it.</param>
 internal sealed record ProduceOptions(
     string Codec = "none", string Acks = "all", bool IsIdempotent = false, int RecordsPerSecond = 0, int BatchRecordsMax = 10_000,
-    string? TransactionalId = null);
+    string? TransactionalId = null)
+{
+    /// <summary>The last tenth of the records waits for this task, so that a producer cannot finish before a test's last fault, however
+    /// long the earlier ones take. For the native client and the scripted ones, without transactions.</summary>
+    public Task? LastFault { get; init; }
+
+    /// <summary>Index of the first record that waits for <see cref="LastFault"/>; −1: none does.</summary>
+    public int PauseAt(int recordCount) => LastFault is null ? -1 : recordCount / 10 * 9;
+}

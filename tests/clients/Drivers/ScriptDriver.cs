@@ -17,9 +17,12 @@ internal class ScriptDriver(string name, ClientProgram program, Func<Task<string
         [
             .. line[1..], "produce", $"broker={broker}", $"in={input}", $"codec={options.Codec}", $"acks={options.Acks}",
             $"idempotent={(options.IsIdempotent ? "true" : "false")}", $"rate={options.RecordsPerSecond}",
+            $"pause={options.PauseAt(records.Count)}",
             $"batch={options.BatchRecordsMax}", .. options.TransactionalId is { } id ? (string[])[$"transaction={id}"] : [],
         ], acks.OnLine, environment: ClientPrograms.NodeEnvironment);
-        var exitCode = await client.ExitAsync(Patience);
+        var exiting = client.ExitAsync(Patience);
+        if (options.LastFault is { } fault && await Task.WhenAny(exiting, fault) == fault) client.EndInput();
+        var exitCode = await exiting;
         Assert.True(exitCode == 0, $"{Name} produce ended with {exitCode}:\n{client.Output}");
     }
 

@@ -75,6 +75,10 @@ final class Jkc {
         try (KafkaProducer<byte[], byte[]> producer = newProducer(more)) {
             int index = 0;
             for (ProducerRecord<byte[], byte[]> record : readRecords()) {
+                if (index == Integer.parseInt(option("pause", "-1"))) {
+                    System.in.readAllBytes();
+                }
+
                 if (rate > 0 && index % 20 == 0) {
                     Thread.sleep(Math.max(0, index * 1000L / rate - (System.nanoTime() - start) / 1_000_000));
                 }

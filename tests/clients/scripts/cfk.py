@@ -61,6 +61,9 @@ def produce():
             print('err', index, error, flush=True)
 
     for index, record in enumerate(records.read(OPTIONS['in'])):
+        if index == int(OPTIONS.get('pause', '-1')):
+            producer.flush(90)
+            sys.stdin.read()
         producer.poll(pace.next())
         while True:
             try:

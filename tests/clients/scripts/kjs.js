@@ -101,6 +101,7 @@ async function produce () {
     batch = []; batchBytes = 0
   }
   for (const record of readRecords(options.in)) {
+    if (sent === Number(options.pause)) await new Promise(resolve => process.stdin.resume().on('end', resolve))
     batch.push({ record, index: sent++ }); batchBytes += (record.value?.length ?? 0) + 100
     if (batchBytes < (rate ? 50000 : 500000)) continue
     await send()

@@ -42,6 +42,9 @@ def produce():
         print('err', index, type(error).__name__, error, flush=True)
 
     for index, record in enumerate(records.read(OPTIONS['in'])):
+        if index == int(OPTIONS.get('pause', '-1')):
+            producer.flush(90)
+            sys.stdin.read()
         time.sleep(pace.next())
         future = producer.send(
             record.topic, key=record.key, value=record.value, headers=record.headers,
