@@ -16,6 +16,7 @@ internal sealed class StoreEndpoint : IAsyncDisposable
     private readonly StreamStores _stores;
     private readonly Topology _topology;
     private readonly HttpListener _listener;
+    private readonly CancellationTokenSource _closing = new();
     private readonly Task _accepting;
     private int _asked;
 
@@ -57,8 +58,11 @@ internal sealed class StoreEndpoint : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        _listener.Close();
+        // The loop ends first: HttpListener never completes an accept that begins while it is closing.
+        await _closing.CancelAsync().ConfigureAwait(false);
         await _accepting.ConfigureAwait(false);
+        _listener.Close();
+        _closing.Dispose();
     }
 
     private async Task AcceptAsync()
@@ -67,7 +71,11 @@ internal sealed class StoreEndpoint : IAsyncDisposable
         {
             try
             {
-                _ = AnswerAsync(await _listener.GetContextAsync().ConfigureAwait(false));
+                _ = AnswerAsync(await _listener.GetContextAsync().WaitAsync(_closing.Token).ConfigureAwait(false));
+            }
+            catch (OperationCanceledException)
+            {
+                return;
             }
             catch (Exception gone) when (gone is HttpListenerException or ObjectDisposedException or InvalidOperationException)
             {

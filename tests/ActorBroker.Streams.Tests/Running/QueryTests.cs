@@ -1,4 +1,5 @@
 using System.Net;
+using ActorBroker.Streams.Queries;
 using ActorBroker.Streams.Tests.Support;
 using ActorBroker.Tests.Support;
 using static ActorBroker.Streams.Tests.Support.StreamNode;
@@ -38,6 +39,16 @@ public sealed class QueryTests(StreamNode node) : IClassFixture<StreamNode>
         await Assert.ThrowsAsync<InvalidOperationException>(() => other.GetAsync(counts, "17"));
         await stop.CancelAsync();
         await Outcome(running);
+    }
+
+    [Fact]
+    public async Task Closing_the_endpoint_always_ends_its_accept_loop()
+    {
+        for (var i = 0; i < 300; i++)
+        {
+            var endpoint = StoreEndpoint.Open(new StreamStores(), new Topology("closing"), "127.0.0.1", port: 18_000, triesMax: 1000);
+            await Outcome(endpoint.DisposeAsync().AsTask());
+        }
     }
 
     [Fact]
