@@ -469,7 +469,10 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         }
 
         var reason = $"the node's metadata cannot be read or written: {_failure ?? "see the log above"}";
-        _log.Error("The controller stopped, {0}. This node's partitions can be used, but it receives no metadata updates. Free disk space, or fix the disk, and restart the node", reason);
+        _log.Error(
+            "The controller stopped, {0}. This node no longer replicates or receives metadata updates; its single-replica partitions "
+            + "still work. Free disk space, or fix the disk, and restart the node",
+            reason);
         _image.Substitute = Context.ActorOf(Props.Create(() => new StoppedControllerActor(reason)), "stopped-controller");
         _refusal ??= reason;
         RefuseIfHopeless();

@@ -52,7 +52,9 @@ internal static class NodeConfig
     public static NodeStartException Unusable(SettingsException cause, BrokerNodeOptions options)
     {
         var place = Read(options).LastOrDefault(document => document.Config.HasPath(cause.Key))?.PlaceOf(cause.Key.Split('.'));
-        return new NodeStartException(place is null ? cause.Message : $"{place}: {cause.Message}", cause);
+        var standard = string.Join('.', SettingAliases.ToStandard(cause.Key.Split('.')));
+        var message = standard == cause.Key ? cause.Message : $"{cause.Message} (this setting is also named {standard})";
+        return new NodeStartException(place is null ? message : $"{place}: {message}", cause);
     }
 
     /// <summary>With the nodes that this one knew last as seeds, behind the configured ones. By its role a member of the Akka cluster says which node it is.</summary>

@@ -83,7 +83,7 @@ internal static class ServerProperties
         var keys = file.Text.Replace("\\\n", "", StringComparison.Ordinal)
             .Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
             .Where(line => line[0] is not ('#' or '!'))
-            .Select(line => line.Split('=', 2) is [var key, var value] && !value.TrimStart().StartsWith('{') ? key.Trim() : "")
+            .Select(line => line.Split(['=', ':'], 2) is [var key, var value] && !value.TrimStart().StartsWith('{') ? key.Trim() : "")
             .Distinct().ToArray();
         if (!keys.All(IsPropertyName) || !keys.Any(key => EquivalentOf(key) is { } ours && ours != key))
         {

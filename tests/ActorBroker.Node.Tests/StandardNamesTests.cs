@@ -40,6 +40,7 @@ public sealed class StandardNamesTests
         var invalid = Assert.Throws<SettingsException>(() => BrokerSettings.Read(NodeConfig.Build(options)));
 
         Assert.StartsWith("configuration line 2: ", NodeConfig.Unusable(invalid, options).Message, StringComparison.Ordinal);
+        Assert.Contains("broker.cluster.reassignments-max", NodeConfig.Unusable(invalid, options).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -50,6 +51,7 @@ public sealed class StandardNamesTests
             process.roles=broker,controller
             advertised.listeners=PLAINTEXT://kafka-1:9092
             log.retention.hours = 168
+            num.partitions: 3
             log.cleaner.delete.retention.ms=1000
             listener.name.sasl_ssl.plain.sasl.jaas.config=PlainLoginModule required \
               user_secret="secret";

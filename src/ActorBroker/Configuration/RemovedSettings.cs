@@ -22,7 +22,7 @@ internal static class RemovedSettings
         new("broker.partition.move-part-bytes"),
         new("broker.partition.move-bytes-per-second", "the replication throttle (kafka-reassign-partitions --throttle)"),
         new("broker.partition.move-request-timeout"),
-        new("broker.partition.move-stall-timeout", "broker.cluster.move-timeout"),
+        new("broker.partition.move-stall-timeout", "broker.cluster.reassignment-timeout"),
         new("broker.partition-journal-0", "broker.journal", PlugIn),
         new("broker.partition-journal-1", "broker.journal", PlugIn),
         new("broker.partition-journal-2", "broker.journal", PlugIn),

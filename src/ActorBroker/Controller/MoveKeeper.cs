@@ -271,7 +271,7 @@ internal sealed class MoveKeeper(IMetadataLeader leadership)
                 }
                 else if (leadership.Now - _started[move.Number] > leadership.Settings.Cluster.MoveTimeout)
                 {
-                    Cancel(topic.Id, partition.Number, move, $"it took longer than {leadership.Settings.Cluster.MoveTimeout} (broker.cluster.move-timeout)");
+                    Cancel(topic.Id, partition.Number, move, $"it took longer than {leadership.Settings.Cluster.MoveTimeout} (broker.cluster.reassignment-timeout)");
                 }
             }
         }
