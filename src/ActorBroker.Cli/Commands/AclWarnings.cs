@@ -40,10 +40,19 @@ internal static class AclWarnings
             var named = acls.Select(acl => acl.Principal).Except(superUsers).Select(Principals.UserOf);
             foreach (var user in named.Except([.. users.Keys, AccessRule.Everything, "ANONYMOUS"]))
             {
-                await context.Io.WarnAsync($"there is no SCRAM user {user}: unless it uses mTLS or OAuth, check the name (actorbroker users list)");
+                await context.Io.WarnAsync($"there is no SCRAM user {user}: {AdviceFor(user)}");
             }
         }
     }
+
+    private static string AdviceFor(string user) => user switch
+    {
+        _ when user.Contains("CN=", StringComparison.OrdinalIgnoreCase) =>
+            "a certificate's user is its common name, so this ACL has no effect unless broker.security.certificate-user = subject",
+        _ when user.Contains('*', StringComparison.Ordinal) => "a * within a user name is no wildcard. Add one ACL for each user",
+        _ when user != user.Trim() => "the name begins or ends with a space, which counts as part of it",
+        _ => "unless it uses mTLS or OAuth, check the name (actorbroker users list)",
+    };
 
     private static async Task<ConfigEntry[]> BrokerSettingsAsync(CommandContext context)
     {

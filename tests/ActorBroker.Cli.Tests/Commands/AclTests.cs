@@ -24,6 +24,12 @@ public sealed class AclTests(BrokerFixture broker) : IClassFixture<BrokerFixture
     }
 
     [Theory]
+    [InlineData("User:CN=billing", "certificate-user = subject")]
+    [InlineData("bill*", "is no wildcard")]
+    public async Task Principal_that_looks_like_a_subject_or_a_pattern_comes_with_advice(string principal, string advice) =>
+        Assert.Matches(advice, (await RunAsync($"acls deny {principal} all --topic t")).Ok().Error);
+
+    [Theory]
     [InlineData("Group:devs")]
     [InlineData("User:User:shop")]
     public async Task Stored_acl_that_matches_no_user_is_listed_in_full_and_can_be_removed(string principal)
