@@ -1,5 +1,5 @@
-# Looks at the nodes of ../three-nodes and loads alerts.yml: prometheus --config.file config/prometheus/prometheus.yml
-# Nodes on other machines answer when they listen there: broker.http.host = "0.0.0.0".
+# Scrapes the nodes of ../three-nodes and loads alerts.yml: prometheus --config.file config/prometheus/prometheus.yml
+# To scrape nodes on other machines, set broker.http.host = "0.0.0.0".
 global:
   scrape_interval: 15s
 rule_files: [alerts.yml]

@@ -92,7 +92,7 @@ public enum ApiKey : short
     DeleteShareGroupState = 86,
     ReadShareGroupStateSummary = 87,
 
-    /// <summary>From here on: what nodes ask each other. No client knows these numbers, and they are announced to nobody.</summary>
+    /// <summary>The first of the peer RPC keys, which are used only between nodes and are not advertised to clients.</summary>
     PeerHello = 30001,
     PeerProof = 30002,
     PeerMessages = 30003,

@@ -1,6 +1,6 @@
 namespace ActorBroker.Log;
 
-/// <summary>What became of a batch. All but the first wrote nothing.</summary>
+/// <summary>The outcome of an append. Only the first value means that the batch was written.</summary>
 public enum AppendVerdict
 {
     Appended,

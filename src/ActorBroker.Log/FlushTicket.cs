@@ -44,7 +44,7 @@ public sealed class FlushTicket
     internal bool IsDone { get; private set; }
 
     /// <summary>Makes the files durable: one fsync a file, and one for the folder when files came or went. Blocks; any thread, once.</summary>
-    /// <exception cref="LogIOException">The disk refused. The log refuses further work until it is reopened.</exception>
+    /// <exception cref="LogIOException">A disk operation failed. The log refuses further work until it is reopened.</exception>
     public void Run()
     {
         Check.That(Interlocked.Exchange(ref _hasRun, 1) == 0);

@@ -1,6 +1,8 @@
 namespace ActorBroker.Log;
 
-/// <summary>The disk refused. What the failed operation left behind is unknown: fence the partition, close the log, reopen it to recover.</summary>
+/// <summary>
+/// A disk operation failed and left an unknown state. Take the partition offline, close the log and reopen it to recover.
+/// </summary>
 public class LogIOException(string message, string path, Exception? cause = null) : IOException(message, cause)
 {
     /// <summary>The file or folder that was worked on.</summary>

@@ -31,7 +31,9 @@ public sealed class LogOffsets
         Verify();
     }
 
-    /// <summary>Nobody can say any more what is committed, since power cuts took it from all who had it: it is found out anew.</summary>
+    /// <summary>
+    /// Resets the high watermark after a power loss on every replica that held some committed records. It must be established again.
+    /// </summary>
     public void ForgetCommitted() => HighWatermark = Start;
 
     internal void AppendedTo(Offset end)

@@ -2,7 +2,7 @@ using ActorBroker.Log.Files;
 
 namespace ActorBroker.Log;
 
-/// <summary>The door to one partition's log: record batches in segment files, in Kafka's format, found by offset or by time.</summary>
+/// <summary>One partition's log: record batches in segment files, in Kafka's format, found by offset or by time.</summary>
 /// <remarks>Owner: the partition's actor; not thread-safe, except <see cref="FlushTicket.Run"/>. After a failed change the instance
 /// refuses all work with <see cref="LogIOException"/>, except reading where <see cref="HasFailedToAppend"/>: dispose it and open the
 /// folder again, which recovers. What happens at opening is in README, "Recovery".</remarks>
@@ -50,7 +50,7 @@ public sealed class PartitionLog : IDisposable
     /// <summary>May be exchanged at any time; a new <see cref="LogSettings.IndexIntervalBytes"/> counts from the next segment on.</summary>
     public LogSettings Settings { get; set; }
 
-    /// <summary>Null: no record waits in it. Retention and compaction leave what is needed for those that do.</summary>
+    /// <summary>The delayed records, or null if there are none. Retention and compaction preserve the data that they need.</summary>
     public WaitingRecords? Waiting { get; internal set; }
 
     internal SegmentList Segments => _segments;
@@ -59,7 +59,7 @@ public sealed class PartitionLog : IDisposable
     public Offset StagedEnd => _stagedEnd;
 
     /// <summary>Where the first batch begins that still counts: at the log's start, or before it where the start is in the middle of a batch.</summary>
-    /// <exception cref="LogIOException">The disk refused.</exception>
+    /// <exception cref="LogIOException">A disk operation failed.</exception>
     public Offset FirstBatch
     {
         get
@@ -96,19 +96,21 @@ public sealed class PartitionLog : IDisposable
         ? Offsets.HighWatermark
         : Offset.Max(Offsets.Start, Offset.Min(Offsets.HighWatermark, FirstOpenTransaction));
 
-    /// <summary>The disk did not take new batches, or the notes about those that it has, as when it is full. What was there before is as it was and can be read on; anything
-    /// else needs the log to be opened again.</summary>
+    /// <summary>
+    /// Whether writing new batches or their side files failed, for example on a full disk. Existing data is intact and readable; any other
+    /// operation requires reopening the log.
+    /// </summary>
     /// <remarks>False after any other failure: a flush that failed may have lost what the operating system still shows, and a change
     /// that stopped halfway has left files that this instance does not know.</remarks>
     public bool HasFailedToAppend => _canBeRead && !_isClosed;
 
     /// <summary>Opens the log in a folder, which is created when missing; recovers it when it was not closed properly.</summary>
     /// <exception cref="LogCorruptException">Something that was durable is damaged or missing. Nothing was changed.</exception>
-    /// <exception cref="LogIOException">The disk refused.</exception>
+    /// <exception cref="LogIOException">A disk operation failed.</exception>
     public static PartitionLog Open(ILogFiles files, string folder, LogSettings settings, TimeProvider clock) =>
         new(files, folder, settings, clock, new LogOpener(files, folder, settings, clock).Open());
 
-    /// <summary>It has written here, and was not forgotten yet.</summary>
+    /// <summary>Whether the log still has state for this producer.</summary>
     public bool HasProducer(long producerId) => _producers.Has(producerId);
 
     /// <summary>Produce path 4/7. Takes one batch for the next <see cref="WriteStaged"/> and gives it its offsets.</summary>
@@ -147,7 +149,7 @@ public sealed class PartitionLog : IDisposable
     }
 
     /// <summary>Writes everything staged: one write per segment it goes to. Readable afterwards, durable after a flush.</summary>
-    /// <exception cref="LogIOException">The disk refused. The tail is unknown: dispose and reopen.</exception>
+    /// <exception cref="LogIOException">A disk operation failed. The tail is unknown: dispose and reopen.</exception>
     public void WriteStaged()
     {
         EnsureUsable();
@@ -208,7 +210,10 @@ public sealed class PartitionLog : IDisposable
     /// <summary>Whether a producer's transaction, begun in that epoch, is open here.</summary>
     public bool HasOpenTransaction(long producerId, short epoch) => _producers.HasOpenTransaction(producerId, epoch);
 
-    /// <summary>Where <see cref="Read"/> comes to a record for consumers first; <paramref name="end"/>: nowhere before it. Reads headers alone.</summary>
+    /// <summary>
+    /// The first offset at which <see cref="Read"/> finds a consumer-visible record, or <paramref name="end"/> if there is none before it.
+    /// Reads only headers.
+    /// </summary>
     public Offset SkipEmpty(Offset from, Offset end)
     {
         EnsureReadable();
@@ -269,7 +274,7 @@ public sealed class PartitionLog : IDisposable
     /// <summary>Epoch of the batch at an offset; <see cref="LeaderEpoch.None"/> when it is not known.</summary>
     public LeaderEpoch EpochAt(Offset offset) => _epochs.At(offset);
 
-    /// <summary>Where the batch lies that holds an offset, for messages to people.</summary>
+    /// <summary>The location of the batch that contains an offset, for diagnostics.</summary>
     /// <param name="offset">From <see cref="LogOffsets.Start"/>, below <see cref="LogOffsets.End"/>.</param>
     public (string File, long Position) PlaceOf(Offset offset)
     {
@@ -378,7 +383,7 @@ public sealed class PartitionLog : IDisposable
         return _cleaning = new LogCleaning(_files, _segments, Settings, new CleaningFiles(_files, Folder), NowMs, keys, filter, aborted, FirstBatch, plan.From, plan.To);
     }
 
-    /// <summary>Takes back a step that was carried out: what it left of some segments takes their place.</summary>
+    /// <summary>Applies a finished compaction step, replacing its input segments with its output.</summary>
     public void CompleteStep(LogCleaning cleaning, CleaningStep step)
     {
         EnsureUsable();

@@ -1,6 +1,6 @@
 namespace ActorBroker.Log;
 
-/// <summary>What opening a log found and did; the owner tells people.</summary>
+/// <summary>What recovery found and repaired when opening a log, for the owner to report.</summary>
 /// <param name="WasClean">The log was closed properly and nothing had changed since: nothing was scanned.</param>
 /// <param name="CutBytes">Bytes taken off the end because the last write before a crash was torn.</param>
 /// <param name="End">The end offset after recovery.</param>

@@ -11,6 +11,6 @@ public readonly record struct TimestampHit(Offset Offset, long Timestamp, Leader
     public UnreadableBatch? Unreadable { get; init; }
 }
 
-/// <summary>A batch that is as its producer wrote it, and whose records nobody can read.</summary>
+/// <summary>A batch that is stored as its producer wrote it but whose records cannot be decoded.</summary>
 /// <param name="ProducerId">−1: its producer had none.</param>
 public readonly record struct UnreadableBatch(Offset BaseOffset, long ProducerId, BatchError Error);

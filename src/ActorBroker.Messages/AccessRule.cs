@@ -2,13 +2,13 @@ using System.Net;
 
 namespace ActorBroker.Messages;
 
-/// <summary>What somebody does, by the protocol's numbers (KIP-11).</summary>
+/// <summary>An ACL operation. Values are the Kafka protocol's codes (KIP-11).</summary>
 public enum AccessOperation : sbyte
 {
-    /// <summary>In filters: whatever it is.</summary>
+    /// <summary>In a filter, matches any operation.</summary>
     Any = 1,
 
-    /// <summary>In rules: all that there is.</summary>
+    /// <summary>In an ACL, covers all operations.</summary>
     All = 2,
     Read = 3,
     Write = 4,
@@ -22,23 +22,23 @@ public enum AccessOperation : sbyte
     IdempotentWrite = 12,
 }
 
-/// <summary>With what it is done, by the protocol's numbers.</summary>
+/// <summary>An ACL resource type. Values are the Kafka protocol's codes.</summary>
 public enum ResourceKind : sbyte
 {
-    /// <summary>In filters: whatever it is.</summary>
+    /// <summary>In a filter, matches any resource type.</summary>
     Any = 1,
     Topic = 2,
     Group = 3,
 
-    /// <summary>There is one: <see cref="AccessRule.ClusterName"/>.</summary>
+    /// <summary>The single cluster resource, named <see cref="AccessRule.ClusterName"/>.</summary>
     Cluster = 4,
     TransactionalId = 5,
 }
 
-/// <summary>Lets somebody do something with a resource, or forbids it, which is stronger (KIP-11, KIP-290).</summary>
-/// <param name="Name">Of the resource; with <paramref name="IsPrefix"/>, how its name begins; <see cref="Everything"/>: each.</param>
+/// <summary>An ACL that allows or denies a principal an operation on a resource. Deny takes precedence (KIP-11, KIP-290).</summary>
+/// <param name="Name">The resource name, or its prefix if <paramref name="IsPrefix"/> is set. <see cref="Everything"/> matches all.</param>
 /// <param name="Principal"><c>User:alice</c>, or <see cref="Everybody"/>.</param>
-/// <param name="Host">The address that somebody comes from; <see cref="Everything"/>: each.</param>
+/// <param name="Host">The client's address. <see cref="Everything"/> matches all.</param>
 public sealed record AccessRule(ResourceKind Resource, string Name, bool IsPrefix, string Principal, string Host, AccessOperation Operation, bool IsAllowed)
 {
     public const string Everything = "*";
@@ -64,10 +64,10 @@ public sealed record AccessRule(ResourceKind Resource, string Name, bool IsPrefi
         [ResourceKind.TransactionalId] = [AccessOperation.Write, AccessOperation.Describe],
     };
 
-    /// <summary>What can be done with a resource.</summary>
+    /// <summary>The operations that apply to a resource type.</summary>
     public static IReadOnlyList<AccessOperation> OperationsOn(ResourceKind resource) => Operations[resource];
 
-    /// <summary>What is wrong with it, for people; null: nothing.</summary>
+    /// <summary>Returns a validation message, or null if the ACL is valid.</summary>
     public string? FindProblem() =>
         !Operations.TryGetValue(Resource, out var operations) ? $"there are no ACLs for resources of kind {(sbyte)Resource}; use topic, group, cluster or transactional-id"
         : Operation != AccessOperation.All && !operations.Contains(Operation) ? $"{Operation} cannot be done with a {Resource}; {string.Join(", ", operations)} can"
@@ -78,19 +78,19 @@ public sealed record AccessRule(ResourceKind Resource, string Name, bool IsPrefi
         : Host != Everything && !IPAddress.TryParse(Host, out _) ? $"'{(Host.Length > LettersMax ? Host[..LettersMax] : Host)}' is not an IP address: give one, or {Everything} for all hosts"
         : null;
 
-    /// <summary>The same address is always written the same.</summary>
+    /// <summary>Returns this ACL with its host address in canonical form.</summary>
     public AccessRule Normalized() => this with { Host = Normalized(Host) };
 
-    /// <summary>An address as nodes write those of clients.</summary>
+    /// <summary>Returns the canonical form that nodes use for client addresses.</summary>
     public static string Normalized(string host) => IPAddress.TryParse(host, out var address) ? (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).ToString() : host;
 
-    /// <summary>Whether it is about somebody who comes from there.</summary>
+    /// <summary>Whether the ACL matches the principal and host.</summary>
     public bool IsAbout(string principal, string host) => (Principal == Everybody || Principal == principal) && (Host == Everything || Host == host);
 
-    /// <summary>Whether it speaks of a resource of its kind.</summary>
+    /// <summary>Whether the ACL matches the named resource of its resource type.</summary>
     public bool Names(string resource) => IsPrefix ? resource.StartsWith(Name, StringComparison.Ordinal) : Name == Everything || Name == resource;
 
-    /// <summary>Whether it lets somebody do this. Who may do something with a resource may know of it.</summary>
+    /// <summary>Whether the ACL allows the operation. Permission to act on a resource implies permission to describe it.</summary>
     public bool Gives(AccessOperation operation) => IsAllowed && (Operation == AccessOperation.All || Operation == operation || operation switch
     {
         AccessOperation.Describe => Operation is AccessOperation.Read or AccessOperation.Write or AccessOperation.Delete or AccessOperation.Alter,
@@ -98,7 +98,7 @@ public sealed record AccessRule(ResourceKind Resource, string Name, bool IsPrefi
         _ => false,
     });
 
-    /// <summary>Whether it forbids somebody to do this.</summary>
+    /// <summary>Whether the ACL denies the operation.</summary>
     public bool Forbids(AccessOperation operation) => !IsAllowed && (Operation == AccessOperation.All || Operation == operation);
 
     public override string ToString() =>

@@ -3,14 +3,14 @@ using System.Text.Json.Serialization;
 
 namespace ActorBroker.Messages;
 
-/// <summary>Something that has happened in a cluster: what, to whom, because of what, in which epoch. A record of <see cref="Topic"/>, as JSON.</summary>
-/// <remarks>Names of groups, members and clients are what clients have said: text, never markup.</remarks>
+/// <summary>A cluster event with its subject, cause and epoch. Stored as a JSON record in <see cref="Topic"/>.</summary>
+/// <remarks>Group, member and client names are supplied by clients: treat them as text, never as markup.</remarks>
 /// <param name="Kind">One of <see cref="EventKinds"/>.</param>
-/// <param name="What">For people. <see cref="PartitionsMark"/> in it stands for <see cref="Partitions"/>.</param>
-/// <param name="Cause">For people.</param>
+/// <param name="What">A human-readable description. <see cref="PartitionsMark"/> in it stands for <see cref="Partitions"/>.</param>
+/// <param name="Cause">The human-readable cause.</param>
 public sealed record CausalEvent(string Kind, string What, string Cause)
 {
-    /// <summary>Has one partition. It is made with the first event, and is not in lists of topics that leave the broker's own ones out.</summary>
+    /// <summary>The single-partition events topic. It is created with the first event and listed as an internal topic.</summary>
     public const string Topic = "__cluster_events";
 
     /// <summary>See <see cref="What"/>.</summary>
@@ -21,13 +21,16 @@ public sealed record CausalEvent(string Kind, string What, string Cause)
     /// <summary>By the clock of <see cref="Reporter"/>.</summary>
     public DateTimeOffset Time { get; init; }
 
-    /// <summary>The node that has taken it down.</summary>
+    /// <summary>The node that recorded the event.</summary>
     public int Reporter { get; init; }
 
-    /// <summary>Counts the events of <see cref="Reporter"/> since its start. With it and <see cref="Time"/>, it tells an event that was written twice from another one.</summary>
+    /// <summary>
+    /// Counts the events of <see cref="Reporter"/> since it started. Together with the reporter and <see cref="Time"/>, it identifies
+    /// duplicates.
+    /// </summary>
     public long Sequence { get; init; }
 
-    /// <summary>Of the group (its generation), of the partitions' leader, or of the producer; null: there is none.</summary>
+    /// <summary>The group generation, leader epoch or producer epoch; null if none applies.</summary>
     public int? Epoch { get; init; }
 
     public string? Group { get; init; }
@@ -35,30 +38,33 @@ public sealed record CausalEvent(string Kind, string What, string Cause)
     /// <summary>The id of a member of <see cref="Group"/>.</summary>
     public string? Member { get; init; }
 
-    /// <summary>What a client calls itself.</summary>
+    /// <summary>The client id.</summary>
     public string? Client { get; init; }
 
-    /// <summary>Who the client has logged in as.</summary>
+    /// <summary>The authenticated user.</summary>
     public string? User { get; init; }
 
-    /// <summary>The client's, without a port.</summary>
+    /// <summary>The client's address, without a port.</summary>
     public string? Address { get; init; }
 
     public string? TransactionalId { get; init; }
 
-    /// <summary>That it is about.</summary>
+    /// <summary>The affected partitions.</summary>
     public IReadOnlyList<TopicPartition> Partitions { get; init => field = value ?? []; } = [];
 
-    /// <summary>That it is about, such as the old leader and the new one.</summary>
+    /// <summary>The nodes involved, such as the old leader and the new one.</summary>
     public IReadOnlyList<int> Nodes { get; init => field = value ?? []; } = [];
 
-    /// <summary>All of it but the time, in one line: <c>billing lost orders-3: member alice-2 was silent for 45 s; its last heartbeat came from 10.0.0.7</c>.</summary>
+    /// <summary>
+    /// The event on one line, without its time: <c>billing lost orders-3: member alice-2 was silent for 45 s; its last heartbeat came from
+    /// 10.0.0.7</c>.
+    /// </summary>
     public string Sentence => $"{What.Replace(PartitionsMark, PartitionNames, StringComparison.Ordinal)}: {Cause}";
 
     private string PartitionNames =>
         string.Join(", ", Partitions.Take(PartitionsNamed)) + (Partitions.Count > PartitionsNamed ? $" and {Partitions.Count - PartitionsNamed} more" : "");
 
-    /// <returns>Null: the bytes are no event.</returns>
+    /// <returns>Null if the bytes are not a valid event.</returns>
     public static CausalEvent? FromJson(ReadOnlySpan<byte> json)
     {
         try

@@ -8,8 +8,10 @@ public readonly record struct EpochStart(int Epoch, long StartOffset);
 /// <summary>Where the records of an epoch end; exclusive.</summary>
 public readonly record struct EpochEnd(int Epoch, long EndOffset);
 
-/// <summary>Which epoch wrote which part of a log. Two logs that both have records of an epoch are the same up to the end of that epoch
-/// in the shorter one, so two histories tell where two logs part.</summary>
+/// <summary>
+/// Which epoch wrote which part of a log. Two logs that both have records of an epoch are the same up to the end of that epoch in the
+/// shorter one, so their histories show where they diverge.
+/// </summary>
 /// <remarks>Source: Kafka's leader epochs (KIP-101, KIP-595), Raft §5.3. Both numbers rise strictly from entry to entry. The first entry may
 /// begin before the log does: the epoch of the record just before the log's start is always known.</remarks>
 public sealed class EpochHistory
@@ -33,8 +35,10 @@ public sealed class EpochHistory
 
     public int LastEpoch => _entries.Count == 0 ? None : _entries[^1].Epoch;
 
-    /// <summary>Epoch of the record at an offset, or the epoch that the log's last record has, for what lies behind it.
-    /// <see cref="None"/> before all that is known.</summary>
+    /// <summary>
+    /// The epoch of the record at an offset. Returns the last record's epoch past the log end, and <see cref="None"/> before the known
+    /// history.
+    /// </summary>
     public int EpochAt(long offset)
     {
         var index = IndexAt(offset);

@@ -1,19 +1,19 @@
 namespace ActorBroker.Raft;
 
-/// <summary>What a leader knows of one of the others, for people and for placement.</summary>
-/// <param name="DurableEnd">Durable there, and the same as here, before this.</param>
-/// <param name="SilentTicks">Since it was heard last.</param>
+/// <summary>The leader's view of a follower, for operators and replica placement.</summary>
+/// <param name="DurableEnd">The follower's log is durable and matches the leader's below this offset.</param>
+/// <param name="SilentTicks">Ticks since the follower's last message.</param>
 public readonly record struct FollowerStatus(ReplicaId Id, ProgressState State, long DurableEnd, long SilentTicks);
 
-/// <summary>How a leader feeds one of the others.</summary>
+/// <summary>The leader's replication mode for a follower.</summary>
 public enum ProgressState
 {
-    /// <summary>Where the logs agree is being looked for, with empty appends, one at a time.</summary>
+    /// <summary>The leader searches for the point where the logs match, with one empty append at a time.</summary>
     Probe,
 
-    /// <summary>Records flow, several appends on the way.</summary>
+    /// <summary>The leader sends records, with several appends in flight.</summary>
     Replicate,
 
-    /// <summary>Has to begin anew, since what it needs is no longer in the leader's log.</summary>
+    /// <summary>The follower must reset its log because the leader no longer has the records that it needs.</summary>
     Install,
 }

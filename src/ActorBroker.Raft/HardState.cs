@@ -2,13 +2,13 @@ using System.Collections.Immutable;
 
 namespace ActorBroker.Raft;
 
-/// <summary>What a replica must not forget, besides its log. Small, and changes seldom.</summary>
+/// <summary>The state that a replica must persist besides its log. It is small and rarely changes.</summary>
 /// <param name="Epoch">The latest epoch it took part in.</param>
-/// <param name="Vote">Whom it voted for in that epoch; null for nobody.</param>
+/// <param name="Vote">The candidate that it voted for in that epoch, or null.</param>
 /// <param name="CommitHint">Everything before it was committed and durable here. May be old.</param>
 /// <param name="Memberships">Rising by offset; the last whose entry is in the log is in force.</param>
-/// <param name="StartingOver">Where the log was about to begin anew. Says what is in force if it did.</param>
-/// <param name="Power">What power cuts may have taken.</param>
+/// <param name="StartingOver">A pending log reset, with the membership that applies if the reset completed.</param>
+/// <param name="Power">Tracks possible data loss from power failures.</param>
 public sealed record HardState(
     int Epoch, ReplicaId? Vote, long CommitHint, ImmutableArray<MembershipAt> Memberships, StartOverPoint? StartingOver = null, PowerLoss Power = default)
 {
@@ -20,7 +20,7 @@ public sealed record HardState(
     /// <summary>The state of each first replica of a group that is created with its first leader: as if all had voted for it. That one makes it
     /// durable and calls <see cref="RaftCore.LeadOn"/>.</summary>
     /// <param name="membership">The group as it is created.</param>
-    /// <param name="epoch">The group's first; 1 or later, since in epoch 0 nobody ever heard a leader.</param>
+    /// <param name="epoch">The group's first epoch. At least 1, because epoch 0 never has a leader.</param>
     /// <param name="leader">The same for all, one of the voters.</param>
     public static HardState Appointed(Membership membership, int epoch, ReplicaId leader)
     {
@@ -28,11 +28,13 @@ public sealed record HardState(
         return New(membership) with { Epoch = epoch, Vote = leader };
     }
 
-    /// <summary>The state of a first replica that knows nothing of the group: it was never there, or has lost its log and its state, and nobody can say which. As after
-    /// a power cut, its vote is not sure until it has caught up.</summary>
+    /// <summary>
+    /// The state of an initial replica with no history, which either never ran or lost its log and state; the two cases are
+    /// indistinguishable. As after a power loss, its vote is not trusted until it catches up.
+    /// </summary>
     /// <param name="membership">The group as it was created, and as it still is.</param>
-    /// <param name="epoch">The latest that anybody was elected in; 1 or later, since it may have heard a leader.</param>
-    /// <param name="cuts">More power cuts than it can have told of before.</param>
+    /// <param name="epoch">The latest epoch with an elected leader. At least 1, because the replica may have followed a leader.</param>
+    /// <param name="cuts">A power-loss count higher than any that the replica can have reported.</param>
     public static HardState WithoutPast(Membership membership, int epoch, int cuts)
     {
         Check.That(epoch > 0 && cuts > 0);
@@ -45,17 +47,21 @@ public sealed record HardState(
     /// <summary>It knows the group as it was before the first record, and needs no log to take part.</summary>
     public bool KnowsFirstMembers => Memberships[0].Offset < 0;
 
-    /// <summary>A person's decision, where most voters never come back: this replica alone is the group from now on, and goes on with the log that it has. What only the others
-    /// had is given up, and they must not take part again: to them, the group is as it was.</summary>
-    /// <param name="epoch">Above every one that somebody may have led in.</param>
+    /// <summary>
+    /// Unsafe recovery, requested by an operator after most voters are permanently lost: this replica becomes the only member and keeps its
+    /// log. Records held only by other replicas are lost. Those replicas must not rejoin, because they still have the old membership.
+    /// </summary>
+    /// <param name="epoch">Higher than any epoch that may have had a leader.</param>
     public HardState Alone(ReplicaId self, int epoch)
     {
         Check.That(epoch > Epoch && StartingOver is null);
         return this with { Epoch = epoch, Vote = self, Memberships = [Memberships[0] with { Membership = new Membership([self]) }] };
     }
 
-    /// <summary>A person's decision, where replicas that lost power wait for one that never comes back: the log counts as it is. What only the missing one had
-    /// is given up. For each replica of the group that is left.</summary>
+    /// <summary>
+    /// Accepts the log as it is, at an operator's request, when replicas that lost power are waiting for a permanently lost one. Records
+    /// held only by that replica are lost. Apply to every surviving replica.
+    /// </summary>
     public HardState AcceptLoss() => this with { Power = Power with { MayLackTail = false, Epoch = checked(Epoch + 1) } };
 }
 

@@ -6,7 +6,7 @@ public enum ProposeOutcome
     Accepted,
     NotLeader,
 
-    /// <summary>Leadership is being handed over: ask the next leader.</summary>
+    /// <summary>A leadership transfer is in progress; retry on the next leader.</summary>
     Transferring,
 }
 

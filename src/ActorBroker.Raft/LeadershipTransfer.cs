@@ -1,16 +1,16 @@
 namespace ActorBroker.Raft;
 
-/// <summary>What became of the wish to hand the leadership over.</summary>
+/// <summary>The result of a leadership transfer request.</summary>
 public enum TransferOutcome
 {
     /// <summary>No proposals are taken until the target leads, or <see cref="TransferAborted"/> says that it did not work.</summary>
     Accepted,
     NotLeader,
 
-    /// <summary>The target is this replica, or not a voter, or not heard within an election timeout.</summary>
+    /// <summary>The target is this replica, is not a voter, or has not responded within an election timeout.</summary>
     UnfitTarget,
 
-    /// <summary>A hand-over is under way.</summary>
+    /// <summary>A leadership transfer is already in progress.</summary>
     Transferring,
 }
 

@@ -72,7 +72,7 @@ public readonly record struct MembershipChange(ChangeKind Kind, ReplicaId Replic
 
 public enum ChangeKind
 {
-    /// <summary>Someone new receives the log, without a vote.</summary>
+    /// <summary>Adds a non-voting replica.</summary>
     AddLearner,
 
     /// <summary>A learner that caught up becomes a voter.</summary>
@@ -92,7 +92,7 @@ public enum ChangeOutcome
     Accepted,
     NotLeader,
 
-    /// <summary>Leadership is being handed over: ask the next leader.</summary>
+    /// <summary>A leadership transfer is in progress; retry on the next leader.</summary>
     Transferring,
 
     /// <summary>The change before it is not committed yet: try again when it is.</summary>
@@ -103,7 +103,7 @@ public enum ChangeOutcome
     AlreadyMember,
     UnknownReplica,
 
-    /// <summary>The learner is too far behind, or not heard: try again later.</summary>
+    /// <summary>The learner is too far behind or unresponsive: try again later.</summary>
     NotCaughtUp,
     LastVoter,
 }

@@ -1,7 +1,7 @@
 namespace ActorBroker.Raft;
 
 /// <summary>What power cuts may have taken from a log whose records count as durable before the disk has them. Part of the <see cref="HardState"/>.</summary>
-/// <param name="Cuts">How often this replica came back from one; tells answers that it gave before from those that still hold.</param>
+/// <param name="Cuts">The number of power losses that this replica has recovered from. Identifies stale responses.</param>
 /// <param name="MayLackTail">It has not caught up since the last one, and may lack records that it acknowledged. Its vote counts only when all
 /// voters give theirs.</param>
 /// <param name="Epoch">The latest epoch whose leader was elected although committed records may be gone for good: every voter that had them lost

@@ -1,7 +1,9 @@
 namespace ActorBroker.Raft;
 
-/// <summary>One replica's part in a replicated log: a state machine without clock, network, disk or thread. It is told what happened and says,
-/// in <see cref="Effects"/>, what is to do.</summary>
+/// <summary>
+/// One replica's part in a replicated log: a state machine without clock, network, disk or thread. It takes events as input and lists, in
+/// <see cref="Effects"/>, the actions for the caller to perform.
+/// </summary>
 /// <remarks>
 /// Owner: the replica's actor; not thread-safe. The contract, with its reasons, is in README.md. In short: before <see cref="Step"/>,
 /// <see cref="Tick"/>, <see cref="Propose"/>, <see cref="Change"/>, <see cref="Stand"/>, <see cref="LeadOn"/>, <see cref="AwaitLeader"/> or <see cref="TransferLeadership"/>
@@ -25,7 +27,7 @@ public sealed class RaftCore
         _duties = new FollowerDuties(_state, _election);
     }
 
-    /// <summary>What is to do, in order. The caller empties it after each call.</summary>
+    /// <summary>The pending actions, in order. The caller empties it after each call.</summary>
     public RaftEffects Effects => _state.Effects;
 
     public ReplicaId Self => _state.Self;
@@ -34,13 +36,13 @@ public sealed class RaftCore
 
     public int Epoch => _state.Epoch;
 
-    /// <summary>Null while nobody is known to lead.</summary>
+    /// <summary>The leader, or null if unknown.</summary>
     public ReplicaId? Leader => _state.Leader;
 
     /// <summary>The membership in force, committed or not.</summary>
     public MembershipAt Membership => _state.Memberships.InForce;
 
-    /// <summary>It leads, and no hand-over is under way.</summary>
+    /// <summary>Whether this replica is the leader and no leadership transfer is in progress.</summary>
     public bool TakesProposals => Role == RaftRole.Leader && Leadership.TakesProposals;
 
     public long LogStart => _state.Log.Start;
@@ -52,8 +54,10 @@ public sealed class RaftCore
 
     public long DurableEnd => _state.Log.Durable;
 
-    /// <summary>Nothing is sent and no tick is needed until another call ends this. It may begin and end with every call but <see cref="Tick"/>, which only
-    /// begins it.</summary>
+    /// <summary>
+    /// Whether the replica is quiesced: it sends nothing and needs no ticks. Any call may change this, but <see cref="Tick"/> can only set
+    /// it.
+    /// </summary>
     public bool IsQuiet => _state.IsQuiet;
 
     /// <summary>What <see cref="PersistHardState"/> would say now. Stored at an orderly end, it spares the next leader a record of its own: the
@@ -68,7 +72,7 @@ public sealed class RaftCore
         set => _state.Fault = value;
     }
 
-    /// <summary>Takes a message in. Those to another replica or of an epoch that is over are harmless.</summary>
+    /// <summary>Processes a message. Messages addressed to another replica or from a stale epoch are harmless.</summary>
     public void Step(RaftMessage message)
     {
         Check.That(Effects.IsEmpty);
@@ -133,7 +137,9 @@ public sealed class RaftCore
         return Role == RaftRole.Leader ? Leadership.Propose(recordCount) : new ProposeResult(ProposeOutcome.NotLeader, -1, Epoch);
     }
 
-    /// <summary>Lets every follower hear now, and not with the next heartbeat, how far the log is committed. No effect without leadership.</summary>
+    /// <summary>
+    /// Sends the commit offset to all followers without waiting for the next heartbeat. No effect unless this replica leads.
+    /// </summary>
     public void Announce()
     {
         Check.That(Effects.IsEmpty);
@@ -143,16 +149,20 @@ public sealed class RaftCore
         }
     }
 
-    /// <summary>A node cannot be reached, or is another process than before, or its replica of this group has ended. Until <see cref="PeerBack"/>, the group
-    /// goes quiet without it, and not under its lead.</summary>
-    /// <remarks>In a group that may go quiet, every replica is told of every lost node with another one, soon after the loss, and after its own start of those that
-    /// are lost. README.md says what hangs on it.</remarks>
+    /// <summary>
+    /// Reports that a node is unreachable, has restarted, or has stopped its replica of this group. Until <see cref="PeerBack"/>, the group
+    /// can quiesce without that node, but not with it as leader.
+    /// </summary>
+    /// <remarks>
+    /// If the group can quiesce, notify every replica promptly when a peer's node is lost, and at startup of nodes already lost. README.md
+    /// explains what depends on this.
+    /// </remarks>
     public void PeerLost(int node) => SetPeer(node, isLost: true);
 
     /// <summary>A node that was lost can be reached again.</summary>
     public void PeerBack(int node) => SetPeer(node, isLost: false);
 
-    /// <summary>Ends quiet. The leader lets everybody hear from it; another replica waits for its leader as if it had just heard it.</summary>
+    /// <summary>Ends quiescence. A leader contacts all followers; any other replica restarts its election timeout.</summary>
     public void Wake()
     {
         if (Role == RaftRole.Leader)
@@ -177,8 +187,10 @@ public sealed class RaftCore
         return outcome;
     }
 
-    /// <summary>Stands for election without waiting for silence, as the one that is meant to be the first leader of a new group does. Harmless
-    /// while another leads: the others do not vote then.</summary>
+    /// <summary>
+    /// Starts an election without waiting for the timeout, as a new group's intended leader does. Harmless if there is a leader, because
+    /// the other replicas withhold their votes.
+    /// </summary>
     public void Stand()
     {
         Check.That(Effects.IsEmpty);
@@ -190,11 +202,15 @@ public sealed class RaftCore
         _state.FlushHardState();
     }
 
-    /// <summary>Leads in the epoch of the stored <see cref="HardState"/>, without asking anybody. To be called at once after the core is made, or not at
-    /// all; the stored vote is this replica's own.</summary>
-    /// <remarks>Two may do this, since in this epoch nobody else can lead and no record of it is missing here:
-    /// the leader that a new group was created with (<see cref="HardState.Appointed"/>), at its very first start and never again;
-    /// and a sole voter that led when it was closed in an orderly way, all durable, and finds its log as it left it.</remarks>
+    /// <summary>
+    /// Leads in the epoch of the stored <see cref="HardState"/>, without an election. To be called at once after the core is made, or not
+    /// at all; the stored vote is this replica's own.
+    /// </summary>
+    /// <remarks>
+    /// Safe in two cases, where no other replica can lead this epoch and none of its records is missing here: the leader that a new group
+    /// was created with (<see cref="HardState.Appointed"/>), at its very first start and never again; and a sole voter that led when it was
+    /// closed in an orderly way, all durable, and finds its log as it left it.
+    /// </remarks>
     public void LeadOn()
     {
         Check.That(Effects.IsEmpty);
@@ -202,8 +218,11 @@ public sealed class RaftCore
         _state.FlushHardState();
     }
 
-    /// <summary>Waits for the leader that a new group was created with, as long as it takes and without ticks where groups may go quiet. To be called at once after
-    /// the core is made, or not at all, by the others of <see cref="HardState.Appointed"/> at their very first start.</summary>
+    /// <summary>
+    /// Waits for the leader that a new group was created with, as long as it takes and without ticks where groups may quiesce. To be called
+    /// at once after the core is made, or not at all, by the followers created with <see cref="HardState.Appointed"/> at their very first
+    /// start.
+    /// </summary>
     public void AwaitLeader()
     {
         Check.That(Effects.IsEmpty);
@@ -212,7 +231,7 @@ public sealed class RaftCore
         _state.IsQuiet = _state.Options.QuietTicks > 0 && !_state.IsLost(_state.Vote.Value);
     }
 
-    /// <summary>Hands the leadership over to a voter: drains, then lets it stand for election.</summary>
+    /// <summary>Transfers leadership to a voter: drains pending records, then has the voter start an election.</summary>
     public TransferOutcome TransferLeadership(ReplicaId target)
     {
         Check.That(Effects.IsEmpty);
@@ -243,12 +262,14 @@ public sealed class RaftCore
     /// <summary>Report: answers <see cref="ReadEntries"/>, once.</summary>
     /// <param name="readId">As asked.</param>
     /// <param name="end">What was read ends here, at most at the asked maximum; where it was to begin, when nothing could be read.</param>
-    /// <returns>True when a <see cref="SendEntries"/> with this id is among the effects now, which takes the bytes along. False when nobody
-    /// wants them any more.</returns>
+    /// <returns>
+    /// True when a <see cref="SendEntries"/> with this id is among the effects now, which takes the bytes along. False when they are no
+    /// longer needed.
+    /// </returns>
     public bool EntriesRead(long readId, long end, int bytes) =>
         Role == RaftRole.Leader && Leadership.Replication.OnEntriesRead(readId, end, bytes);
 
-    /// <summary>Report: the log has begun anew at this offset, durably, as <see cref="StartOver"/> asked.</summary>
+    /// <summary>Report: the log was reset at this offset, durably, as <see cref="StartOver"/> asked.</summary>
     public void StartedOver(long startOffset)
     {
         if (Role != RaftRole.Stopped)
@@ -286,11 +307,13 @@ public sealed class RaftCore
         }
     }
 
-    /// <summary>For how many ticks from now this leader may serve reads of what is committed without asking anyone; 0 when it may not.
-    /// Holds while no replica's clock drifts by more than the margin of the options.</summary>
+    /// <summary>
+    /// For how many ticks from now this leader may serve reads of what is committed without contacting a quorum; 0 when it may not. Holds
+    /// while no replica's clock drifts by more than the margin of the options.
+    /// </summary>
     public long LeaseTicks => Role == RaftRole.Leader ? Leadership.LeaseTicks() : 0;
 
-    /// <summary>Leader: a mark for <see cref="HasLedSince"/>. Ends quiet, so that the answer comes.</summary>
+    /// <summary>Leader: a mark for <see cref="HasLedSince"/>. Ends quiescence so that followers respond.</summary>
     public long MarkLeadership()
     {
         if (IsQuiet)
@@ -301,14 +324,21 @@ public sealed class RaftCore
         return _state.Now;
     }
 
-    /// <summary>Leader: a majority has followed it after the mark, so that nobody else had led until then, however long this replica stood still. Needs no clocks.</summary>
+    /// <summary>
+    /// Leader: whether a majority confirmed its leadership after the mark. This proves without clocks that no other leader had taken over
+    /// by then, however long this replica was paused.
+    /// </summary>
     public bool HasLedSince(long mark) => Role == RaftRole.Leader && Leadership.HasLedSince(mark);
 
-    /// <summary>Leader: everything before it is durable on so many voters, so that a write may wait for more than the majority.</summary>
+    /// <summary>
+    /// Leader: the offset below which records are durable on the given number of voters, for writes that need more than a majority.
+    /// </summary>
     /// <returns>0 when this replica does not lead, or there are not so many voters.</returns>
     public long EndHeldBy(int voters) => Role == RaftRole.Leader ? Leadership.EndHeldBy(voters) : 0;
 
-    /// <summary>Leader: the other voters and the learners; empty when this replica does not lead. While it is quiet, those are silent that are lost.</summary>
+    /// <summary>
+    /// Leader: the other voters and the learners; empty when this replica does not lead. While quiesced, only lost peers count as silent.
+    /// </summary>
     public IReadOnlyList<FollowerStatus> Followers => Role != RaftRole.Leader ? [] : [.. Leadership.Replication.Followers.Select(
         follower => new FollowerStatus(follower.Id, follower.State, follower.MatchEnd, IsQuiet && !_state.IsLost(follower.Id) ? 0 : _state.Now - follower.HeardAt))];
 

@@ -37,9 +37,11 @@ public sealed record AppendReceived(long FromOffset, long EndOffset, int Epoch, 
 /// be reported by <see cref="RaftCore.Durable"/>.</summary>
 public sealed record TruncateLog(long EndOffset) : RaftEffect;
 
-/// <summary>Give up the whole log and begin anew at an offset: fetch what stands for the records before it (a snapshot; nothing when they
-/// were deleted), then replace the log, then call <see cref="RaftCore.StartedOver"/>, or <see cref="RaftCore.StartOverFailed"/>. After a crash the log is the old one or the new one,
-/// never a part. Flushes that began before are not reported any more.</summary>
+/// <summary>
+/// Discard the whole log and restart it at an offset: fetch what stands for the records before it (a snapshot; nothing when they were
+/// deleted), then replace the log, then call <see cref="RaftCore.StartedOver"/>, or <see cref="RaftCore.StartOverFailed"/>. After a crash
+/// the log is the old one or the new one, never a part. Flushes that began before are not reported any more.
+/// </summary>
 /// <param name="Leader">Whom to fetch from.</param>
 /// <param name="Epochs">The new log's epoch history.</param>
 public sealed record StartOver(ReplicaId Leader, long StartOffset, ImmutableArray<EpochStart> Epochs) : RaftEffect;
@@ -56,17 +58,19 @@ public sealed record LeaderStartMoved(long StartOffset) : RaftEffect;
 
 /// <summary>Another role, epoch or leader. Proposals that wait for their commit have failed, or their fate is unknown, once the replica
 /// no longer leads in their epoch.</summary>
-/// <param name="Leader">Null while nobody is known to lead.</param>
+/// <param name="Leader">The leader, or null if unknown.</param>
 public sealed record RoleChanged(RaftRole Role, int Epoch, ReplicaId? Leader) : RaftEffect;
 
 /// <summary>Another membership is in force here, committed or not.</summary>
 public sealed record MembershipChanged(MembershipAt InForce) : RaftEffect;
 
-/// <summary>The hand-over did not happen in time; the leader takes proposals again.</summary>
+/// <summary>The leadership transfer timed out; the leader accepts proposals again.</summary>
 public sealed record TransferAborted(ReplicaId Target) : RaftEffect;
 
-/// <summary>Someone broke a promise (a lost disk, altered messages, a bug) and going on could lose what was acknowledged. The replica has
-/// stopped; a person must look.</summary>
+/// <summary>
+/// A safety invariant was violated (by a lost disk, altered messages or a bug), and continuing could lose acknowledged records. The replica
+/// has stopped; an operator must investigate.
+/// </summary>
 public sealed record SafetyViolated(string What) : RaftEffect;
 
 /// <summary>The effects that wait to be carried out, first in first out. Owned by the core; emptied by its caller.</summary>

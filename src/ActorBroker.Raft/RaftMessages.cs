@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace ActorBroker.Raft;
 
-/// <summary>What one replica tells another. May be lost, doubled, delayed and overtaken; must not be altered.</summary>
+/// <summary>A message between replicas. It may be lost, duplicated, delayed or reordered, but must not be altered.</summary>
 /// <param name="Epoch">The epoch the sender is in.</param>
 public abstract record RaftMessage(ReplicaId From, ReplicaId To, int Epoch);
 
@@ -11,7 +11,7 @@ public abstract record RaftMessage(ReplicaId From, ReplicaId To, int Epoch);
 /// <param name="ForEpoch">The epoch it wants to lead: its own, or the next one for a pre-vote.</param>
 /// <param name="LastEpoch">Epoch of its last record.</param>
 /// <param name="EndOffset">End of its log.</param>
-/// <param name="IsTransfer">The leader asked it to stand, so that hearing the leader is no reason to refuse.</param>
+/// <param name="IsTransfer">The election is part of a leadership transfer, so a live leader is no reason to refuse the vote.</param>
 public sealed record VoteRequest(
     ReplicaId From, ReplicaId To, int Epoch, int ForEpoch, int LastEpoch, long EndOffset, bool IsPreVote, bool IsTransfer)
     : RaftMessage(From, To, Epoch);
@@ -33,9 +33,11 @@ public sealed record VoteResponse(
 /// <param name="Commit">Committed as far as the leader knows.</param>
 /// <param name="LogStart">Where the leader's log begins: the follower may delete what is before it.</param>
 /// <param name="SentAt">The leader's tick; comes back in the answer.</param>
-/// <param name="RegainedAfter">The receiver's last power cut, by its own count, when it has all again that it may have acknowledged before; else 0.</param>
+/// <param name="RegainedAfter">
+/// The receiver's power-loss count, once it has recovered all records that it may have acknowledged before; otherwise 0.
+/// </param>
 /// <param name="LossEpoch">The leader's <see cref="PowerLoss.Epoch"/>.</param>
-/// <param name="IsLast">No heartbeat may follow this one: the group goes quiet.</param>
+/// <param name="IsLast">No heartbeat may follow this one: the group quiesces.</param>
 public sealed record AppendRequest(
     ReplicaId From, ReplicaId To, int Epoch, long FromOffset, int PrevEpoch, long EndOffset, int EntriesEpoch,
     ImmutableArray<MembershipAt> Memberships, long Commit, long LogStart, long SentAt, int RegainedAfter = 0, int LossEpoch = 0,
@@ -44,11 +46,13 @@ public sealed record AppendRequest(
 {
     public bool HasEntries => EndOffset > FromOffset;
 
-    /// <summary>For who carries it, not for the receiver: it asks for nothing that is on its way, so it need not wait behind records.</summary>
+    /// <summary>A transport hint: the message does not depend on records in flight, so it need not queue behind them.</summary>
     public bool MayOvertake { get; init; }
 }
 
-/// <summary>The leader no longer has what the follower needs next, and tells it to begin anew. Answered by <see cref="AppendResponse"/>.</summary>
+/// <summary>
+/// The leader no longer has what the follower needs next, and tells it to reset its log. Answered by <see cref="AppendResponse"/>.
+/// </summary>
 /// <param name="StartOffset">Where to begin: the leader's log start. Everything before it is committed.</param>
 /// <param name="Epochs">The epochs of records before <paramref name="StartOffset"/>, as far back as known, at least of the last one.</param>
 /// <param name="LossEpoch">The leader's <see cref="PowerLoss.Epoch"/>.</param>
@@ -77,13 +81,13 @@ public enum AppendOutcome
     /// <summary>The logs do not agree there, or this one is too short.</summary>
     Diverged,
 
-    /// <summary>Is beginning anew; alive, but takes no records yet.</summary>
+    /// <summary>The follower is alive but is resetting its log and accepts no records yet.</summary>
     StartingOver,
 
     /// <summary>The request is of an epoch that is over.</summary>
     OldEpoch,
 }
 
-/// <summary>The leader hands over: stand for election at once.</summary>
+/// <summary>Leadership transfer: the receiver must start an election immediately.</summary>
 /// <param name="Commit">The receiver's whole log is committed, and this is its end.</param>
 public sealed record TimeoutNow(ReplicaId From, ReplicaId To, int Epoch, long Commit) : RaftMessage(From, To, Epoch);

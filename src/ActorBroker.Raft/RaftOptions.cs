@@ -3,8 +3,10 @@ namespace ActorBroker.Raft;
 /// <summary>Times in ticks and limits of one replica. All replicas of a group use the same ticks.</summary>
 public sealed record RaftOptions
 {
-    /// <summary>A follower that hears no leader for this long stands for election at the earliest; a leader that hears no majority
-    /// for this long steps down; nobody votes against a leader that it heard within this time.</summary>
+    /// <summary>
+    /// The minimum election timeout. A leader without contact with a majority for this long steps down. A replica in contact with its
+    /// leader within this time votes for no other candidate.
+    /// </summary>
     public int ElectionTicksMin { get; init; } = 10;
 
     /// <summary>Exclusive. Each wait for a leader is drawn between the two, so that elections rarely tie.</summary>
@@ -14,11 +16,13 @@ public sealed record RaftOptions
     /// The pre-vote keeps it from unseating the other, should that one have won.</summary>
     public bool RetriesSplitVotes { get; init; }
 
-    /// <summary>A leader lets every follower hear from it this often.</summary>
+    /// <summary>The leader's heartbeat interval.</summary>
     public int HeartbeatTicks { get; init; } = 2;
 
-    /// <summary>A leader lets its group go quiet after this time without traffic: no heartbeats, and no need for ticks. The caller then has to tell of lost
-    /// nodes (<see cref="RaftCore.PeerLost"/>). 0 for never.</summary>
+    /// <summary>
+    /// The idle time after which a leader quiesces its group, which then needs no heartbeats or ticks. The caller must then report lost
+    /// nodes (<see cref="RaftCore.PeerLost"/>). 0 disables quiescence.
+    /// </summary>
     public int QuietTicks { get; init; }
 
     /// <summary>How far the clocks of two replicas may drift apart within <see cref="ElectionTicksMin"/>; the leader's lease is shorter

@@ -9,7 +9,7 @@ public enum RaftRole
     /// <summary>A voter that follows a leader, or waits for one.</summary>
     Follower,
 
-    /// <summary>Asks whether an election could be won. Nobody's state changes by that.</summary>
+    /// <summary>Runs a pre-vote to check whether it could win an election. This changes no replica's state.</summary>
     PreCandidate,
 
     /// <summary>Stands for election in an epoch of its own.</summary>

@@ -2,8 +2,10 @@ namespace ActorBroker.Raft;
 
 /// <summary>One replica of one replicated log.</summary>
 /// <param name="Node">The node it is on.</param>
-/// <param name="Incarnation">Rises when the node begins anew with an empty disk. What the replica before it promised or held is not
-/// known to this one, so it is another replica: it joins as a learner, and the old one is removed.</param>
+/// <param name="Incarnation">
+/// Increases when the node restarts with an empty disk. Its earlier votes and records are lost, so it is a new replica: it joins as a
+/// learner, and the old one is removed.
+/// </param>
 public readonly record struct ReplicaId(int Node, int Incarnation = 0) : IComparable<ReplicaId>
 {
     public static bool operator <(ReplicaId a, ReplicaId b) => a.CompareTo(b) < 0;

@@ -3,7 +3,7 @@ using ActorBroker.Messages;
 namespace ActorBroker.Client.Connectors;
 
 /// <summary>A small table of texts, kept in a compacted topic.</summary>
-/// <remarks>Any thread. Methods fail with <see cref="BrokerException"/>.</remarks>
+/// <remarks>Thread-safe. Methods fail with <see cref="BrokerException"/>.</remarks>
 public sealed class CompactedTopic(BrokerClient client, string name, int partitions = 1)
 {
     /// <summary>Small segments: the last one is not compacted, and readers go through all of it.</summary>
@@ -11,11 +11,13 @@ public sealed class CompactedTopic(BrokerClient client, string name, int partiti
 
     public string Name => name;
 
-    /// <summary>Creates it, unless it is there.</summary>
+    /// <summary>Creates the topic if it does not exist.</summary>
     public Task<TopicDescription> EnsureAsync(CancellationToken ct) => client.Admin.EnsureTopicAsync(new NewTopic(name, partitions, Configs: Settings), ct);
 
-    /// <summary>The last committed record of each key that is not deleted; none where there is no such topic.</summary>
-    /// <param name="waitsForTransactions">False: ends before the first transaction that is open, and may lack the last records while leaders change.</param>
+    /// <summary>Reads the last committed record of each key that is not deleted. Empty if the topic does not exist.</summary>
+    /// <param name="waitsForTransactions">
+    /// If false, reading stops at the first open transaction and may miss the latest records during a leader change.
+    /// </param>
     public async Task<IReadOnlyDictionary<string, ConsumeResult<string, string>>> ReadAsync(bool waitsForTransactions, CancellationToken ct)
     {
         Dictionary<string, ConsumeResult<string, string>> last = [];
@@ -51,7 +53,7 @@ public sealed class CompactedTopic(BrokerClient client, string name, int partiti
         }
     }
 
-    /// <summary>Deletes the topic, if it is there.</summary>
+    /// <summary>Deletes the topic if it exists.</summary>
     public async Task DeleteAsync(CancellationToken ct)
     {
         try

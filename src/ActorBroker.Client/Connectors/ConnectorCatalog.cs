@@ -5,11 +5,13 @@ using ActorBroker.Client.Wire;
 
 namespace ActorBroker.Client.Connectors;
 
-/// <summary>The connectors of one group of workers. All about them is in compacted topics: people and workers meet nowhere else.</summary>
-/// <remarks>Any thread. Methods fail with <see cref="BrokerException"/>. Of two changes at a time the later one holds.</remarks>
+/// <summary>
+/// The connectors of one worker group. Their state is in compacted topics, the only channel between operators and workers.
+/// </summary>
+/// <remarks>Thread-safe. Methods fail with <see cref="BrokerException"/>. For concurrent changes, the last write wins.</remarks>
 public sealed class ConnectorCatalog
 {
-    /// <summary>The group that nodes work in.</summary>
+    /// <summary>The worker group that broker nodes join.</summary>
     public const string DefaultGroup = "main";
 
     /// <summary>Workers share out the partitions of the descriptions: so many can have work.</summary>
@@ -17,7 +19,7 @@ public sealed class ConnectorCatalog
     private const int NameLettersMax = 40;
     private readonly BrokerClient _client;
 
-    /// <exception cref="ArgumentException">The group's name is none.</exception>
+    /// <exception cref="ArgumentException">The group name is invalid.</exception>
     public ConnectorCatalog(BrokerClient client, string group = DefaultGroup)
     {
         _client = client;
@@ -33,13 +35,13 @@ public sealed class ConnectorCatalog
 
     public CompactedTopic Statuses { get; }
 
-    /// <summary>The topic that is there once a group has had a connector.</summary>
+    /// <summary>The topic of a group's connector descriptions, created with its first connector.</summary>
     public static string DescriptionsOf(string group) => OwnNames.ConnectorDescriptionsOf(group);
 
-    /// <summary>A topic for each connector: a transaction that one leaves open holds up no other.</summary>
+    /// <summary>A connector's offsets topic. Each has its own, so one connector's open transaction cannot block another.</summary>
     public CompactedTopic PositionsOf(ConnectorDescription connector) => new(_client, $"{GroupId}.positions.{connector.Name}.{connector.Lineage}");
 
-    /// <summary>By name. Records that are no descriptions are passed over.</summary>
+    /// <summary>Lists connectors by name, skipping records that are not valid descriptions.</summary>
     /// <param name="isWanted">Chooses partitions of <see cref="Descriptions"/>; null: all.</param>
     public async Task<IReadOnlyDictionary<string, ConnectorDescription>> ListAsync(Func<int, bool>? isWanted = null, CancellationToken ct = default) =>
         (await Descriptions.ReadAsync(waitsForTransactions: false, ct).ConfigureAwait(false)).Values
@@ -47,7 +49,7 @@ public sealed class ConnectorCatalog
         .Select(record => Parse<ConnectorDescription>(record.Value) is { } read && read.Name == record.Key ? read : null)
         .OfType<ConnectorDescription>().ToDictionary(connector => connector.Name);
 
-    /// <summary>What was said last of each connector, by name.</summary>
+    /// <summary>Reads the latest status of each connector, by name.</summary>
     public async Task<IReadOnlyDictionary<string, ConnectorStatus?>> ReadStatusesAsync(CancellationToken ct = default) =>
         (await Statuses.ReadAsync(waitsForTransactions: false, ct).ConfigureAwait(false)).ToDictionary(each => each.Key, each => Parse<ConnectorStatus>(each.Value.Value));
 
@@ -55,9 +57,9 @@ public sealed class ConnectorCatalog
     public async Task<ImmutableDictionary<string, string>> ReadPositionsAsync(ConnectorDescription connector, bool waitsForTransactions = false, CancellationToken ct = default) =>
         (await PositionsOf(connector).ReadAsync(waitsForTransactions, ct).ConfigureAwait(false)).ToImmutableDictionary(each => each.Key, each => each.Value.Value);
 
-    /// <summary>Creates a connector, or changes it; its worker starts it again in any case.</summary>
-    /// <returns>As it is stored.</returns>
-    /// <exception cref="ArgumentException">Its name is none.</exception>
+    /// <summary>Creates or updates a connector. Its worker always restarts it.</summary>
+    /// <returns>The stored description.</returns>
+    /// <exception cref="ArgumentException">The connector name is invalid.</exception>
     public async Task<ConnectorDescription> PutAsync(ConnectorDescription connector, CancellationToken ct = default)
     {
         var revision = ClientSetup.Of(_client.System).NewId().ToString("N")[..8];
@@ -66,7 +68,10 @@ public sealed class ConnectorCatalog
         return connector;
     }
 
-    /// <summary>Deletes description, status and positions. What it has set up at its source stays: see <see cref="ConnectorGoal.Delete"/>.</summary>
+    /// <summary>
+    /// Deletes a connector's description, status and offsets. Resources that it created at its source remain: see
+    /// <see cref="ConnectorGoal.Delete"/>.
+    /// </summary>
     public async Task ForgetAsync(ConnectorDescription connector, CancellationToken ct = default)
     {
         await PositionsOf(connector).DeleteAsync(ct).ConfigureAwait(false);
@@ -74,7 +79,7 @@ public sealed class ConnectorCatalog
         await Descriptions.WriteAsync(connector.Name, null, ct).ConfigureAwait(false);
     }
 
-    /// <summary>The record by which a worker tells a status.</summary>
+    /// <summary>The record with which a worker reports a status.</summary>
     public ProducerRecord<string, string> RecordOf(string name, ConnectorStatus status) =>
         new(Statuses.Name, name, JsonSerializer.Serialize(status, ConnectorJson.Default.ConnectorStatus));
 
@@ -83,8 +88,8 @@ public sealed class ConnectorCatalog
 
     private static bool IsName(string name) => name.Length is > 0 and <= NameLettersMax && name.All(letter => letter is (>= 'a' and <= 'z') or (>= '0' and <= '9') or '-');
 
-    /// <summary>The name of a connector, or of a group.</summary>
-    /// <exception cref="ArgumentException">It is none.</exception>
+    /// <summary>Validates a connector or group name.</summary>
+    /// <exception cref="ArgumentException">The name is invalid.</exception>
     public static string Checked(string name) => ProblemWith(name) is { } problem ? throw new ArgumentException(problem) : name;
 
     private static T? Parse<T>(string json)

@@ -1,17 +1,20 @@
 namespace ActorBroker.Client.Connectors;
 
-/// <summary>What a connector is to do.</summary>
-/// <param name="Name">Up to 40 small letters, digits and hyphens.</param>
-/// <param name="Kind">As workers know it: <c>postgres</c>, <c>sql</c>, …</param>
-/// <param name="Settings">Those of its kind. Secrets are named, as <c>{env:NAME}</c> or <c>{file:NAME}</c>.</param>
+/// <summary>A connector's configuration and target state.</summary>
+/// <param name="Name">Up to 40 lowercase letters, digits and hyphens.</param>
+/// <param name="Kind">The connector type: <c>postgres</c>, <c>sql</c>, …</param>
+/// <param name="Settings">Type-specific settings. Secrets are referenced as <c>{env:NAME}</c> or <c>{file:NAME}</c>.</param>
 public sealed record ConnectorDescription(string Name, string Kind, IReadOnlyDictionary<string, string> Settings)
 {
     public ConnectorGoal Goal { get; init; }
 
-    /// <summary>Another one with each change; given by <see cref="ConnectorCatalog"/>.</summary>
+    /// <summary>Changes with every update; assigned by <see cref="ConnectorCatalog"/>.</summary>
     public string Revision { get; init; } = "";
 
-    /// <summary>Names its positions; given by <see cref="ConnectorCatalog"/>. Empty: it is to begin without any.</summary>
+    /// <summary>
+    /// Identifies the connector's stored offsets; assigned by <see cref="ConnectorCatalog"/>. If empty, the connector starts without
+    /// offsets.
+    /// </summary>
     public string Lineage { get; init; } = "";
 
     /// <summary>Without settings, which may be secret.</summary>
@@ -23,7 +26,7 @@ public enum ConnectorGoal
     Run,
     Pause,
 
-    /// <summary>Take away what it has set up at its source, then forget it.</summary>
+    /// <summary>Remove the resources that the connector created at its source, then delete the connector.</summary>
     Delete,
 }
 
@@ -32,29 +35,32 @@ public enum ConnectorState
     Starting,
     Running,
 
-    /// <summary>Something waits for it, and it has written nothing for a minute.</summary>
+    /// <summary>The connector has pending input but has written nothing for a minute.</summary>
     Stalled,
     Paused,
 
-    /// <summary>It is started again and again, with pauses.</summary>
+    /// <summary>The connector is being restarted repeatedly, with backoff.</summary>
     Failing,
 }
 
 /// <summary>How far a connector is behind what it reads.</summary>
 /// <param name="Unit">In the plural: <c>bytes</c>, <c>records</c>.</param>
-/// <param name="Alarm">What somebody should see to; null: nothing.</param>
+/// <param name="Alarm">A condition that needs the operator's attention, or null.</param>
 public sealed record ConnectorLag(long Amount, string Unit, string? Alarm = null);
 
-/// <summary>What a worker says of a connector: when it changes, and every ten seconds.</summary>
-/// <param name="Revision">Of the description that this is about.</param>
+/// <summary>A connector's status, reported by its worker on every change and every ten seconds.</summary>
+/// <param name="Revision">The revision of the description that this status refers to.</param>
 public sealed record ConnectorStatus(string Revision, string Worker, ConnectorState State)
 {
     public DateTimeOffset Time { get; init; }
 
-    /// <summary>Null: it cannot be measured.</summary>
+    /// <summary>The lag, or null if it cannot be measured.</summary>
     public ConnectorLag? Lag { get; init; }
 
-    /// <summary>Since this worker has this revision, as <see cref="DeadLetters"/> and <see cref="Failures"/>.</summary>
+    /// <summary>
+    /// The record count since this worker started this revision. <see cref="DeadLetters"/> and <see cref="Failures"/> cover the same
+    /// period.
+    /// </summary>
     public long Records { get; init; }
 
     public long DeadLetters { get; init; }

@@ -10,7 +10,7 @@ public sealed record BrokerAddress(string Host, int Port)
     public const int DefaultPort = 9092;
 
     /// <summary>Reads <c>host:port</c>. The port may be left out; an IPv6 address stands in brackets when a port follows.</summary>
-    /// <returns>Null: it is none.</returns>
+    /// <returns>Null if the text is not a valid address.</returns>
     public static BrokerAddress? Parse(string text)
     {
         ArgumentNullException.ThrowIfNull(text);

@@ -1,15 +1,15 @@
 namespace ActorBroker.Client.Wire;
 
-/// <summary>How the client reaches brokers: the seam behind which a simulation puts its own network.</summary>
-/// <remarks>Safe from any thread.</remarks>
+/// <summary>The client's transport to brokers. A simulation substitutes its own network here.</summary>
+/// <remarks>Thread-safe.</remarks>
 public interface IBrokerNetwork
 {
-    /// <exception cref="IOException">Nobody answers there; the message says why, without the address.</exception>
+    /// <exception cref="IOException">The connection failed; the message says why, without the address.</exception>
     Task<IBrokerSocket> ConnectAsync(BrokerAddress address, CancellationToken cancellationToken);
 }
 
-/// <summary>The bytes to and from one broker. One send and one receive may be under way at a time.</summary>
-/// <remarks>After <see cref="IDisposable.Dispose"/> what is under way ends with an <see cref="IOException"/>.</remarks>
+/// <summary>A byte stream to one broker. At most one send and one receive may be pending at a time.</summary>
+/// <remarks>After <see cref="IDisposable.Dispose"/>, pending operations fail with an <see cref="IOException"/>.</remarks>
 public interface IBrokerSocket : IDisposable
 {
     /// <summary>Sends all segments, in order. The memory must stay untouched until the task is done.</summary>

@@ -3,16 +3,16 @@ using Akka.Event;
 
 namespace ActorBroker.Client.Wire;
 
-/// <summary>What a client is given from outside, in the actor system's setup.</summary>
-/// <param name="network">How brokers are reached; null: by TCP.</param>
-/// <param name="clock">Dates records, and ends what takes too long; null: the system's.</param>
+/// <summary>Client dependencies supplied through the actor system's setup.</summary>
+/// <param name="network">The transport to brokers; null uses TCP.</param>
+/// <param name="clock">The clock for record timestamps and timeouts; null uses the system clock.</param>
 public sealed class ClientSetup(IBrokerNetwork? network = null, TimeProvider? clock = null) : Akka.Actor.Setup.Setup
 {
     public IBrokerNetwork Network { get; } = network ?? SocketNetwork.Instance;
 
     public TimeProvider Clock { get; } = clock ?? TimeProvider.System;
 
-    /// <summary>How the client comes in; null: as the configuration says (<c>actorbroker.client.security</c>).</summary>
+    /// <summary>TLS and authentication settings; null uses the configuration (<c>actorbroker.client.security</c>).</summary>
     public ClientSecurity? Security { get; init; }
 
     internal static ClientSetup Of(ActorSystem system) => system.Settings.Setup.Get<ClientSetup>().GetOrElse(new ClientSetup());

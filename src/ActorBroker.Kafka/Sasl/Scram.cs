@@ -4,33 +4,36 @@ using System.Text;
 
 namespace ActorBroker.Kafka.Sasl;
 
-/// <summary>By the protocol's numbers (KIP-554).</summary>
+/// <summary>A SCRAM mechanism. Values are the Kafka protocol's codes (KIP-554).</summary>
 public enum ScramMechanism : sbyte
 {
     Sha256 = 1,
     Sha512 = 2,
 }
 
-/// <summary>What both ends of SCRAM compute, by its own names (RFC 5802, 3). Names and passwords are taken as they are, as Kafka's clients do.</summary>
+/// <summary>
+/// SCRAM computations shared by client and server, named as in RFC 5802, section 3. As in Kafka clients, user names and passwords are not
+/// normalized.
+/// </summary>
 public static class Scram
 {
     public const int IterationsMin = 4096;
 
-    /// <summary>Of a salt that is drawn here.</summary>
+    /// <summary>The length of a generated salt.</summary>
     public const int SaltBytes = 16;
 
     public static string NameOf(ScramMechanism mechanism) => mechanism == ScramMechanism.Sha256 ? "SCRAM-SHA-256" : "SCRAM-SHA-512";
 
-    /// <summary>Null: the name is another one's.</summary>
+    /// <summary>Returns the SCRAM mechanism with this name, or null.</summary>
     public static ScramMechanism? Find(string name) => Enum.GetValues<ScramMechanism>().Select(each => (ScramMechanism?)each).FirstOrDefault(each => NameOf(each!.Value) == name);
 
     public static int HashBytes(ScramMechanism mechanism) => mechanism == ScramMechanism.Sha256 ? SHA256.HashSizeInBytes : SHA512.HashSizeInBytes;
 
-    /// <summary>Takes time, by the number of iterations: who guesses passwords has to take it, too.</summary>
+    /// <summary>Derives the salted password. The cost grows with the iteration count, to slow down password guessing.</summary>
     public static byte[] SaltedPassword(ScramMechanism mechanism, string password, byte[] salt, int iterations) => Rfc2898DeriveBytes.Pbkdf2(
         Encoding.UTF8.GetBytes(password), salt, iterations, mechanism == ScramMechanism.Sha256 ? HashAlgorithmName.SHA256 : HashAlgorithmName.SHA512, HashBytes(mechanism));
 
-    /// <summary>What is kept of a password, as PostgreSQL writes it into a file: <c>SCRAM-SHA-256$4096:salt$StoredKey:ServerKey</c>.</summary>
+    /// <summary>The stored credential, in PostgreSQL's format: <c>SCRAM-SHA-256$4096:salt$StoredKey:ServerKey</c>.</summary>
     public static string Keep(ScramMechanism mechanism, string password, byte[] salt, int iterations = IterationsMin)
     {
         var salted = SaltedPassword(mechanism, password, salt, iterations);

@@ -20,8 +20,9 @@ public ref struct WireReader(ReadOnlyMemory<byte> frame)
     /// <summary>Bytes that were not read yet. Some clients leave bytes behind their request; they are ignored.</summary>
     public readonly int Remaining => _bytes.Length - _at;
 
-    /// <summary>Bytes of the longest string that was read. Versions with compact lengths have room for some that older ones, and the records of the
-    /// broker's own topics, have not.</summary>
+    /// <summary>
+    /// The byte length of the longest string read. Compact strings can be too long for older versions and for internal topic records.
+    /// </summary>
     public int LongestString { get; private set; }
 
     /// <summary>Bytes that were read.</summary>
@@ -98,7 +99,7 @@ public ref struct WireReader(ReadOnlyMemory<byte> frame)
     /// <summary>A string that must not be null; "" after an error. Bytes that are not UTF-8 become question marks.</summary>
     public string ReadString(bool isFlexible) => ReadNullableString(isFlexible) ?? NotNull();
 
-    /// <param name="likely">Is returned where the bytes are its own, in ASCII, which spares a new string.</param>
+    /// <param name="likely">Returned if the bytes match it in ASCII, to avoid allocating a string.</param>
     public string? ReadNullableString(bool isFlexible, string? likely = null)
     {
         var length = isFlexible ? ReadCompactLength() : ReadInt16();

@@ -4,7 +4,10 @@ using static ActorBroker.Log.BatchHeaderLayout;
 namespace ActorBroker.Log;
 
 /// <summary>Builds one batch of a client in place: records are written where they will be sent from. Not thread-safe.</summary>
-/// <remarks>For whoever builds many batches of about one size and keeps their buffers; <see cref="BatchWriter"/> can more and copies.</remarks>
+/// <remarks>
+/// For callers that build many similarly sized batches and reuse buffers. <see cref="BatchWriter"/> has more features but copies the
+/// records.
+/// </remarks>
 public sealed class BatchBuffer
 {
     private readonly int _sizeMax;

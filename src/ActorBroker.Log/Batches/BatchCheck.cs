@@ -23,7 +23,7 @@ public static class BatchCheck
         return error;
     }
 
-    /// <summary>As the other, for who does not ask for the times.</summary>
+    /// <summary>Checks a batch without returning its timestamps.</summary>
     public static BatchError Check(ReadOnlySpan<byte> records, int batchBytesMax, out BatchView batch) => Check(records, batchBytesMax, out batch, out _);
 
     /// <summary>Checks the records alone, unpacking them piece by piece when needed. Never throws.</summary>

@@ -57,6 +57,6 @@ public enum BatchError
     /// <summary>A record without a key where keys are required (a compacted topic).</summary>
     MissingKey,
 
-    /// <summary>A record's time is not one that the topic takes.</summary>
+    /// <summary>A record's timestamp is outside the range that the topic accepts.</summary>
     BadTimestamp,
 }

@@ -2,7 +2,7 @@ using System.Buffers;
 
 namespace ActorBroker.Log;
 
-/// <summary>Pooled bytes of one or more record batches. Whoever holds it last disposes it; a second dispose is harmless.</summary>
+/// <summary>Pooled bytes of one or more record batches. The last owner disposes it; a second dispose is harmless.</summary>
 /// <remarks>One owner at a time; ownership passes with the message that carries it. Not for use after <see cref="Dispose"/>.</remarks>
 public sealed class BatchLease : IDisposable
 {

@@ -151,8 +151,9 @@ public readonly ref struct BatchView
         StampMaxTimestamp(batch, timestampMs);
     }
 
-    /// <summary>Makes the header say what the records do, in place, where it says something else: that their producer gave them their times, and the
-    /// largest of these. Costs a CRC over the batch, if anything.</summary>
+    /// <summary>
+    /// Sets the header's timestamp type to CreateTime and its max timestamp, in place. Recomputes the CRC only if either changes.
+    /// </summary>
     /// <param name="batch">Exactly one whole batch.</param>
     /// <param name="maxTimestampMs">Milliseconds since 1970, UTC; −1: no record has a time.</param>
     public static void StampCreateTime(Span<byte> batch, long maxTimestampMs)

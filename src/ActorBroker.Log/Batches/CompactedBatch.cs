@@ -5,7 +5,7 @@ namespace ActorBroker.Log;
 /// <summary>A batch that also covers the offsets of later ones, which compaction took away.</summary>
 public static class CompactedBatch
 {
-    /// <summary>For who has the batches before an offset as they were once: what follows them.</summary>
+    /// <summary>Returns the batches from an offset on, for a reader that already has the earlier ones in their original form.</summary>
     /// <param name="batches">Whole batches, the first with no record from that offset on; disposed if something else is returned.</param>
     /// <returns>Where the first batch begins before the offset, an empty one in its place covers the rest of it.</returns>
     public static BatchLease From(BatchLease batches, Offset offset)

@@ -43,7 +43,9 @@ public static class ControlRecord
     /// <summary>The batch that ends a producer's transaction in a partition: one record, 78 bytes, and 8 more with a number.</summary>
     /// <param name="type"><see cref="ControlType.Abort"/> or <see cref="ControlType.Commit"/>.</param>
     /// <param name="timestampMs">Milliseconds since 1970, UTC.</param>
-    /// <param name="number">Higher for each transaction of the producer: one that comes again, late, must not end the next one. −1: none.</param>
+    /// <param name="number">
+    /// Increases with each of the producer's transactions, so a late duplicate marker cannot end the next one. −1 for none.
+    /// </param>
     public static byte[] EndMarker(ControlType type, long producerId, short producerEpoch, int coordinatorEpoch, long timestampMs, long number = -1)
     {
         Check.That(type is ControlType.Abort or ControlType.Commit);

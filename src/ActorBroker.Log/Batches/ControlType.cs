@@ -17,9 +17,9 @@ public enum ControlType : short
     RaftVersion = 5,
     RaftVoters = 6,
 
-    /// <summary>Records that wait, see <see cref="HeldBatchWriter"/>. Far from Kafka's numbers.</summary>
+    /// <summary>Delayed records, see <see cref="HeldBatchWriter"/>. Far from Kafka's numbers.</summary>
     Held = 1000,
 
-    /// <summary>Some of them wait no longer.</summary>
+    /// <summary>Marks delayed records as released.</summary>
     Released = 1001,
 }

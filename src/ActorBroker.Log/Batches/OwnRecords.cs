@@ -4,10 +4,14 @@ using static ActorBroker.Log.BatchHeaderLayout;
 
 namespace ActorBroker.Log;
 
-/// <summary>The records that replicas write for themselves, about their leader, their group and records that wait: consumers get an empty batch in their place, as compaction leaves
-/// one. Not every client passes over control records where it expects no transactions.</summary>
-/// <remarks>It stays a control batch: where librdkafka gets an answer of nothing but an empty one of another kind, it takes its limit for too small for the next record, and tells
-/// the application so in the end.</remarks>
+/// <summary>
+/// Internal control records for leader changes, membership and delayed delivery. Consumers receive an empty batch instead, like one left by
+/// compaction, because some clients skip control records only when they expect transactions.
+/// </summary>
+/// <remarks>
+/// The replacement is still a control batch. Given a response with only an empty data batch, librdkafka assumes that its fetch limit is too
+/// small for the next record and eventually reports that to the application.
+/// </remarks>
 public static class OwnRecords
 {
     /// <summary>Whether the batch has such records; the markers of transactions are for consumers.</summary>

@@ -52,7 +52,7 @@ public ref struct RecordHeaders
             Value = value;
         }
 
-        /// <summary>As stored; meant to be UTF-8, which nobody checks.</summary>
+        /// <summary>The stored key bytes, expected to be UTF-8 but not validated.</summary>
         public ReadOnlySpan<byte> KeyUtf8 { get; }
 
         public NullableBytes Value { get; }

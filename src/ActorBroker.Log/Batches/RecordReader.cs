@@ -10,8 +10,10 @@ namespace ActorBroker.Log;
 /// </code></remarks>
 public ref struct RecordReader
 {
-    /// <summary>Bound on what a batch may decompress to: 128 MiB, above the largest plain batch that a topic can allow. The broker takes none that
-    /// is larger, so that whoever reads with this bound reads them all.</summary>
+    /// <summary>
+    /// Bound on what a batch may decompress to: 128 MiB, above the largest plain batch that a topic can allow. The broker rejects larger
+    /// batches, so a reader with this limit can read every batch.
+    /// </summary>
     public const int DecompressedBytesMax = 128 * ByteSizes.MiB;
 
     private readonly BatchView _batch;

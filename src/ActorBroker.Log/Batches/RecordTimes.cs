@@ -7,7 +7,7 @@ namespace ActorBroker.Log;
 /// <param name="OldestAt">Place of that record in the batch, from 0.</param>
 public readonly record struct RecordTimes(long Newest, int NewestAt, long Oldest, int OldestAt)
 {
-    /// <summary>False: no record has a header whose name begins with <c>deliver-</c>, so that nobody needs to look at them again.</summary>
+    /// <summary>False: no record has a header whose name begins with <c>deliver-</c>, so no second scan is needed.</summary>
     public bool MayAskForDelay { get; init; }
 
     /// <summary>Collects them.</summary>

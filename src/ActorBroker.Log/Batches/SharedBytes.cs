@@ -2,20 +2,20 @@ using System.Buffers;
 
 namespace ActorBroker.Log;
 
-/// <summary>A pooled buffer that several hold parts of. It goes back to the pool when the last has let go.</summary>
-/// <remarks>Any thread. Who makes it holds it.</remarks>
+/// <summary>A reference-counted pooled buffer. It returns to the pool when the last reference is released.</summary>
+/// <remarks>Thread-safe. The creator holds the first reference.</remarks>
 /// <param name="rented">From <see cref="ArrayPool{T}.Shared"/>.</param>
 public class SharedBytes(byte[] rented)
 {
     private int _holders = 1;
 
-    /// <summary>All of it; not for use by those who have let go.</summary>
+    /// <summary>The whole buffer. Do not use it after releasing the reference.</summary>
     public byte[] Array { get; } = rented;
 
-    /// <summary>Whether there is more than one holder. For a holder that alone lets others hold it, false is final until it does.</summary>
+    /// <summary>Whether there are several references. If only the caller adds references, false stays valid until it adds one.</summary>
     public bool IsShared => Volatile.Read(ref _holders) > 1;
 
-    /// <summary>A batch in this buffer, which is one holder more until it is disposed.</summary>
+    /// <summary>Leases a batch in this buffer. The lease holds a reference until it is disposed.</summary>
     public BatchLease Lease(int start, int length)
     {
         Check.That(start >= 0 && length >= 0 && length <= Array.Length - start);
@@ -23,7 +23,7 @@ public class SharedBytes(byte[] rented)
         return new BatchLease(this, start, length);
     }
 
-    /// <summary>Lets go, once for each holder.</summary>
+    /// <summary>Releases a reference. Call once per reference.</summary>
     public void Release()
     {
         var left = Interlocked.Decrement(ref _holders);
@@ -35,7 +35,7 @@ public class SharedBytes(byte[] rented)
         }
     }
 
-    /// <summary>Called once, by whoever has let go last.</summary>
+    /// <summary>Called once, on the thread that releases the last reference.</summary>
     protected virtual void OnReturned()
     {
     }

@@ -8,7 +8,7 @@ public abstract class CleaningStep : IDisposable
     /// <summary>Goes on for about so many bytes of the log.</summary>
     /// <returns>False: it is done.</returns>
     /// <exception cref="LogCorruptException">There are bytes that are not what was written.</exception>
-    /// <exception cref="LogIOException">The disk refused.</exception>
+    /// <exception cref="LogIOException">A disk operation failed.</exception>
     public abstract bool Advance(int bytes);
 
     public abstract void Dispose();

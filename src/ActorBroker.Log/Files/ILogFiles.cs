@@ -5,7 +5,7 @@ namespace ActorBroker.Log.Files;
 /// <remarks>Safe from any thread. Every member throws <see cref="LogIOException"/> when the disk refuses.</remarks>
 public interface ILogFiles
 {
-    /// <summary>Another one each time that the machine was started, when what was written and not flushed may have been lost; null where nobody can tell.</summary>
+    /// <summary>Identifies the machine's current boot; a change means that unflushed writes may be lost. Null if unavailable.</summary>
     string? Boot { get; }
 
     /// <summary>Opens a file for reading and writing; creates it when it is missing.</summary>

@@ -1,6 +1,6 @@
 namespace ActorBroker.Log;
 
-/// <summary>What a log remembers of a producer, for people.</summary>
+/// <summary>A producer's state in a log, for diagnostics.</summary>
 /// <param name="LastSequence">−1: its next record begins a new sequence.</param>
 /// <param name="LastWriteMs">The clock's time: milliseconds since 1970, UTC.</param>
 /// <param name="TransactionStart">First offset of its open transaction; <see cref="Offset.None"/>: none is open.</param>

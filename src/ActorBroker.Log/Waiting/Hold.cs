@@ -1,12 +1,12 @@
 namespace ActorBroker.Log;
 
-/// <summary>Where a record goes when its time has come.</summary>
+/// <summary>Where a delayed record goes when it is due.</summary>
 public enum Destination : byte
 {
     /// <summary>To the end of the log in which it waits.</summary>
     Partition = 0,
 
-    /// <summary>To another log, by the hands of the owner.</summary>
+    /// <summary>To the dead-letter log; the log's owner writes it there.</summary>
     DeadLetters = 1,
 
     /// <summary>Nowhere: it only cancels.</summary>
@@ -19,7 +19,7 @@ public enum Destination : byte
 /// <param name="Cancels">Earlier records of its key that wait for the partition are not released.</param>
 public readonly record struct Hold(Destination Destination, long AtMs, long AfterMs, bool Cancels)
 {
-    /// <summary>When it came does not count: the clock that says so may have been ahead. Less than any time is from 1970.</summary>
+    /// <summary>Ignores the arrival time, whose clock may have been ahead. Negative enough to outweigh any Unix timestamp.</summary>
     public const long NoDelay = long.MinValue / 2;
 
     /// <param name="sinceMs">When it began to wait, in ms since 1970.</param>

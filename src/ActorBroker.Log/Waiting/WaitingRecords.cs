@@ -3,7 +3,9 @@ using ActorBroker.Log.Files;
 
 namespace ActorBroker.Log;
 
-/// <summary>The door to the records that wait in a log. The log alone says which these are; this follows what is committed there, and keeps an index on the disk.</summary>
+/// <summary>
+/// A log's delayed records. The log is the source of truth; this class follows its committed records and keeps an index on disk.
+/// </summary>
 /// <remarks>Owner: the log, which has one only while something waits; not thread-safe. After a <see cref="LogIOException"/> the log is to be opened again.
 /// How it works is in README, "Waiting records".</remarks>
 public sealed class WaitingRecords : IDisposable
@@ -43,7 +45,7 @@ public sealed class WaitingRecords : IDisposable
         _index = new WaitingIndex(_folder, clock.GetTimestamp());
     }
 
-    /// <summary>Records that wait, those that are cancelled and not due yet among them.</summary>
+    /// <summary>The number of delayed records, including cancelled ones that are not yet due.</summary>
     public long Count => _index.Count;
 
     /// <summary>Nothing from here on may be deleted or compacted away. What waited before it is released, and that is on the disk.</summary>
@@ -95,7 +97,7 @@ public sealed class WaitingRecords : IDisposable
     /// <summary>For a leader that <see cref="IsReadyIn"/> its epoch: takes the first records, of which one is due by <see cref="NextDueMs"/>.</summary>
     /// <param name="bytesMax">Of their batch before compression; a first record may have more.</param>
     /// <param name="codec">Null: as the first one was sent.</param>
-    /// <param name="isStamped">They get the present time, and not their producers'.</param>
+    /// <param name="isStamped">Whether to replace the producers' timestamps with the current time.</param>
     public Release Take(Destination destination, long nowMs, int bytesMax, CompressionCodec? codec, bool isStamped)
     {
         var (queue, taken) = (_index.QueueOf(destination), _index.TakenOf(destination));
@@ -122,10 +124,10 @@ public sealed class WaitingRecords : IDisposable
         return new Release(note, batch.Count == 0 ? null : batch.ToArray(), batch.Count, taken.Count - batch.Count, queue.FirstDueMs <= nowMs);
     }
 
-    /// <summary>No note will be written of what was taken, or it is unknown whether it will be committed.</summary>
+    /// <summary>Returns the taken records when their release will not be written or may not commit.</summary>
     public void PutBack(Destination destination) => _index.PutBack(destination);
 
-    /// <summary>Begins to let go of the part of the log in which nothing waits any more, and of memory. At intervals.</summary>
+    /// <summary>Starts freeing memory and the part of the log that has no delayed records left. Call periodically.</summary>
     public void BeginLetGo()
     {
         _letGo = (_index.Oldest == Offset.None ? _seen : _index.Oldest, _seen);
@@ -157,7 +159,7 @@ public sealed class WaitingRecords : IDisposable
         return true;
     }
 
-    /// <summary>The next opening does not believe the index: for when the disk has failed.</summary>
+    /// <summary>Invalidates the index for the next time the log is opened. Call after a disk failure.</summary>
     public void Distrust() => _folder.Distrust();
 
     public void Dispose() => _index.Dispose();

@@ -6,22 +6,22 @@ namespace ActorBroker.Messages.Configuration;
 
 /// <summary>Reads typed, bounded settings below one path of a configuration: a node's, or a client's.</summary>
 /// <exception cref="SettingsException">Thrown by every method for a value that is missing, unreadable or out of bounds.</exception>
-/// <param name="template">The section that has what the one at <paramref name="path"/> lacks; null: none.</param>
+/// <param name="template">The section that supplies defaults for <paramref name="path"/>, or null.</param>
 public sealed class SettingsReader(Config config, string path, string? template = null)
 {
-    /// <summary>In a section whose members a person names: what they have when nothing is said.</summary>
+    /// <summary>The key that holds the defaults in a section with user-defined entry names.</summary>
     public const string AnyName = "*";
 
-    /// <summary>The same reader one level below.</summary>
+    /// <summary>Returns a reader for a subsection.</summary>
     public SettingsReader At(string name) => new(config, Full(name));
 
-    /// <summary>A reader for each member of a section that a person has named.</summary>
+    /// <summary>Returns a reader for each user-defined entry of a section.</summary>
     public IEnumerable<(string Name, SettingsReader At)> Named(string name) =>
         from member in config.GetValue(Full(name)).GetObject().Items.Keys
         where member != AnyName
         select (member, new SettingsReader(config, $"{Full(name)}.{member}", $"{Full(name)}.{AnyName}"));
 
-    /// <summary>What a person has put into a section whose names may have dots, with or without quotes.</summary>
+    /// <summary>The user-defined entries of a section whose keys may contain dots, quoted or not.</summary>
     public IEnumerable<(string Name, string Value)> Texts(string name) => Texts("", config.GetValue(Full(name)));
 
     private static IEnumerable<(string Name, string Value)> Texts(string name, HoconValue value) =>
@@ -36,7 +36,7 @@ public sealed class SettingsReader(Config config, string path, string? template 
         return texts.Length == 0 && !string.IsNullOrEmpty(config.GetString(Full(name), "")) ? throw new FormatException() : texts;
     });
 
-    /// <summary>A text that may be left empty; null then.</summary>
+    /// <summary>Reads an optional string; returns null if it is empty.</summary>
     public string? OptionalText(string name)
     {
         var value = config.GetString(Full(name), "");
@@ -111,7 +111,7 @@ public sealed class SettingsReader(Config config, string path, string? template 
         }
     }
 
-    /// <summary>For what only the caller can see.</summary>
-    /// <param name="what">Follows on "name = value".</param>
+    /// <summary>Creates the exception for a value that fails the caller's own validation.</summary>
+    /// <param name="what">The message text that follows "name = value".</param>
     public SettingsException Wrong(string name, string what, Exception? cause = null) => new(Full(name), $"{Full(name)} = {config.GetString(Full(name), "")} {what}", cause);
 }

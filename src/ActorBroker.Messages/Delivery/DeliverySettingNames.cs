@@ -3,21 +3,21 @@ namespace ActorBroker.Messages.Delivery;
 /// <summary>The topic settings of delays and retries.</summary>
 public static class DeliverySettingNames
 {
-    /// <summary>Milliseconds that every record of the topic waits at least.</summary>
+    /// <summary>The minimum delay of every record in the topic, in milliseconds.</summary>
     public const string Delay = "delivery.delay.ms";
 
-    /// <summary>Milliseconds that a record may wait at most.</summary>
+    /// <summary>The maximum delay of a record, in milliseconds.</summary>
     public const string DelayMax = "delivery.delay.max.ms";
 
     /// <summary>The delay before each attempt, as in <c>1s,30s,5m</c>. It makes <c>GROUP.retry</c> a retry topic.</summary>
     public const string RetryDelays = "retry.delays";
 
-    /// <summary>How often a record comes again; by default once for each delay.</summary>
+    /// <summary>The number of retries; by default one for each delay.</summary>
     public const string RetryAttempts = "retry.attempts";
 
-    /// <summary>The factor by which each delay grows behind the last one that is given.</summary>
+    /// <summary>The backoff multiplier applied after the last listed delay.</summary>
     public const string RetryBackoff = "retry.backoff";
 
-    /// <summary>Whether records that are written to a topic with this setting wait: a copy of records that have waited must go without it.</summary>
+    /// <summary>Whether this setting delays a topic's records. Omit it when copying records that have already been delayed.</summary>
     public static bool MakesWait(string name) => name is Delay or RetryDelays or RetryAttempts or RetryBackoff;
 }

@@ -2,10 +2,10 @@ using System.Globalization;
 
 namespace ActorBroker.Messages.Delivery;
 
-/// <summary>Times as the headers and settings of delays have them.</summary>
+/// <summary>Parses and formats the times and durations in delayed-delivery headers and settings.</summary>
 public static class DeliveryTimes
 {
-    /// <summary>No text of a time has more characters.</summary>
+    /// <summary>The maximum length of a time or duration, in characters.</summary>
     public const int LengthMax = 40;
 
     private static readonly (string Name, long Ms)[] Units = [("d", 86_400_000), ("h", 3_600_000), ("m", 60_000), ("s", 1000), ("ms", 1)];
@@ -37,7 +37,7 @@ public static class DeliveryTimes
         return isTime;
     }
 
-    /// <summary>A duration in the largest unit that it is a whole number of.</summary>
+    /// <summary>Formats a duration in the largest unit that divides it exactly.</summary>
     /// <param name="ms">0 or more.</param>
     public static string Format(long ms)
     {

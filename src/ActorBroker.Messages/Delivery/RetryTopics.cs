@@ -1,19 +1,19 @@
 namespace ActorBroker.Messages.Delivery;
 
-/// <summary>The two topics of a consumer group that retries.</summary>
+/// <summary>Names of a consumer group's retry and dead-letter topics.</summary>
 public static class RetryTopics
 {
     public const string RetrySuffix = ".retry";
 
     public const string DeadLettersSuffix = ".dead-letters";
 
-    /// <summary>Where the group hands records back, and gets them again.</summary>
+    /// <summary>The retry topic, to which the group writes failed records and from which it consumes them again.</summary>
     public static string RetryOf(string group) => group + RetrySuffix;
 
-    /// <summary>Where its records lie after the last attempt.</summary>
+    /// <summary>The dead-letter topic, which receives records after their last attempt.</summary>
     public static string DeadLettersOf(string group) => group + DeadLettersSuffix;
 
-    /// <summary>The group whose retry topic has this name; null: it is not the name of one.</summary>
+    /// <summary>The group that owns this retry topic, or null if the name is not a retry topic's.</summary>
     public static string? GroupOf(string retryTopic)
     {
         ArgumentNullException.ThrowIfNull(retryTopic);

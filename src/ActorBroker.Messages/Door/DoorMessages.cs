@@ -5,10 +5,12 @@ namespace ActorBroker.Messages.Door;
 /// <summary>Message to or from a <see cref="BrokerDoor"/>. Immutable.</summary>
 public interface IDoorMessage;
 
-/// <summary>Command: write one record. Answered by <see cref="Produced"/> or <see cref="ProduceFailed"/>. Commands of one sender to one partition are
-/// written in their order; one that is sent again after a lost answer may be written twice.</summary>
-/// <param name="Key">Records of one key go to one partition, as those of Kafka's clients do; null: to any.</param>
-/// <param name="Correlation">Comes back with the answer.</param>
+/// <summary>
+/// Command: write one record. The reply is <see cref="Produced"/> or <see cref="ProduceFailed"/>. Order is preserved per sender and
+/// partition. Resending after a lost reply may write a duplicate.
+/// </summary>
+/// <param name="Key">Selects the partition, as in Kafka clients. With a null key, any partition may be used.</param>
+/// <param name="Correlation">Echoed in the reply.</param>
 public sealed record Produce(string Topic, ReadOnlyMemory<byte>? Key, ReadOnlyMemory<byte>? Value, long Correlation = 0) : IDoorMessage
 {
     /// <summary>Encodes the key and value as UTF-8.</summary>
@@ -17,14 +19,14 @@ public sealed record Produce(string Topic, ReadOnlyMemory<byte>? Key, ReadOnlyMe
     {
     }
 
-    /// <summary>From 0; null: by the key.</summary>
+    /// <summary>The zero-based partition, or null to partition by key.</summary>
     public int? Partition
     {
         get;
         init => field = value is null or >= 0 ? value : throw new ArgumentOutOfRangeException(nameof(value), value, "Partitions count from 0; null lets the key choose.");
     }
 
-    /// <summary>Milliseconds since 1970, UTC; null: when the node takes it.</summary>
+    /// <summary>Milliseconds since 1970, UTC; null uses the time at which the node receives the record.</summary>
     public long? TimestampMs { get; init; }
 
     public IReadOnlyList<DoorHeader> Headers { get; init; } = [];
@@ -35,7 +37,7 @@ public sealed record Produce(string Topic, ReadOnlyMemory<byte>? Key, ReadOnlyMe
 /// <summary>A record's header.</summary>
 public sealed record DoorHeader(string Name, ReadOnlyMemory<byte>? Value);
 
-/// <summary>Reply: the record is in the log, as safe as the topic's settings say.</summary>
+/// <summary>Reply: the record is in the log, with the durability configured for the topic.</summary>
 public sealed record Produced(string Topic, int Partition, long Offset, long Correlation) : IDoorMessage;
 
 /// <summary>Reply: the write failed. After a timeout it may still have succeeded.</summary>
@@ -44,27 +46,30 @@ public sealed record Produced(string Topic, int Partition, long Offset, long Cor
 public sealed record ProduceFailed(string Topic, string Reason, bool IsRetriable, long Correlation) : IDoorMessage;
 
 /// <summary>Request: read a partition from an offset. The reply is <see cref="Records"/> or <see cref="ReadFailed"/>.</summary>
-/// <param name="Offset">Or <see cref="Earliest"/>, or <see cref="Latest"/>.</param>
-/// <param name="BytesMax">The answer holds at most so many, but for its first record, which comes whole. It travels in one frame (<c>akka.remote.dot-netty.tcp.maximum-frame-size</c> of both systems).
-/// 0 with <see cref="Latest"/>: only the end is wanted; a partition that sleeps goes on sleeping.</param>
+/// <param name="Offset">The first offset to read, <see cref="Earliest"/> or <see cref="Latest"/>.</param>
+/// <param name="BytesMax">
+/// The reply's size limit; the first record is always returned whole. The reply must fit in one frame
+/// (<c>akka.remote.dot-netty.tcp.maximum-frame-size</c> of both systems). Use 0 with <see cref="Latest"/> to get only the end offset,
+/// without activating a passivated partition.
+/// </param>
 public sealed record Read(string Topic, int Partition, long Offset, int BytesMax = 256 * 1024) : IDoorMessage
 {
-    /// <summary>The first record that is still there.</summary>
+    /// <summary>The earliest retained record.</summary>
     public const long Earliest = -2;
 
-    /// <summary>The next record to come.</summary>
+    /// <summary>The next record to be written.</summary>
     public const long Latest = -1;
 
-    /// <summary>How long to wait for a record when there is none; the answer is empty then. The node has a limit of its own.</summary>
+    /// <summary>How long to wait for a record before returning an empty reply. The node also applies its own limit.</summary>
     public TimeSpan WaitMax { get; init; } = TimeSpan.Zero;
 
-    /// <summary>Comes back with the answer.</summary>
+    /// <summary>Echoed in the reply.</summary>
     public long Correlation { get; init; }
 }
 
-/// <summary>Reply: the records from there on, perhaps none.</summary>
+/// <summary>Reply: the records from the requested offset; may be empty.</summary>
 /// <param name="Next">The next offset to read.</param>
-/// <param name="End">The offset of the next record to come.</param>
+/// <param name="End">The offset of the next record to be written.</param>
 public sealed record Records(string Topic, int Partition, long Next, long End, IReadOnlyList<DoorRecord> Items, long Correlation) : IDoorMessage;
 
 /// <summary>A record that was read.</summary>

@@ -7,7 +7,7 @@ namespace ActorBroker.Messages.Door;
 
 /// <summary>Serializes every <see cref="IDoorMessage"/>. A manifest is a letter for the message and a digit for its fields: a later build may append
 /// fields, which earlier ones ignore; what cannot be appended gets the next digit.</summary>
-/// <remarks>Any thread. Numbers are little endian; texts and blocks of bytes have their length before them, −1 for null.</remarks>
+/// <remarks>Thread-safe. Numbers are little-endian. Strings and byte arrays are length-prefixed, with −1 for null.</remarks>
 public sealed class DoorSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
     /// <summary>Part of the protocol: it never changes.</summary>
@@ -35,7 +35,7 @@ public sealed class DoorSerializer(ExtendedActorSystem system) : SerializerWithS
     }
 
     /// <summary>Blocks of bytes in the message are slices of <paramref name="bytes"/>.</summary>
-    /// <exception cref="SerializationException">The manifest is not known, or the bytes are not what it says.</exception>
+    /// <exception cref="SerializationException">The manifest is unknown or does not match the bytes.</exception>
     public override object FromBinary(byte[] bytes, string manifest)
     {
         ArgumentNullException.ThrowIfNull(bytes);

@@ -14,25 +14,25 @@ internal sealed record LetterView(
     string? Reason,
     string? Exception,
     string? Origin,
-    [property: Description("That of the origin, where this is a place in a topic.")] string? SourceTopic,
+    [property: Description("The source topic, if the record came from one.")] string? SourceTopic,
     int? Attempts,
     [property: Description("When it became a dead letter.")] DateTimeOffset? Time,
     bool IsReplayed);
 
 internal sealed record LettersView(
-    [property: Description("Of those that are not replayed; the most frequent ones.")] DeadLetterReason[] Reasons,
+    [property: Description("The most frequent reasons among pending dead letters.")] DeadLetterReason[] Reasons,
     [property: Description("Not replayed, and with the reason that was asked for. Counting ends at 100,000.")] int Count,
     LetterView[] Letters,
     bool HasMore,
-    [property: Description("The retry topic of their group; missing: they are not a group's.")] string? ReplayTopic,
+    [property: Description("The group's retry topic; absent if there is no group.")] string? ReplayTopic,
     bool MayReplay);
 
-internal sealed record ReplayWish([property: Description("Only those of this one of the reasons that are counted.")] string? Reason = null);
+internal sealed record ReplayWish([property: Description("Filter by one of the counted reasons.")] string? Reason = null);
 
 internal sealed record LetterEdit(
     [property: Description("Replaces its value.")] GivenBytes? Value = null,
     [property: Description("It is replayed without a value.")] bool IsTombstone = false,
-    [property: Description("Also if it was replayed before.")] bool IsAgain = false);
+    [property: Description("Replay even if already replayed.")] bool IsAgain = false);
 
 internal sealed record Replayed(long Count, [property: Description("False: the request timed out. Repeat it to resume.")] bool IsDone);
 
@@ -45,9 +45,9 @@ internal static class DeadLettersApi
 
     public static readonly Parameter[] Query =
     [
-        new("reason", "Only those of this one of the reasons that are counted."),
+        new("reason", "Filter by one of the counted reasons."),
         new("after", "The id of the last dead letter of the page before."),
-        new("replayed", "Also those that are replayed.", "boolean"),
+        new("replayed", "Include replayed dead letters.", "boolean"),
     ];
 
     public static async Task<DeadLetterTopic[]> ListAsync(Call call)

@@ -17,15 +17,15 @@ internal static class EventsApi
 
     public static readonly Parameter[] Query =
     [
-        new("topic", "Only what is about this topic."),
+        new("topic", "Only events about this topic."),
         new("partition", "Of that topic.", "integer"),
-        new("group", "Only what is about this group."),
+        new("group", "Only events about this group."),
         new("client", "A client id, a member id, a user, an address or a transactional id."),
-        new("node", "Only what is about this node.", "integer"),
+        new("node", "Only events about this node.", "integer"),
         new("kind", $"One of: {string.Join(", ", EventKinds.All)}."),
         new("since", "At this time or later; ISO 8601."),
         new("until", "Before this time; ISO 8601."),
-        new("take", $"At most so many: 1 to {EventsMax}; 100 where it is not given.", "integer"),
+        new("take", $"Maximum results: 1 to {EventsMax}; 100 by default.", "integer"),
     ];
 
     public static async Task<EventsView> ListAsync(Call call)

@@ -11,20 +11,22 @@ internal sealed record Series([property: Description("Milliseconds since 1970.")
 
 internal sealed record GroupRow(
     string Name,
-    [property: Description("As Kafka names it; missing while a node does not answer.")] string? State,
-    [property: Description("In which it has offsets; the first few.")] string[] Topics,
+    [property: Description("The Kafka group state; absent while a node is unresponsive.")] string? State,
+    [property: Description("The first few topics with committed offsets.")] string[] Topics,
     int TopicCount,
-    [property: Description("Offsets between what it has committed and the ends of the partitions.")] long Lag)
+    [property: Description("The distance from committed offsets to partition end offsets.")] long Lag)
 {
     public Series? Trend { get; init; }
 }
 
-internal sealed record MemberView(string Id, string? Instance, string Client, string Host, [property: Description("The first of them.")] string[] Partitions, int PartitionCount);
+internal sealed record MemberView(string Id, string? Instance, string Client, string Host,
+    [property: Description("May be truncated.")] string[] Partitions, int PartitionCount);
 
 internal sealed record GroupPartition(string Topic, int Partition, long? Committed, long? End, long? Lag, [property: Description("Its id.")] string? Member, Series Trend);
 
 internal sealed record GroupView(
-    GroupRow Group, string Assignor, int MemberCount, MemberView[] Members, Page<GroupPartition> Partitions, [property: Description("What the caller may do with it.")] AccessOperation[] May);
+    GroupRow Group, string Assignor, int MemberCount, MemberView[] Members, Page<GroupPartition> Partitions,
+    [property: Description("The caller's permissions on it.")] AccessOperation[] May);
 
 /// <summary>Consumer groups, without what they do in topics that the caller may not describe.</summary>
 internal static class GroupsApi
@@ -33,7 +35,8 @@ internal static class GroupsApi
     private const int MembersMax = 500;
     private const int ListedTrendPoints = 60;
 
-    public static readonly Parameter[] ListQuery = [.. Call.Paging, new("topic", "Only those that read it, and their lag there."), new("sort", "lag, or name.")];
+    public static readonly Parameter[] ListQuery =
+        [.. Call.Paging, new("topic", "Only this topic's groups, with their lag on it."), new("sort", "lag, or name.")];
 
     public static async Task<Page<GroupRow>> ListAsync(Call call)
     {

@@ -66,14 +66,15 @@ internal sealed record NodeView(
 internal sealed record MoveView(
     string Topic,
     int Partition,
-    [property: Description("Missing: it gets one replica more.")] int? From,
-    [property: Description("Missing: it gets one replica less.")] int? To,
-    [property: Description("That the leader has.")] long Bytes,
+    [property: Description("Absent if a replica is only added.")] int? From,
+    [property: Description("Absent if a replica is only removed.")] int? To,
+    [property: Description("As measured on the leader.")] long Bytes,
     long CopiedBytes);
 
-internal sealed record NodesView(NodeView[] Nodes, int MoveCount, [property: Description("The first of them.")] MoveView[] Moves);
+internal sealed record NodesView(NodeView[] Nodes, int MoveCount, [property: Description("May be truncated.")] MoveView[] Moves);
 
-internal sealed record Placement(string Topic, int PartitionCount, [property: Description("The first of them.")] PartitionPlace[] Partitions);
+internal sealed record Placement(string Topic, int PartitionCount,
+    [property: Description("May be truncated.")] PartitionPlace[] Partitions);
 
 internal sealed record DrainWish(bool IsDrained);
 

@@ -18,14 +18,14 @@ internal enum ResetTarget
 internal sealed record ResetWish(
     ResetTarget To,
     [property: Description("For time: the first record from then on.")] DateTimeOffset? Time = null,
-    [property: Description("For offset: which. For shift: so many forward, or back if negative.")] long? Number = null,
+    [property: Description("For offset: the target. For shift: the distance, negative to rewind.")] long? Number = null,
     [property: Description("Missing: all.")] int? Partition = null);
 
 internal sealed record ResetStep(int Partition, [property: Description("Missing: the group has committed nothing there.")] long? From, long To, long End);
 
 internal sealed record ResetPlan(
     ResetStep[] Steps,
-    [property: Description("They have to stop first.")] int Members,
+    [property: Description("Active members, which must stop first.")] int Members,
     [property: Description("Partitions without a leader, which stay as they are.")] int[] Offline);
 
 /// <summary>The reset of a group's offsets in two steps: a plan, and then exactly the offsets that somebody has seen in it.</summary>

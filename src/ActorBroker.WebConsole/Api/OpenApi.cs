@@ -29,7 +29,7 @@ internal static class OpenApi
             {
                 ["title"] = "ActorBroker",
                 ["version"] = Version,
-                ["description"] = "What the web console shows and does. Lists have only what the caller may see. Members that are null are left out of answers.",
+                ["description"] = "The web console's API. Lists are filtered by the caller's permissions. Responses omit null properties.",
             },
             ["servers"] = new JsonArray(new JsonObject { ["url"] = RouteTable.Root.TrimEnd('/') }),
             ["security"] = new JsonArray(new JsonObject { ["user"] = new JsonArray() }, new JsonObject()),
@@ -45,14 +45,19 @@ internal static class OpenApi
     private static JsonObject Operation(Route route, JsonObject schemas)
     {
         var names = route.Path.Split('/').Where(segment => segment[0] == '{').ToDictionary(segment => segment[1..^1]);
-        var done = new JsonObject { ["description"] = route.IsStreamed ? "One object in each line, as they come. A last line {\"problem\": …} says that it has failed." : "Done." };
+        var done = new JsonObject
+        {
+            ["description"] = route.IsStreamed
+                ? "One object per line, streamed. A last line {\"problem\": …} reports a failure."
+                : "Done.",
+        };
         if (route.Answer is { } answer) done["content"] = Content(route.IsStreamed ? ApiJson.LinesType : Json, answer, schemas);
         var operation = new JsonObject
         {
             ["operationId"] = route.Name,
             ["summary"] = route.Summary,
             ["description"] = route.IsPublic ? "Needs no authentication."
-                : route.Rights.Length == 0 ? "Has what the caller may see."
+                : route.Rights.Length == 0 ? "Results are filtered by the caller's permissions."
                 : $"Needs: {string.Join("; ", route.Rights.Select(right => right.NeedOf(names)))}.",
             ["parameters"] = new JsonArray(
             [
@@ -62,7 +67,8 @@ internal static class OpenApi
             ["responses"] = new JsonObject
             {
                 [route.Answer is null ? "204" : "200"] = done,
-                ["default"] = new JsonObject { ["description"] = "Why it is not done.", ["content"] = Content(Json, typeof(Problem), schemas) },
+                ["default"] =
+                    new JsonObject { ["description"] = "The request failed.", ["content"] = Content(Json, typeof(Problem), schemas) },
             },
         };
         if (route.Request is { } request) operation["requestBody"] = new JsonObject { ["required"] = true, ["content"] = Content(Json, request, schemas) };

@@ -13,7 +13,8 @@ internal enum Severity
 }
 
 /// <summary>Something that is not as it should be.</summary>
-internal sealed record Trouble(Severity Severity, string Text, [property: Description("The first few that it is about.")] string[] Topics);
+internal sealed record Trouble(Severity Severity, string Text,
+    [property: Description("The first few affected resources.")] string[] Topics);
 
 internal sealed record Overview(
     [property: Description("Empty: all is well.")] Trouble[] Troubles,

@@ -39,9 +39,9 @@ internal sealed record NewRecord(
     GivenBytes? Key = null,
     [property: Description("Missing: a tombstone.")] GivenBytes? Value = null,
     NewHeader[]? Headers = null,
-    [property: Description("Missing: by the key.")] int? Partition = null);
+    [property: Description("Omit to partition by key.")] int? Partition = null);
 
-internal sealed record RecordPlace(int Partition, [property: Description("-1: it waits until it is due.")] long Offset);
+internal sealed record RecordPlace(int Partition, [property: Description("-1 for a delayed record.")] long Offset);
 
 /// <summary>The records of a topic.</summary>
 internal static class RecordsApi

@@ -19,10 +19,11 @@ internal static class RouteTable
     public static readonly IReadOnlyList<Route> All =
     [
         new Route("OpenApi", Get, "openapi.json", "This description.") { IsPublic = true }.Tells(_ => Task.FromResult(OpenApi.Describe(All!))),
-        new Route("LogIn", Post, "session", "Begins a session of the pages, and sets its cookie.") { IsPublic = true }.Tells<Login, SessionView>(SessionApi.LogInAsync),
+        new Route("LogIn", Post, "session", "Starts a console session and sets its cookie.") { IsPublic = true }
+            .Tells<Login, SessionView>(SessionApi.LogInAsync),
         new Route("LogOut", Remove, "session", "Ends the session of the cookie.") { IsPublic = true }.Does(SessionApi.LogOutAsync),
-        new Route("DescribeSession", Get, "session", "Who the caller is, and which node answers.").Tells(SessionApi.DescribeAsync),
-        new Route("DescribeOverview", Get, "overview", "What is wrong, rates, the worst lags, and nodes.").Tells(OverviewApi.DescribeAsync),
+        new Route("DescribeSession", Get, "session", "The current user and the responding node.").Tells(SessionApi.DescribeAsync),
+        new Route("DescribeOverview", Get, "overview", "Problems, rates, highest lags and nodes.").Tells(OverviewApi.DescribeAsync),
 
         new Route("ListTopics", Get, "topics", "Topics, with their sizes and rates.") { Query = TopicsApi.ListQuery }.Tells(TopicsApi.ListAsync),
         new Route("DescribeTopic", Get, "topics/{topic}", "A topic, and its rates over time.", OnTopic(Describe)).Tells(TopicsApi.DescribeAsync),
@@ -31,10 +32,11 @@ internal static class RouteTable
         new Route("DeleteTopics", Remove, "topics/{topic}", "Deletes a topic and its records.", OnTopic(Delete)).Does(TopicsApi.DeleteAsync).AsChange(),
         new Route("ListPartitions", Get, "topics/{topic}/partitions", "Partitions, their replicas and offsets.", OnTopic(Describe)) { Query = Call.Paging[1..] }
             .Tells(TopicsApi.PartitionsAsync),
-        new Route("CreatePartitions", Post, "topics/{topic}/partitions", "Adds partitions. Keys go to other partitions from then on.", OnTopic(Alter))
+        new Route("CreatePartitions", Post, "topics/{topic}/partitions", "Adds partitions. This remaps keys.", OnTopic(Alter))
             .Does<PartitionCount>(TopicsApi.AddPartitionsAsync).AsChange(),
-        new Route("DescribeConfigs", Get, "topics/{topic}/settings", "Settings, each with where it comes from.", OnTopic(DescribeConfigs)).Tells(TopicsApi.SettingsAsync),
-        new Route("AlterConfigs", Patch, "topics/{topic}/settings", "Changes settings; null gives one its default again.", OnTopic(AlterConfigs))
+        new Route("DescribeConfigs", Get, "topics/{topic}/settings", "Settings and their sources.", OnTopic(DescribeConfigs))
+            .Tells(TopicsApi.SettingsAsync),
+        new Route("AlterConfigs", Patch, "topics/{topic}/settings", "Changes settings; null restores the default.", OnTopic(AlterConfigs))
             .Does<Dictionary<string, string?>>(TopicsApi.ChangeAsync).AsChange(),
 
         new Route("SearchRecords", Post, "topics/{topic}/search", "Finds committed records in all partitions, with a limit on work.", OnTopic(Read))
@@ -42,13 +44,15 @@ internal static class RouteTable
         new Route("ReadRecord", Get, "topics/{topic}/partitions/{partition}/records/{offset}", "One record, with more of its content.", OnTopic(Read))
             .Tells(RecordsApi.ReadAsync),
         new Route("Produce", Post, "topics/{topic}/records", "Writes a record.", OnTopic(Write)).Tells<NewRecord, RecordPlace>(RecordsApi.ProduceAsync).AsChange(),
-        new Route("CopyRecords", Post, "topics/{topic}/copy/{target}", "Writes what a search finds to another topic, the oldest first.", OnTopic(Read), OnTopic(Write, "target"))
+        new Route("CopyRecords", Post, "topics/{topic}/copy/{target}", "Copies search results to another topic, oldest first.",
+            OnTopic(Read), OnTopic(Write, "target"))
             .Streams<SearchQuery, SearchLine>(RecordsApi.CopyAsync).AsChange(),
 
         new Route("ListGroups", Get, "groups", "Consumer groups, the worst lag first.") { Query = GroupsApi.ListQuery }.Tells(GroupsApi.ListAsync),
         new Route("DescribeGroup", Get, "groups/{group}", "A group's members, and its lags over time.", OnGroup(Describe)) { Query = Call.Paging }.Tells(GroupsApi.DescribeAsync),
         new Route("DeleteGroups", Remove, "groups/{group}", "Deletes a group that has no members.", OnGroup(Delete)).Does(GroupsApi.DeleteAsync).AsChange(),
-        new Route("PlanOffsets", Post, "groups/{group}/offsets/{topic}/plan", "Says what a reset would do, and changes nothing.", OnGroup(Describe), OnTopic(Describe))
+        new Route("PlanOffsets", Post, "groups/{group}/offsets/{topic}/plan", "Previews an offset reset (dry run).",
+            OnGroup(Describe), OnTopic(Describe))
             .Tells<ResetWish, ResetPlan>(OffsetsApi.PlanAsync),
         new Route("ResetOffsets", Put, "groups/{group}/offsets/{topic}", "Sets offsets, by partition, of a group that has no members.", OnGroup(Read), OnTopic(Read))
             .Does<Dictionary<int, long>>(OffsetsApi.SetAsync).AsChange(),
@@ -78,7 +82,8 @@ internal static class RouteTable
         new Route("CancelMove", Remove, "topics/{topic}/partitions/{partition}/replicas", "Cancels a reassignment, and returns the partition to automatic placement.", OnCluster(Alter))
             .Does(NodesApi.CancelMoveAsync).AsChange(),
 
-        new Route("ListEvents", Get, "events", "What has happened and why, the newest first.") { Query = EventsApi.Query }.Tells(EventsApi.ListAsync),
+        new Route("ListEvents", Get, "events", "Events and their causes, newest first.") { Query = EventsApi.Query }
+            .Tells(EventsApi.ListAsync),
     ];
 
     /// <returns>With what stands in the request's path for the route's names.</returns>

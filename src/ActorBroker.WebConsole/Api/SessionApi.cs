@@ -12,10 +12,10 @@ internal sealed record Login(string User, string Password)
 }
 
 internal sealed record SessionView(
-    [property: Description("Missing: the caller has not logged in.")] string? User,
+    [property: Description("Absent if the caller is not authenticated.")] string? User,
     int Node,
     string Version,
-    [property: Description("What the caller may do with the cluster.")] AccessOperation[] May,
+    [property: Description("The caller's permissions on the cluster.")] AccessOperation[] May,
     bool MayCreateTopics);
 
 /// <summary>Logins of the pages.</summary>

@@ -9,7 +9,7 @@ namespace ActorBroker.WebConsole.Api;
 /// <summary>Between a part of a topology and a topic.</summary>
 internal sealed record StreamEdge(string Topic, [property: Description("Records per second over all members, as last reported.")] double Rate)
 {
-    [Description("Of a topic that is read: records that wait.")]
+    [Description("For a source topic: the lag in records.")]
     public long? Lag { get; init; }
 }
 

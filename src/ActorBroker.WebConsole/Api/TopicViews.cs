@@ -12,7 +12,7 @@ internal sealed record TopicRow(
     int Partitions,
     int Replicas,
     [property: Description("Of one replica of each partition.")] long Bytes,
-    [property: Description("A second.")] Rates Rates,
+    [property: Description("Per second.")] Rates Rates,
     [property: Description("Partitions without a leader.")] int Offline,
     [property: Description("Partitions with a leader, and replicas that are offline or lagging.")] int UnderReplicated)
 {
@@ -43,7 +43,8 @@ internal sealed record RateHistory(
     }
 }
 
-internal sealed record TopicView(TopicRow Topic, RateHistory Rates, [property: Description("What the caller may do with it.")] AccessOperation[] May);
+internal sealed record TopicView(TopicRow Topic, RateHistory Rates,
+    [property: Description("The caller's permissions on it.")] AccessOperation[] May);
 
 internal sealed record PartitionPlace(
     int Number,
@@ -71,4 +72,4 @@ internal sealed record TopicToCreate(
     [property: Description("Missing: the cluster's default.")] short? Replicas = null,
     Dictionary<string, string>? Settings = null);
 
-internal sealed record PartitionCount([property: Description("More than there are.")] int Total);
+internal sealed record PartitionCount([property: Description("Must exceed the current count.")] int Total);

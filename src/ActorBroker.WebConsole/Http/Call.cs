@@ -21,9 +21,9 @@ internal sealed class Call(HttpContext context, IReadOnlyDictionary<string, stri
     /// <summary>Of routes that answer with <see cref="Page{T}"/>.</summary>
     public static readonly Parameter[] Paging =
     [
-        new("filter", "A part of the name, in any case."),
+        new("filter", "Case-insensitive name substring."),
         new("skip", "Number of items to skip.", "integer"),
-        new("take", $"At most so many: 1 to {PageSizeMax}; 50 where it is not given.", "integer"),
+        new("take", $"Maximum results: 1 to {PageSizeMax}; 50 by default.", "integer"),
     ];
 
     public HttpContext Context => context;

@@ -58,17 +58,19 @@ public sealed record DeliverySettings(long DelayMs, long DelayMaxMs, string Dela
 
     private static IEnumerable<TopicSetting> Define()
     {
-        yield return Duration(Delay, "Every record becomes visible so long after it was written, at the earliest.", (s, v) => s with { DelayMs = v }, s => s.DelayMs);
+        yield return Duration(Delay, "Minimum delivery delay of every record.", (s, v) => s with { DelayMs = v }, s => s.DelayMs);
         yield return Duration(DelayMax, "A record that asks for a longer delay is refused.", (s, v) => s with { DelayMaxMs = v }, s => s.DelayMaxMs);
         yield return new TopicSetting(
             RetryDelays, TopicSettingType.List, $"it must be a list of at most {AttemptsMax} durations, as in 1s,30s,5m",
-            "Makes GROUP.retry the group's retry topic: how long a record waits that is handed back, before each attempt.",
+            "Makes GROUP.retry the group's retry topic: lists the delay before each retry of a failed record.",
             (s, v) => ParseDelays(v) is null ? null : s with { Delivery = s.Delivery with { Delays = v } }, s => s.Delivery.Delays);
         yield return TopicSetting.Number(
-            RetryAttempts, TopicSettingType.Int, 0, AttemptsMax, "How often a record comes again before it goes to GROUP.dead-letters; by default once for each of retry.delays.",
+            RetryAttempts, TopicSettingType.Int, 0, AttemptsMax,
+            "Number of retries before a record goes to GROUP.dead-letters; by default one for each entry of retry.delays.",
             (s, v) => s with { Delivery = s.Delivery with { Attempts = (int)v } }, s => s.Delivery.RetryDelaysMs().Length);
         yield return new TopicSetting(
-            RetryBackoff, TopicSettingType.Double, $"it must be a number from 1 to {BackoffMax}", "Behind the last of retry.delays, each delay is so many times the one before.",
+            RetryBackoff, TopicSettingType.Double, $"it must be a number from 1 to {BackoffMax}",
+            "Multiplier for each further delay after the last entry of retry.delays.",
             (s, v) => double.TryParse(v, NumberStyles.Float, CultureInfo.InvariantCulture, out var factor) && factor is >= 1 and <= BackoffMax
                 ? s with { Delivery = s.Delivery with { Backoff = factor } }
                 : null,

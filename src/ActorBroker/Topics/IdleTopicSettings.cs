@@ -27,13 +27,14 @@ internal static class IdleTopicSettings
             IsIdle = true,
         },
         Any("preallocate", TopicSettingType.Boolean, "false", 0, "Without effect: files grow as they are written."),
-        Any("segment.jitter.ms", TopicSettingType.Long, "0", 0, "Without effect: it is the most that a segment may begin before segment.ms, and none does."),
+        Any("segment.jitter.ms", TopicSettingType.Long, "0", 0, "Without effect: segments roll at segment.ms with no jitter."),
         Any("remote.log.copy.disable", TopicSettingType.Boolean, "false", 0, $"Without effect. {NoTiers}"),
         Any("remote.log.delete.on.disable", TopicSettingType.Boolean, "false", 0, $"Without effect. {NoTiers}"),
         Only("remote.storage.enable", "false", NoTiers),
         Any(
             "unclean.leader.election.enable", TopicSettingType.Boolean, "false", 0,
-            "Without effect: a replica that lacks acknowledged records never leads by itself. An operator can force it for one partition (kafka-leader-election --election-type unclean)."),
+            "Without effect: unclean leader election is never automatic. "
+            + "An operator can force it for one partition (kafka-leader-election --election-type unclean)."),
     ];
 
     /// <param name="min">Of a number.</param>

@@ -72,7 +72,7 @@ public sealed record TopicSetting(
     /// <summary>The ranges are Kafka's. A value beyond what the log supports acts as the nearest one that it does.</summary>
     private static IEnumerable<TopicSetting> Sizes()
     {
-        yield return Number("segment.bytes", TopicSettingType.Int, 14, int.MaxValue, "A new segment begins at this size, and at 1 GiB at the latest.",
+        yield return Number("segment.bytes", TopicSettingType.Int, 14, int.MaxValue, "Segment roll size, capped at 1 GiB.",
             (s, v) => s with { SegmentBytes = (int)Math.Clamp(v, SegmentBytesMin, SegmentBytesMax), RollBytes = v < SegmentBytesMin ? (int)v : int.MaxValue },
             s => Math.Min(s.SegmentBytes, s.RollBytes));
         yield return Number("index.interval.bytes", TopicSettingType.Int, 0, int.MaxValue, "Bytes between two index entries.",
@@ -110,48 +110,55 @@ public sealed record TopicSetting(
             (s, v) => s with { SegmentAge = TimeSpan.FromMilliseconds(v) }, s => (long)s.SegmentAge.TotalMilliseconds);
         yield return Milliseconds("retention.ms", -1, "Records older than this are deleted; -1: never.",
             (s, v) => s with { RetentionAge = v < 0 ? null : TimeSpan.FromMilliseconds(v) }, s => s.RetentionAge is { } age ? (long)age.TotalMilliseconds : -1);
-        yield return Number("min.insync.replicas", TopicSettingType.Int, 1, int.MaxValue, "Replicas that must have a record before acks=all is answered.",
+        yield return Number("min.insync.replicas", TopicSettingType.Int, 1, int.MaxValue, "Replicas required for an acks=all write.",
             (s, v) => s with { InSyncMin = (int)v }, s => s.InSyncMin);
         yield return Choice("flush.policy", "When appended data must be on the disk: os, interval or before-ack.", ["os", "interval", "before-ack"],
             (s, v) => Choices.TryParse<FlushPolicy>(v, out var policy) ? s with { FlushPolicy = policy } : null, s => Choices.Name(s.FlushPolicy));
-        yield return Choice("message.timestamp.type", "Whose clock stamps the records: CreateTime or LogAppendTime.", ["CreateTime", "LogAppendTime"],
+        yield return Choice("message.timestamp.type", "Timestamp type: CreateTime or LogAppendTime.", ["CreateTime", "LogAppendTime"],
             (s, v) => s with { LogAppendTime = v == "LogAppendTime" }, s => s.LogAppendTime ? "LogAppendTime" : "CreateTime");
-        yield return Milliseconds("message.timestamp.before.max.ms", 0, "Records whose producer's time is further behind the broker's clock are refused.",
+        yield return Milliseconds("message.timestamp.before.max.ms", 0, "Rejects timestamps further behind the broker's clock.",
             (s, v) => s with { TimestampBeforeMax = v == MillisecondsMax ? null : TimeSpan.FromMilliseconds(v) },
             s => s.TimestampBeforeMax is { } max ? (long)max.TotalMilliseconds : long.MaxValue);
-        yield return Milliseconds("message.timestamp.after.max.ms", 0, "Records whose producer's time is further ahead of the broker's clock are refused.",
+        yield return Milliseconds("message.timestamp.after.max.ms", 0, "Rejects timestamps further ahead of the broker's clock.",
             (s, v) => s with { TimestampAfterMax = TimeSpan.FromMilliseconds(v) }, s => (long)s.TimestampAfterMax.TotalMilliseconds);
         yield return new TopicSetting(
             "cleanup.policy", TopicSettingType.List, "it must be delete, compact, or compact,delete",
-            "What happens to old records: delete those that are too old or too many, compact to the last one of each key, or both. Empty: all are kept.",
+            "delete applies time and size retention; compact keeps each key's latest record. Both may be set. Empty keeps all records.",
             (s, v) => ParsePolicy(v) is { } policy ? s with { CleanupPolicy = policy } : null, s => ShowPolicy(s.CleanupPolicy));
-        yield return Milliseconds("delete.retention.ms", 0, "Compacted: how long a deletion (a record without a value) can be read.",
+        yield return Milliseconds("delete.retention.ms", 0, "How long a compacted topic retains tombstones (null values).",
             (s, v) => s with { TombstoneRetention = TimeSpan.FromMilliseconds(v) }, s => (long)s.TombstoneRetention.TotalMilliseconds);
-        yield return Milliseconds("min.compaction.lag.ms", 0, "Compacted: younger records stay, superseded or not.",
+        yield return Milliseconds("min.compaction.lag.ms", 0, "Minimum age of a record before compaction can remove it.",
             (s, v) => s with { CompactionLagMin = TimeSpan.FromMilliseconds(v) }, s => (long)s.CompactionLagMin.TotalMilliseconds);
-        yield return Milliseconds("max.compaction.lag.ms", 1, "Compacted: an older record that is superseded goes, even if little else does; a segment with older ones ends with the next record.",
+        yield return Milliseconds("max.compaction.lag.ms", 1,
+            "Older records are compacted regardless of the dirty ratio; a segment that holds any rolls on the next append.",
             (s, v) => s with { CompactionLagMax = v == MillisecondsMax ? null : TimeSpan.FromMilliseconds(v) },
             s => s.CompactionLagMax is { } max ? (long)max.TotalMilliseconds : long.MaxValue);
         yield return new TopicSetting(
-            "min.cleanable.dirty.ratio", TopicSettingType.Double, "it must be a number from 0 to 1", "Compacted: the part of the log that is new when it is compacted again.",
+            "min.cleanable.dirty.ratio", TopicSettingType.Double, "it must be a number from 0 to 1",
+            "The uncompacted fraction of the log that triggers compaction.",
             (s, v) => double.TryParse(v, NumberStyles.Float, CultureInfo.InvariantCulture, out var ratio) && ratio is >= 0 and <= 1 ? s with { DirtyRatioMin = ratio } : null,
             s => s.DirtyRatioMin.ToString(CultureInfo.InvariantCulture));
         yield return Replicas(
-            "leader.replication.throttled.replicas", "Replicas that their node gives away at its leader.replication.throttled.rate at most: partition:node, …, or *.",
+            "leader.replication.throttled.replicas",
+            "Replicas whose outgoing reassignment traffic is limited by leader.replication.throttled.rate: partition:node, …, or *.",
             (s, v) => s with { ThrottledLeaders = v }, s => s.ThrottledLeaders);
         yield return Replicas(
-            "follower.replication.throttled.replicas", "Replicas that their node takes over at its follower.replication.throttled.rate at most: partition:node, …, or *.",
+            "follower.replication.throttled.replicas",
+            "Replicas whose incoming reassignment traffic is limited by follower.replication.throttled.rate: partition:node, …, or *.",
             (s, v) => s with { ThrottledFollowers = v }, s => s.ThrottledFollowers);
         yield return Choice(
-            "compression.type", "How batches are kept: as the producer compressed them (producer), uncompressed, or with this codec. What comes with another one is compressed again.",
+            "compression.type",
+            "Compression of stored batches: producer (as sent), uncompressed, or a codec. Batches in another codec are recompressed.",
             [.. CompressionTypes.Names], (s, v) => s with { Compression = CompressionTypes.Of(v) }, s => CompressionTypes.Name(s.Compression));
         yield return new TopicSetting(
             "compression.gzip.level", TopicSettingType.Int, "it must be a whole number from 1 to 9, or -1 for the usual one", "With compression.type=gzip: 1 is fast, 9 small.",
             (s, v) => int.TryParse(v, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var level) && level is -1 or (>= 1 and <= 9) ? s with { GzipLevel = level } : null,
             s => s.GzipLevel.ToString(CultureInfo.InvariantCulture));
-        yield return Number("compression.lz4.level", TopicSettingType.Int, 1, 17, "With compression.type=lz4: 9 is the fast method; all others are slow, and the higher the smaller.",
+        yield return Number("compression.lz4.level", TopicSettingType.Int, 1, 17,
+            "With compression.type=lz4: 9 selects fast mode. Other levels are slow, and higher ones compress better.",
             (s, v) => s with { Lz4Level = (int)v }, s => s.Lz4Level);
-        yield return Number("compression.zstd.level", TopicSettingType.Int, -131072, 22, "With compression.type=zstd: the higher, the slower and smaller.",
+        yield return Number("compression.zstd.level", TopicSettingType.Int, -131072, 22,
+            "With compression.type=zstd: higher levels are slower and compress better.",
             (s, v) => s with { ZstdLevel = (int)v }, s => s.ZstdLevel);
     }
 

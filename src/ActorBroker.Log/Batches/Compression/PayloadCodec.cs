@@ -3,13 +3,13 @@ namespace ActorBroker.Log;
 /// <summary>Compresses and decompresses the payload of a batch by its codec.</summary>
 public static class PayloadCodec
 {
-    /// <summary>What zlib thinks best; others are 1 to 9.</summary>
+    /// <summary>The default zlib level; explicit levels are 1 to 9.</summary>
     public const int GzipLevelUsual = -1;
 
-    /// <summary>Of 1 to 17.</summary>
+    /// <summary>The default LZ4 level; the range is 1 to 17.</summary>
     public const int Lz4LevelUsual = 9;
 
-    /// <summary>Up to 22, and below 0 for what is faster still.</summary>
+    /// <summary>The default zstd level. The maximum is 22; negative levels are the fastest.</summary>
     public const int ZstdLevelUsual = 3;
 
     private const long UsualExpansion = 4;
@@ -47,7 +47,7 @@ public static class PayloadCodec
         return target.ToLease();
     }
 
-    /// <summary>Compresses with another codec what one has compressed, piece by piece: memory follows neither side's plain bytes.</summary>
+    /// <summary>Recompresses a stream with another codec in chunks, so memory use does not depend on the uncompressed size.</summary>
     /// <param name="input">A whole stream that was checked.</param>
     /// <param name="bytesMax">Of the output.</param>
     /// <param name="to">A name of <see cref="CompressionCodec"/>.</param>
@@ -71,7 +71,7 @@ public static class PayloadCodec
         return target.IsTooLarge ? null : target.ToLease();
     }
 
-    /// <summary>What Kafka's clients use when they are told nothing.</summary>
+    /// <summary>The default compression level of Kafka clients.</summary>
     public static int UsualLevel(CompressionCodec codec) => codec switch
     {
         CompressionCodec.Gzip => GzipLevelUsual,

@@ -52,7 +52,7 @@ internal static class NodeConfigs
     {
         yield return Fixed("advertised.listeners", StaticNodeConfigs.Endpoint(listener, node.Host, node.Port), "Where clients of this listener reach the node.");
         yield return StaticNodeConfigs.Int("broker.id", node.Id.Value, "The same as node.id.");
-        yield return Fixed("akka.address", node.AkkaAddress, "Where the node's actors are reached.");
+        yield return Fixed("akka.address", node.AkkaAddress, "The node's Akka address.");
         var isDraining = node.Status == NodeStatus.Draining;
         yield return new NodeSetting(
             Drain,
@@ -63,9 +63,10 @@ internal static class NodeConfigs
             IsReadOnly: false);
         yield return Fixed("broker.rack", node.Rack ?? "", "The node's rack; empty if not set.");
         yield return Fixed(
-            "replica.selector.class", "org.apache.kafka.common.replica.RackAwareReplicaSelector", "Consumers that say client.rack read a replica in that rack.");
-        yield return new NodeSetting("node.id", node.Id.ToString(), ConfigSource.StaticNode, TopicSettingType.Int, "Number of the node.");
-        yield return Fixed("node.status", StatusText(node.Status), "What is known of the node's state: online, draining or offline.");
+            "replica.selector.class", "org.apache.kafka.common.replica.RackAwareReplicaSelector",
+            "Consumers that set client.rack read a replica in that rack.");
+        yield return new NodeSetting("node.id", node.Id.ToString(), ConfigSource.StaticNode, TopicSettingType.Int, "The node's id.");
+        yield return Fixed("node.status", StatusText(node.Status), "The node's last known state: online, draining or offline.");
         foreach (var (rate, name, documentation) in Rates)
         {
             var bytes = node.Throttle?[rate];
@@ -82,8 +83,9 @@ internal static class NodeConfigs
     /// <summary>What this node was started with, and others need not have been.</summary>
     public static IEnumerable<NodeSetting> OfThisNode(NodeServices node)
     {
-        yield return Fixed("audit.topic", node.Security.Access.CurrentAuditTopic ?? "", "Where the node writes its audit log; empty: to no topic.");
-        yield return Started("auto.create.topics.enable", node.AutoCreate ? "true" : "false", TopicSettingType.Boolean, "A topic that a client asks for is created.");
+        yield return Fixed("audit.topic", node.Security.Access.CurrentAuditTopic ?? "", "The audit log topic; empty if there is none.");
+        yield return Started("auto.create.topics.enable", node.AutoCreate ? "true" : "false", TopicSettingType.Boolean,
+            "Creates unknown topics on first use.");
         var replicas = node.DefaultReplicas.In(node.Metadata.Current).ToString(CultureInfo.InvariantCulture);
         yield return Started("default.replication.factor", replicas, TopicSettingType.Int, "Replicas of each partition of a new topic.");
         yield return Started("num.partitions", node.DefaultPartitions.ToString(CultureInfo.InvariantCulture), TopicSettingType.Int, "Partitions of a new topic.");
