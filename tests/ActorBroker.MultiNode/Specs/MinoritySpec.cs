@@ -64,9 +64,10 @@ public sealed class MinoritySpec(ITestOutputHelper output)
         await StartAsync(cluster, isMetadataLeader: true);
         var other = cluster.Nodes.First(node => node.Id != lonely);
         var mine = (await other.ImageAsync()).Topic("orders")!.Partitions.First(partition => partition.Leader == lonely).Number;
+        long before;    // above 0 if the partition came to this node by a reassignment
         await using (var client = await cluster[lonely].ConnectAsync())
         {
-            await client.ProduceAsync("orders", mine, "before");
+            before = await client.ProduceAsync("orders", mine, "before");
         }
 
         cluster.CutOff(lonely);
@@ -81,7 +82,7 @@ public sealed class MinoritySpec(ITestOutputHelper output)
         await AwaitWholeAsync(cluster);
         await using var again = await cluster[lonely].ConnectAsync();
         Assert.Equal(["before"], await again.ConsumeAsync("orders", mine));
-        Assert.Equal(1, await again.ProduceAsync("orders", mine, "afterwards"));
+        Assert.Equal(before + 1, await again.ProduceAsync("orders", mine, "afterwards"));
     }, ExpelledSoon + AkkaSaysWhatItDoes);
 
     /// <summary>The third one hears both. Were both expelled, it would have no majority.</summary>
@@ -134,9 +135,9 @@ public sealed class MinoritySpec(ITestOutputHelper output)
     private static async Task<int> StartAsync(Cluster cluster, bool isMetadataLeader)
     {
         await cluster.StartAsync();
+        await cluster.AwaitVotersAsync(1, 2, 3);
         await cluster[1].CreateTopicAsync("orders", Partitions);
         await cluster.AwaitImagesAsync(image => image.IsWhole(3) && image.Topic("orders")?.IsSpreadOver(3) == true, "three nodes with a topic");
-        await cluster.AwaitVotersAsync(1, 2, 3);
         var leader = (await cluster[1].ImageAsync()).MetadataLeader;
         return isMetadataLeader ? leader : cluster.Nodes.First(node => node.Id != leader).Id;
     }
