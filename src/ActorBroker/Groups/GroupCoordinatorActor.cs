@@ -183,8 +183,8 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
         }
 
         var outcomes = command.Members.Select(member => group.Leave(member, Now)).ToImmutableArray();
+        AfterChange(group);    // starts the offsets' retention, so a client may advance a test's clock as soon as it has the reply
         Sender.Tell(new LeftGroup(command.Id, GroupError.None, outcomes));
-        AfterChange(group);
     }
 
     private void OnCommit(CommitOffsets command)
@@ -489,6 +489,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
 
     private void OnExpiry()
     {
+        OnTick();    // after a clock jump, member ids that have already expired would protect their group's offsets
         foreach (var (group, positions, alsoGroup) in _store.Expired(_metadata.Current, WallNow).ToArray())
         {
             Delete(group, positions, alsoGroup, _ => { });

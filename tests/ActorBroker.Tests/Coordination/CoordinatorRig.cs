@@ -46,7 +46,7 @@ internal sealed class CoordinatorRig : IDisposable
         Props.Create<TransactionCoordinatorActor>(
             Partition, route, Defaults.Transactions with { IdExpiry = TimeSpan.FromMinutes(1) }, directory, clock));
 
-    public void Tell(object command) => _coordinator.Tell(command, _parent);
+    public void Tell(object command, IActorRef? client = null) => _coordinator.Tell(command, client ?? _parent);
 
     /// <summary>Sends a command, lets the log serve everything, and returns the last reply of this type.</summary>
     public T Ask<T>(object command)
@@ -65,7 +65,7 @@ internal sealed class CoordinatorRig : IDisposable
     }
 
     /// <summary>Unlike a top-level actor from <c>ActorOf</c>, a test actor has started when its constructor returns.</summary>
-    private static IActorRef Start(ActorSystem system, Action<IActorContext> start, Action<object, IActorRef> receive) =>
+    public static IActorRef Start(ActorSystem system, Action<IActorContext> start, Action<object, IActorRef> receive) =>
         new TestActorRef<Recorder>(system, Props.Create<Recorder>(start, receive)).Ref;
 
     internal sealed class Recorder : ReceiveActor

@@ -174,6 +174,25 @@ public sealed class GroupReplayTests : SessionKit
         }
     }
 
+    [Fact]
+    public void Offset_retention_has_begun_when_the_last_member_hears_that_it_left()
+    {
+        using var live = Load(new ModelLog());
+        live.Tell(new CommitOffsets(default, "g", -1, "", null, [(First, new(new Offset(1), LeaderEpoch.None, "", 0))]));
+        var joined = live.Ask<JoinedGroup>(new JoinGroup(
+            default, "g", "", null, "c", "h", "consumer",
+            [new GroupProtocol("range", GroupStaticMemberTests.Subscription(1, "t"))], Session, Session, false));
+        var client = CoordinatorRig.Start(Sys, _ => { }, (_, _) => Clock.Advance(TimeSpan.FromDays(6)));
+
+        live.Tell(new LeaveGroup(default, "g", [new LeavingMember(joined.MemberId, null)]), client);
+        live.Log.ServeAll();
+        Assert.Equal(1, Committed(live));
+        Clock.Advance(TimeSpan.FromDays(2));
+        live.Log.ServeAll();
+
+        Assert.Null(Committed(live));
+    }
+
     private void Compare(CoordinatorRig live, string where)
     {
         // Refused writes are retried on the next tick.
