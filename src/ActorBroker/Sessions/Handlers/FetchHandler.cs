@@ -279,9 +279,9 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
 
             // It had the rest of the response: asking each later partition for the few bytes left would cost a round trip each.
             _isFull |= part.Reserved > 0 && part.Reserved < part.BytesMax && part.IsLimitHard && fetched.Batches is null;
-            if (request.Login.WhyOver() is null && !MayRead(part.Name.Topic))
+            if (!MayRead(part.Name.Topic))
             {
-                // Taken back while the request waited.
+                // The ACL was revoked while the request waited.
                 ReplyReturns.GiveBack(fetched, request.Replies);
                 Finish(part, ErrorCode.TopicAuthorizationFailed, Offset.None, Offset.None, Offset.None);
                 _mustAnswer = true;
