@@ -5,6 +5,9 @@ using Xunit.Abstractions;
 namespace ActorBroker.Fuzz;
 
 /// <summary>The short form: inputs of one seed, spread over all targets. Program.cs has the long one.</summary>
+/// <remarks>Runs alone: growth is measured on the whole heap, here and in <see cref="FuzzRunTests"/>.</remarks>
+[Collection(nameof(FuzzTests))]
+[CollectionDefinition(nameof(FuzzTests), DisableParallelization = true)]
 public sealed class FuzzTests(ITestOutputHelper output)
 {
     private const int Seed = 20261121;
