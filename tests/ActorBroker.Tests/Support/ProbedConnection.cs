@@ -31,7 +31,11 @@ internal sealed class ProbedConnection : IClientConnection
     {
         using var writer = new WireWriter();
         RequestEncoder.Encode(writer, version, 1, ClientId, request);
-        Assert.True(_requests.Writer.TryWrite(writer.ToArray()));
+        if (!_requests.Writer.TryWrite(writer.ToArray()))
+        {
+            throw new EndOfStreamException("the connection was closed before the request");
+        }
+
         var frame = await _answer.Task.WaitAsync(Patience);
         _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
         return Decode<TResponse>(request, version, frame.AsMemory(FrameReader.LengthBytes));
