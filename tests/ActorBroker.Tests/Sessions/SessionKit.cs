@@ -110,7 +110,8 @@ public abstract class SessionKit : TestKit
     /// <summary>Starts an actor on the test's thread; the client watches it.</summary>
     protected IActorRef Start(Props props)
     {
-        var session = Sys.ActorOf(props.WithDispatcher(CallingThreadDispatcher.Id));
+        // ActorOf would start it later, on the guardian's thread, which would also process its first messages.
+        var session = new TestActorRef<ActorBase>(Sys, props.WithDispatcher(CallingThreadDispatcher.Id)).Ref;
         Client.Watch(session);
         return session;
     }

@@ -1,6 +1,7 @@
 using ActorBroker.Controller;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
+using Akka.Actor;
 
 namespace ActorBroker.Tests.Sessions;
 
@@ -35,6 +36,7 @@ public sealed class UnheardTopicTests : KafkaKit
 
         answer = AskAsync(mayCreate);
         Controller.ExpectMsg<CreateTopic>();
+        await Controller.LastSender.Ask<ActorIdentity>(new Identify(0), TimeSpan.FromSeconds(30));    // the session has set its deadline
         Clock.Advance(TimeSpan.FromSeconds(3));
         Assert.Equal(ErrorCode.LeaderNotAvailable, await answer);
     }
