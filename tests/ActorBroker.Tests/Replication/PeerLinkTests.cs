@@ -23,7 +23,7 @@ public sealed class PeerLinkTests : TestKit
     private readonly IActorRef _link;
 
     public PeerLinkTests()
-        : base("akka.loglevel = OFF")
+        : base(TestKitConfig.RealTime)
     {
         _controller = CreateTestProbe();
         var identity = new PeerIdentity(1, new PeerKey(new byte[PeerKey.Bytes]), [], _network);

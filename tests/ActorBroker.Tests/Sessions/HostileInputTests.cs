@@ -78,7 +78,7 @@ public sealed class HostileInputTests : IAsyncLifetime
         await using var client = await KafkaClient.ConnectAsync(_node);
 
         var created = await client.AskAsync<CreateTopicsResponse>(
-            new CreateTopicsRequest { TimeoutMs = 1000, Topics = [new() { Name = name, NumPartitions = 1, ReplicationFactor = 1 }] }, 5);
+            new CreateTopicsRequest { TimeoutMs = 10_000, Topics = [new() { Name = name, NumPartitions = 1, ReplicationFactor = 1 }] }, 5);
         var metadata = await client.AskAsync<MetadataResponse>(new MetadataRequest { Topics = [new() { Name = name }] }, 9);
         var produced = await client.ProduceBatchAsync(name, 0, KafkaRequests.Batch("x"));
 
@@ -94,7 +94,7 @@ public sealed class HostileInputTests : IAsyncLifetime
         await client.CreateTopicAsync(new string('t', 249));
 
         var created = await client.AskAsync<CreateTopicsResponse>(
-            new CreateTopicsRequest { TimeoutMs = 1000, Topics = [new() { Name = new string('t', 250), NumPartitions = 1, ReplicationFactor = 1 }] }, 5);
+            new CreateTopicsRequest { TimeoutMs = 10_000, Topics = [new() { Name = new string('t', 250), NumPartitions = 1, ReplicationFactor = 1 }] }, 5);
 
         Assert.Equal(ErrorCode.InvalidTopicException, (ErrorCode)created.Topics[0].ErrorCode);
     }

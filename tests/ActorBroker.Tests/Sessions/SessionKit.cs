@@ -6,6 +6,7 @@ using ActorBroker.Messages;
 using ActorBroker.Partitions;
 using ActorBroker.Sessions;
 using ActorBroker.Storage;
+using ActorBroker.Tests.Support;
 using Akka.Actor;
 using Akka.TestKit;
 using Akka.TestKit.Xunit2;
@@ -20,7 +21,7 @@ public abstract class SessionKit : TestKit
     private readonly FixedMetadata _metadata;
 
     protected SessionKit()
-        : base("""akka { loglevel = OFF, scheduler.implementation = "Akka.TestKit.TestScheduler, Akka.TestKit" }""")
+        : base(TestKitConfig.VirtualTime)
     {
         Client = CreateTestProbe();
         Controller = CreateTestProbe();
