@@ -6,6 +6,7 @@ using ActorBroker.Replication;
 using ActorBroker.Tests.Support;
 using ActorBroker.Topics;
 using Akka.Actor;
+using Microsoft.Extensions.Time.Testing;
 
 namespace ActorBroker.Tests.Sessions;
 
@@ -17,7 +18,7 @@ public sealed class ReplicaMailTests
     [Fact]
     public async Task Records_arrive_as_they_were_sent_and_in_order()
     {
-        await using var nodes = new LinkedNodes();
+        await using var nodes = Start();
         var random = new Random(7);
         byte[][] sent = [.. new[] { 1, 100, 5000, 300_000, 3_000_000, 10 }.Select(length => Bytes(random, length))];
 
@@ -39,7 +40,7 @@ public sealed class ReplicaMailTests
     [Fact]
     public async Task Mail_for_a_partition_that_is_not_there_is_dropped()
     {
-        await using var nodes = new LinkedNodes();
+        await using var nodes = Start();
         var vote = new VoteResponse(new ReplicaId(LinkedNodes.Sender), new ReplicaId(LinkedNodes.Receiver), 1, 1, false, true);
 
         nodes.Link.Tell(new ReplicaMail(Guid.Empty, 0, 0, vote, null), ActorRefs.NoSender);
@@ -53,7 +54,7 @@ public sealed class ReplicaMailTests
     [Fact]
     public async Task Both_the_controller_and_the_partitions_hear_from_the_other_node()
     {
-        await using var nodes = new LinkedNodes();
+        await using var nodes = Start();
 
         nodes.Link.Tell(LinkedNodes.Append(0, [1]), ActorRefs.NoSender);
         nodes.Link.Tell(new LeaveProgress(7, true), ActorRefs.NoSender);
@@ -66,7 +67,7 @@ public sealed class ReplicaMailTests
     [Fact]
     public async Task A_batch_as_large_as_a_topic_may_allow_arrives()
     {
-        await using var nodes = new LinkedNodes();
+        await using var nodes = Start();
         var sent = new byte[TopicSetting.BatchBytesMax];
         sent[^1] = 7;
 
@@ -80,7 +81,7 @@ public sealed class ReplicaMailTests
     [Fact]
     public async Task A_heartbeat_stays_behind_the_records_of_its_partition()
     {
-        await using var nodes = new LinkedNodes();
+        await using var nodes = Start();
         var heartbeat = new AppendRequest(new ReplicaId(LinkedNodes.Sender), new ReplicaId(LinkedNodes.Receiver), 1, 3_000_000, 1, 3_000_000, -1, [], 0, 0, 0);
 
         nodes.Link.Tell(LinkedNodes.Append(0, new byte[3_000_000]), ActorRefs.NoSender);
@@ -94,7 +95,7 @@ public sealed class ReplicaMailTests
     [Fact]
     public async Task A_heartbeat_that_asks_for_none_of_them_overtakes_the_records()
     {
-        await using var nodes = new LinkedNodes();
+        await using var nodes = Start();
         var heartbeat = new AppendRequest(new ReplicaId(LinkedNodes.Sender), new ReplicaId(LinkedNodes.Receiver), 1, 0, 1, 0, -1, [], 0, 0, 0) { MayOvertake = true };
 
         nodes.Link.Tell(LinkedNodes.Append(0, new byte[TopicSetting.BatchBytesMax]), ActorRefs.NoSender);
@@ -108,7 +109,7 @@ public sealed class ReplicaMailTests
     [Fact]
     public async Task Records_do_not_wait_for_clients_that_have_all_the_memory()
     {
-        await using var nodes = new LinkedNodes();
+        await using var nodes = Start();
         nodes.Limits.Requests.Take(nodes.Limits.Requests.Max);
         new LimitTurn(nodes.Limits.Requests, ActorRefs.Nobody).Queue();    // a client whose request never comes to its end
 
@@ -121,7 +122,7 @@ public sealed class ReplicaMailTests
     [Fact]
     public async Task Records_that_the_node_has_no_memory_for_are_dropped_and_votes_are_not()
     {
-        await using var nodes = new LinkedNodes();
+        await using var nodes = Start();
         var vote = new VoteResponse(new ReplicaId(LinkedNodes.Sender), new ReplicaId(LinkedNodes.Receiver), 1, 1, false, true);
         var held = nodes.Limits.Requests.Max * 2;
         nodes.Limits.Peers.Take(held);
@@ -148,7 +149,7 @@ public sealed class ReplicaMailTests
     [Fact]
     public async Task Bytes_that_are_no_message_end_the_connection_with_one_line()
     {
-        await using var nodes = new LinkedNodes();
+        await using var nodes = Start();
         using var connection = await nodes.ConnectAsync();
         var request = new PeerMessagesRequest { Mails = [new() { Message = new byte[100] }, new() { Message = new byte[5] }] };
 
@@ -159,6 +160,9 @@ public sealed class ReplicaMailTests
         Assert.Contains("connection closed: A Raft message", warning.Message.ToString(), StringComparison.Ordinal);
         Assert.False(nodes.Warnings.Reader.TryRead(out _));
     }
+
+    /// <summary>The clock stands still, because a link drops its messages when it times out.</summary>
+    private static LinkedNodes Start() => new(clock: new FakeTimeProvider());
 
     private static Task<ReplicaMail> NextAsync(LinkedNodes nodes) => nodes.Mails.Reader.ReadAsync().AsTask().WaitAsync(Patience);
 

@@ -26,7 +26,8 @@ internal sealed class LinkedNodes : IAsyncDisposable
     private readonly PeerTicket _ticket;
 
     /// <param name="onMail">Done by the partition with what it is told; null: it goes to <see cref="Mails"/>.</param>
-    public LinkedNodes(Action<ReplicaMail>? onMail = null)
+    /// <param name="clock">For the timeouts of the link; null: the real clock.</param>
+    public LinkedNodes(Action<ReplicaMail>? onMail = null, TimeProvider? clock = null)
     {
         var config = NodeConfig.Build(new BrokerNodeOptions { Set = ["akka.actor.provider=local", "akka.loglevel=WARNING", "akka.stdout-loglevel=OFF", "akka.loggers=[]"] });
         var read = BrokerSettings.Read(config);
@@ -51,7 +52,8 @@ internal sealed class LinkedNodes : IAsyncDisposable
 
         _ticket = new PeerTicket(Receiver, [new PeerPlace("127.0.0.1", listeners[0].Port)], key.TicketFor(Sender));
         var (sender, serializer) = (_sender, new ControllerSerializer(null!) { IsForLinks = true });
-        Link = _system.ActorOf(Props.Create(() => new PeerLinkActor(sender, Receiver, serializer, TimeProvider.System)).WithDispatcher("broker.control-dispatcher"), "node-2");
+        var time = clock ?? TimeProvider.System;
+        Link = _system.ActorOf(Props.Create(() => new PeerLinkActor(sender, Receiver, serializer, time)).WithDispatcher("broker.control-dispatcher"), "node-2");
         Link.Tell(_ticket);
         _system.EventStream.Subscribe(Tell<Warning>(warning => Warnings.Writer.TryWrite(warning)), typeof(Warning));
     }

@@ -1,6 +1,7 @@
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Tests.Support;
+using Microsoft.Extensions.Time.Testing;
 
 namespace ActorBroker.Tests.Transactions;
 
@@ -78,13 +79,15 @@ public sealed class TransactionsOverKafkaTests
     [Fact]
     public async Task A_transaction_that_takes_too_long_is_aborted_and_its_producer_shut_out()
     {
-        await using var node = await BrokerNode.StartAsync();
+        var clock = new FakeTimeProvider(TimeProvider.System.GetUtcNow());
+        await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { Clock = clock });
         await using var client = await KafkaClient.ConnectAsync(node);
         await client.CreateTopicAsync("t");
         var producer = new TransactionalClient(client, "slow");
         Assert.Equal(ErrorCode.InvalidTransactionTimeout, await producer.BeginAsync(timeoutMs: int.MaxValue));
         await producer.BeginAsync(timeoutMs: 300);
         await WriteAsync(producer, "t", "slow");
+        clock.Advance(TimeSpan.FromMilliseconds(301));
 
         await Eventually.GetAsync(() => EndsAsync(client), ends => ends == (2, 2));
 
