@@ -24,7 +24,7 @@ public sealed class FencingTests
 
             files.Broken = "t-1";
             Assert.Equal(ErrorCode.KafkaStorageError, (ErrorCode)(await client.ProduceBatchAsync("t", 1, KafkaRequests.Batch("lost"))).ErrorCode);
-            await DegradedAsync(node, client);
+            await DegradedAsync(node);
             Assert.Equal("t-1", Assert.Single(node.Health().Fenced).Partition);
 
             // The disk is well again, but what the failed write left behind is not known: only a restart looks.
@@ -121,7 +121,7 @@ public sealed class FencingTests
         Assert.Equal(ErrorCode.KafkaStorageError, (ErrorCode)(await client.ProduceBatchAsync("t", 1, KafkaRequests.Batch("lost"))).ErrorCode);
         Assert.Equal(0, await client.ProduceAsync("t", 0, "zero"));
         Assert.Equal(["zero"], await client.ConsumeAsync("t", 0));
-        await DegradedAsync(node, client);
+        await DegradedAsync(node);
         Assert.Contains("input/output error", Assert.Single(node.Health().Fenced).Reason, StringComparison.Ordinal);
     }
 
@@ -145,7 +145,7 @@ public sealed class FencingTests
 
         Assert.Equal(ErrorCode.KafkaStorageError, await FetchErrorAsync(client, "t", 1));
         Assert.Equal(0, await client.ProduceAsync("t", 0, "zero"));
-        await DegradedAsync(node, client);
+        await DegradedAsync(node);
         Assert.Contains("00000000000000000000.log: damaged at byte 0", Assert.Single(node.Health().Fenced).Reason, StringComparison.Ordinal);
     }
 
@@ -289,16 +289,8 @@ public sealed class FencingTests
         Assert.Equal(3, await back.ProduceAsync("t", 0, "goes on"));
     }
 
-    /// <summary>The fence is told to the node after the client: asks the node other things until it shows.</summary>
-    private static async Task DegradedAsync(BrokerNode node, KafkaClient client)
-    {
-        for (var i = 0; i < 10_000 && node.Health().Status == "ok"; i++)
-        {
-            await client.AskAsync<MetadataResponse>(new MetadataRequest { Topics = [] }, 9);
-        }
-
-        Assert.Equal("degraded", node.Health().Status);
-    }
+    /// <summary>The node learns of a fenced partition after the client does.</summary>
+    private static Task DegradedAsync(BrokerNode node) => Eventually.TrueAsync(() => node.Health().Status == "degraded");
 
     private static async Task<CreateTopicsResponse.CreatableTopicResult> CreateAsync(KafkaClient client, string topic) =>
         (await client.AskAsync<CreateTopicsResponse>(

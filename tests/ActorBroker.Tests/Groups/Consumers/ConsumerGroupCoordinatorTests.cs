@@ -4,6 +4,7 @@ using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Partitions;
 using ActorBroker.Tests.Sessions;
+using ActorBroker.Tests.Support;
 using Akka.Actor;
 using Akka.TestKit;
 
@@ -109,7 +110,7 @@ public sealed class ConsumerGroupCoordinatorTests : SessionKit
 
     /// <summary>Which topics fit is not stored: the next coordinator has to find out before it takes anything from anybody.</summary>
     [Fact]
-    public void A_pattern_means_the_same_topics_at_the_next_coordinator()
+    public async Task A_pattern_means_the_same_topics_at_the_next_coordinator()
     {
         var group = new ConsumerGroup("g", GroupDriver.Settings);
         var topics = new FixedTopics();
@@ -133,11 +134,17 @@ public sealed class ConsumerGroupCoordinatorTests : SessionKit
         _log.Reply(new Fetched(default, batch.ToLease(), new Offset(6), new Offset(6), Offset.Zero));
 
         var reply = Client.ExpectMsg<IReply>();
-        for (var i = 0; reply is GroupRefused { Error: GroupError.CoordinatorLoading } && i < 10_000; i++)
+        await Eventually.TrueAsync(() =>
         {
+            if (reply is not GroupRefused { Error: GroupError.CoordinatorLoading })
+            {
+                return true;
+            }
+
             _groups.Tell(Beat("a", 1), Client);
             reply = Client.ExpectMsg<IReply>();
-        }
+            return false;
+        });
 
         Assert.Equal((1, null), reply is ConsumerHeartbeatAnswered answer ? (answer.Epoch, answer.Assigned) : default);
         Clock.Advance(TimeSpan.FromMilliseconds(300));
