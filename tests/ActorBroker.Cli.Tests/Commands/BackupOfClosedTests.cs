@@ -27,7 +27,8 @@ public sealed class BackupOfClosedTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task A_closed_cluster_is_restored_into_another_one_which_keeps_its_own_audit_log()
     {
-        await Eventually.TrueAsync(() => Task.FromResult(_source.Topics.ContainsKey("__audit")));
+        await Eventually.GetAsync(
+            () => AsAdminAsync(_source, "consume __audit"), audit => audit.Output.Contains("night", StringComparison.Ordinal));
         (await AsAdminAsync(_source, "backup FOLDER")).Ok();
         await using var target = await StartAsync("target");
 

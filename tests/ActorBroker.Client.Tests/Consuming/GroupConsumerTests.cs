@@ -140,6 +140,7 @@ public sealed class GroupConsumerTests
 
         var firstReads = ReadOnAsync(firstRecords);
         await Eventually.TrueAsync(() => first.Assignment.Count == 1 && second.Assignment.Count == 1);
+        await Eventually.TrueAsync(() => told.Count >= heard.Length);
         Assert.Equal(heard, told);
         await Eventually.TrueAsync(() => seen.Count >= 4);
         await store.AddAsync("t", 0, "0-2");

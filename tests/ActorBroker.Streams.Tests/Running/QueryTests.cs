@@ -61,7 +61,11 @@ public sealed class QueryTests(StreamNode node) : IClassFixture<StreamNode>
         var stores = new StreamStores();
         using var stop = new CancellationTokenSource();
         var running = topology.RunAsync(node.System, new StreamOptions { Stores = stores }, stop.Token);
-        await Eventually.TrueAsync(async () => stores.Address is not null && (await AskAsync(stores, "stores/counted?key=3")).Text == "4");
+        await Eventually.TrueAsync(() => stores.Address is not null);
+        foreach (var key in Enumerable.Range(0, 5))
+        {
+            await Eventually.GetAsync(() => AskAsync(stores, $"stores/counted?key={key}"), count => count.Text == "4");
+        }
 
         Assert.Equal((HttpStatusCode.OK, "[\"counted\"]"), await AskAsync(stores, "stores"));
         Assert.Equal((HttpStatusCode.OK, "[{\"key\":1,\"value\":4},{\"key\":2,\"value\":4}]"), await AskAsync(stores, "stores/counted?from=1&limit=2"));
