@@ -91,7 +91,7 @@ public sealed class ProducerTests
     [Fact]
     public async Task A_topic_that_exists_nowhere_is_an_error_or_is_created()
     {
-        await using var node = await ProducerNode.StartAsync("actorbroker.client.producer.max-block = 500ms");
+        await using var node = await ProducerNode.StartAsync();
         await using var producer = node.Client.CreateProducer<string, string>();
 
         var outcome = await Outcome(producer.SendAsync(new("not there yet?", "k", "v")).ContinueWith(task => task.Exception?.InnerException, TaskScheduler.Default));
