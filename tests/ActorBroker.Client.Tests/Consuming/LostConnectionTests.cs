@@ -16,7 +16,7 @@ public sealed class LostConnectionTests
     {
         await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { Set = ["broker.groups.consumer.heartbeat-interval-min=40s", "broker.groups.consumer.heartbeat-interval-max=40s"] });
         var network = new MeddlingNetwork();
-        using var system = Applications.Remote(network, "", node.Bootstrap);
+        using var system = Applications.Remote(network, "actorbroker.client.connect-timeout = 1s", node.Bootstrap);
         var client = BrokerClient.Get(system);
         await client.Admin.CreateTopicAsync(new NewTopic("t", 2));
         var told = new ConcurrentQueue<string>();

@@ -89,12 +89,15 @@ internal sealed class RecordStore : IAsyncDisposable
                 Become(Idle);
                 Stash.UnstashAll();
             });
+            Receive<OutOfReach>(_ => Open());
             ReceiveAny(_ => Stash.Stash());
         }
 
         public IStash Stash { get; set; } = null!;
 
-        protected override void PreStart() =>
+        protected override void PreStart() => Open();
+
+        private void Open() =>
             _node.Tell(new OpenProducer(false, -1, -1), Self);
 
         private void Idle() => Receive<StoreBatch>(store =>

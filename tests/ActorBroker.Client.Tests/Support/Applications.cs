@@ -25,7 +25,7 @@ internal static class Applications
           contact-points = [{{string.Join(", ", contactPoints.Select(point => $"\"{point}\""))}}]
           metadata-backoff-min = 5ms
           metadata-backoff-max = 50ms
-          connect-timeout = 1s
+          first-contact-timeout = 60s
         }
         {{settings}}
         """)).And(new ClientSetup(network)));

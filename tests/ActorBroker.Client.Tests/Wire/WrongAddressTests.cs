@@ -62,7 +62,9 @@ public sealed class WrongAddressTests : IDisposable
     public async Task A_client_with_TLS_is_not_told_to_look_for_a_broker_without()
     {
         var serving = ServeAsync(_ => Task.CompletedTask);
-        using var system = Applications.Remote("actorbroker.client { request-timeout = 1h, first-contact-timeout = 200ms, security.protocol = ssl }", Address);
+        using var system = Applications.Remote(
+            "actorbroker.client { request-timeout = 1h, connect-timeout = 1s, first-contact-timeout = 200ms, security.protocol = ssl }",
+            Address);
 
         await AssertNamedAsync(system, "is it a Kafka broker, with TLS?");
 

@@ -16,7 +16,10 @@ internal sealed class ConnectBed : IAsyncDisposable
     /// <summary>For a node and workers that run elsewhere.</summary>
     public ConnectBed(string bootstrap)
     {
-        System = ActorSystem.Create("connect", $"akka.loglevel = ERROR\nactorbroker.client.contact-points = [\"{bootstrap}\"]");
+        System = ActorSystem.Create("connect", $$"""
+            akka.loglevel = ERROR
+            actorbroker.client { contact-points = ["{{bootstrap}}"], first-contact-timeout = 60s }
+            """);
         Client = BrokerClient.Get(System);
         Catalog = new ConnectorCatalog(Client);
         Options = new ConnectOptions

@@ -42,6 +42,7 @@ public sealed class StreamNode : IAsyncLifetime
 
     public static ActorSystem NewSystem(string bootstrap, string clientId) => ActorSystem.Create("app", $$"""
         akka { loglevel = OFF, stdout-loglevel = OFF }
+        actorbroker.client.first-contact-timeout = 60s
         actorbroker.client { client-id = {{clientId}}, contact-points = ["{{bootstrap}}"], consumer { heartbeat-interval = 50ms } }
         """);
 
