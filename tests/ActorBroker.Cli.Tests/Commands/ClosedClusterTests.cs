@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using ActorBroker.Cli.Security;
 using ActorBroker.Cli.Tests.Support;
+using ActorBroker.MultiNode.Support;
 using ActorBroker.Tests.Support;
 using Akka.Actor;
 
@@ -96,9 +97,17 @@ public sealed class ClosedClusterTests : IAsyncLifetime, IDisposable
         var open = new List<BrokerNodeOptions>();
         for (var i = 0; i < 2; i++)
         {
-            var options = new BrokerNodeOptions { NodeId = i + 1, DataFolder = _folder[$"data-{i}"], KafkaPort = 0, AkkaPort = 0, HttpPort = -1, Seeds = i == 0 ? [] : [_nodes[0].AkkaAddress] };
+            var options = new BrokerNodeOptions
+            {
+                NodeId = i + 1,
+                DataFolder = _folder[$"data-{i}"],
+                KafkaPort = 0,
+                AkkaPort = FreePorts.Take(),
+                HttpPort = -1,
+                Seeds = i == 0 ? [] : [_nodes[0].AkkaAddress],
+            };
             _nodes.Add(await BrokerNode.StartAsync(options));
-            open.Add(options with { AkkaPort = new Uri(_nodes[i].AkkaAddress).Port });
+            open.Add(options);
         }
 
         (await CliRun.OfAsync("topics", "create", "t", "--replication-factor", "2", "-b", _nodes[0].Bootstrap)).Ok();

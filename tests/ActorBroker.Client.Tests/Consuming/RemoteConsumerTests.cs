@@ -1,5 +1,6 @@
 using ActorBroker.Client.Tests.Support;
 using ActorBroker.Messages;
+using ActorBroker.MultiNode.Support;
 using static ActorBroker.Client.Tests.Consuming.RecordStore;
 
 namespace ActorBroker.Client.Tests.Consuming;
@@ -11,9 +12,8 @@ public sealed class RemoteConsumerTests
     public async Task A_group_is_read_over_the_network_and_goes_on_after_the_node_has_restarted()
     {
         var folder = Path.Combine(Path.GetTempPath(), $"actorbroker-tests-{Guid.NewGuid():N}");
-        var options = new BrokerNodeOptions { DataFolder = folder };
+        var options = new BrokerNodeOptions { DataFolder = folder, KafkaPort = FreePorts.Take() };
         var node = await BrokerNode.StartAsync(options);
-        var port = node.KafkaPort;
         using var system = Applications.Remote("actorbroker.client.consumer { heartbeat-interval = 100ms, commit-interval = 20ms }", node.Bootstrap);
         var client = BrokerClient.Get(system);
         await Outcome(client.Admin.CreateTopicAsync(new NewTopic("t", 1)));
@@ -30,7 +30,7 @@ public sealed class RemoteConsumerTests
             Assert.Equal(Enumerable.Range(0, 50).Select(i => $"{i}"), await records.NextAsync(50));
             var next = records.AskAsync();
             await Outcome(node.StopAsync());
-            node = await BrokerNode.StartAsync(options with { KafkaPort = port });
+            node = await BrokerNode.StartAsync(options);
             await Outcome(producer.SendAsync(new("t", "k", "after")));
             Assert.True(await Outcome(next));
             Assert.Equal(("after", new TopicPartition("t", 0)), (records.Current.Value, records.Current.TopicPartition));

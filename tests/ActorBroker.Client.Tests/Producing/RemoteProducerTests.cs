@@ -1,4 +1,5 @@
 using ActorBroker.Client.Tests.Support;
+using ActorBroker.MultiNode.Support;
 
 namespace ActorBroker.Client.Tests.Producing;
 
@@ -9,9 +10,8 @@ public sealed class RemoteProducerTests
     public async Task Records_under_way_while_the_node_restarts_are_written_once_and_in_order()
     {
         var folder = Path.Combine(Path.GetTempPath(), $"actorbroker-tests-{Guid.NewGuid():N}");
-        var options = new BrokerNodeOptions { DataFolder = folder };
+        var options = new BrokerNodeOptions { DataFolder = folder, KafkaPort = FreePorts.Take() };
         var node = await BrokerNode.StartAsync(options);
-        var port = node.KafkaPort;
         using var system = Applications.Remote("", node.Bootstrap);
         var client = BrokerClient.Get(system);
         await FakeCluster.Outcome(client.Admin.CreateTopicAsync(new NewTopic("t", 1)));
@@ -22,7 +22,7 @@ public sealed class RemoteProducerTests
             var stopped = node.StopAsync();
             sent.AddRange(Enumerable.Range(3000, 3000).Select(i => producer.SendAsync(new("t", "k", ProducerNode.Name(i)))));
             await FakeCluster.Outcome(stopped);
-            node = await BrokerNode.StartAsync(options with { KafkaPort = port });
+            node = await BrokerNode.StartAsync(options);
 
             var told = await FakeCluster.Outcome(Task.WhenAll(sent));
             Assert.Equal(Enumerable.Range(0, 6000).Select(i => (long)i), told.Select(metadata => metadata.Offset.Value));

@@ -46,7 +46,7 @@ public sealed class QueryTests(StreamNode node) : IClassFixture<StreamNode>
     {
         for (var i = 0; i < 300; i++)
         {
-            var endpoint = StoreEndpoint.Open(new StreamStores(), new Topology("closing"), "127.0.0.1", port: 18_000, triesMax: 1000);
+            var endpoint = StoreEndpoint.Open(new StreamStores(), new Topology("closing"), "127.0.0.1", port: 12_000, triesMax: 1000);
             await Outcome(endpoint.DisposeAsync().AsTask());
         }
     }
