@@ -23,9 +23,17 @@ internal sealed class TransactionNode : IAsyncDisposable
 
     public BrokerClient Client { get; }
 
-    public static async Task<TransactionNode> StartAsync(bool isOld = false, params (string Topic, int Partitions)[] topics)
+    public static Task<TransactionNode> StartAsync(bool isOld = false, params (string Topic, int Partitions)[] topics) =>
+        StartOnAsync(clock: null, isOld, topics);
+
+    /// <param name="clock">The node's; transactions time out by its time of day.</param>
+    public static async Task<TransactionNode> StartOnAsync(TimeProvider? clock, bool isOld, params (string Topic, int Partitions)[] topics)
     {
-        var node = new TransactionNode(await BrokerNode.StartAsync(new BrokerNodeOptions { Set = ["broker.groups.session-timeout-min=100ms", "broker.groups.consumer.heartbeat-interval-min=50ms"] }));
+        var node = new TransactionNode(await BrokerNode.StartAsync(new BrokerNodeOptions
+        {
+            Clock = clock,
+            Set = ["broker.groups.session-timeout-min=100ms", "broker.groups.consumer.heartbeat-interval-min=50ms"],
+        }));
         if (isOld)
         {
             node.Network.Meddle = (request, response) => MeddlingNetwork.WithOldGroups(request, MeddlingNetwork.WithOldTransactions(request, response));

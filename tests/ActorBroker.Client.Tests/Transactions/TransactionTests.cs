@@ -244,10 +244,12 @@ public sealed class TransactionTests
     [Fact]
     public async Task A_transaction_that_takes_too_long_is_aborted_and_its_producer_is_told_so()
     {
-        await using var node = await StartAsync(topics: ("t", 1));
+        var clock = new ManualWallClock();
+        await using var node = await StartOnAsync(clock, isOld: false, ("t", 1));
         await using var producer = node.Producer(TimeSpan.FromMilliseconds(200));
         await using var transaction = await Outcome(producer.BeginTransactionAsync());
         await Outcome(producer.SendAsync(new("t", "k", "v")));
+        clock.Advance(TimeSpan.FromMilliseconds(201));
         var partition = new TopicPartition("t", 0);
         await Eventually.TrueAsync(async () =>
             (await node.Client.Admin.OffsetsAsync([partition], OffsetSpec.Latest with { IsolationLevel = IsolationLevel.ReadCommitted }))[partition].Offset.Value == 2);

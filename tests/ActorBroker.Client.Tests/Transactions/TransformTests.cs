@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ActorBroker.Client.Tests.Support;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Tests.Support;
@@ -103,17 +104,21 @@ public sealed class TransformTests
     public async Task A_slow_function_gets_through_a_backlog_in_transactions_that_end_in_time()
     {
         const int Count = 60;
-        await using var node = await StartAsync(topics: [("in", 1), ("out", 1)]);
+        var clock = new ManualWallClock();
+        await using var node = await StartOnAsync(clock, isOld: false, ("in", 1), ("out", 1));
         await FillAsync(node, "in", Count);
         await using var consumer = node.Member();
         consumer.Subscribe("in");
-        await using var producer = node.Producer(transactionTimeout: TimeSpan.FromSeconds(2));
+        var timeout = TimeSpan.FromSeconds(2);
+        await using var producer = node.Producer(timeout);
         using var stop = new CancellationTokenSource();
         var perRecord = TimeSpan.FromMilliseconds(50);    // in all, more than the time-out
         var running = producer.TransformAsync(
             consumer,
             async (records, ct) =>
             {
+                Assert.InRange(perRecord * records.Count, TimeSpan.Zero, timeout);
+                clock.Advance(perRecord * records.Count);
                 var began = TimeProvider.System.GetTimestamp();
                 await Eventually.TrueAsync(() => ct.IsCancellationRequested || TimeProvider.System.GetElapsedTime(began) >= perRecord * records.Count);
                 return records.Select(record => new ProducerRecord<string, string>("out", record.Key, record.Value));
