@@ -1,4 +1,5 @@
 using ActorBroker.Cli.Tests.Support;
+using ActorBroker.Client.Tests.Support;
 
 namespace ActorBroker.Cli.Tests.Commands;
 
@@ -44,7 +45,10 @@ public sealed class BackupOfCompactedTests : IAsyncLifetime, IDisposable
     {
         Has(end: 5, StoredFiles.Batch(1, ["stays"]));    // and nothing comes behind it
 
-        var second = await BackUpAsync("--timeout", "1");
+        var second = await CliRun.OnClockAsync(
+            new HeldTimeouts(TimeSpan.FromSeconds(1)),
+            [],
+            ["backup", _folder.Name, "--groups", "", "--bootstrap", _cluster.Bootstrap, "--timeout", "1"]);
 
         Assert.Equal(1, second.ExitCode);
         Assert.Contains("stock-0 had records up to offset 5", second.Error, StringComparison.Ordinal);
@@ -87,7 +91,7 @@ public sealed class BackupOfCompactedTests : IAsyncLifetime, IDisposable
 
     private void Has(long end, params byte[][] batches) => _cluster.Records = ([.. batches.SelectMany(batch => batch)], end);
 
-    private Task<CliRun> BackUpAsync(params string[] args) => CliRun.OfAsync(["backup", _folder.Name, "--groups", "", "--bootstrap", _cluster.Bootstrap, .. args]);
+    private Task<CliRun> BackUpAsync() => CliRun.OfAsync(["backup", _folder.Name, "--groups", "", "--bootstrap", _cluster.Bootstrap]);
 
     private async Task<IEnumerable<string?>> RestoredAsync()
     {

@@ -1,6 +1,7 @@
 using ActorBroker.Cli.Administration;
 using ActorBroker.Cli.Tests.Support;
 using ActorBroker.Client;
+using ActorBroker.Client.Tests.Support;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 
@@ -93,16 +94,18 @@ public sealed class FollowTests(BrokerFixture broker) : IClassFixture<BrokerFixt
     {
         using var output = new WatchedStream();
         using var error = new StringWriter();
+        var clock = new HeldTimeouts(TimeSpan.FromSeconds(1));
         Task<int> following;
         await using (var node = await BrokerNode.StartAsync())
         {
             (await CliRun.WithInputAsync("", "topics", "create", "short", "--bootstrap", node.Bootstrap)).Ok();
             (await CliRun.WithInputAsync("before\n", "produce", "short", "--bootstrap", node.Bootstrap)).Ok();
-            var io = new CliIo(Stream.Null, output, error, IsInteractive: false, TimeProvider.System);
+            var io = new CliIo(Stream.Null, output, error, IsInteractive: false, clock);
             following = CommandLine.RunAsync(["consume", "short", "--follow", "--timeout", "1", "--bootstrap", node.Bootstrap], io);
             await output.WaitForAsync("before\n");
         }
 
+        clock.Release();
         Assert.Equal(CommandLine.Failed, await following.WaitAsync(TimeSpan.FromMinutes(1)));
         Assert.StartsWith("error: no broker answers at ", error.ToString(), StringComparison.Ordinal);
     }

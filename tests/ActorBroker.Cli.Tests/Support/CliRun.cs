@@ -16,13 +16,15 @@ internal sealed record CliRun(int ExitCode, byte[] OutputBytes, string Error)
 
     public static Task<CliRun> WithInputAsync(string input, params string[] args) => WithInputAsync(Encoding.UTF8.GetBytes(input), args);
 
-    public static async Task<CliRun> WithInputAsync(byte[] input, params string[] args)
+    public static Task<CliRun> WithInputAsync(byte[] input, params string[] args) => OnClockAsync(TimeProvider.System, input, args);
+
+    public static async Task<CliRun> OnClockAsync(TimeProvider clock, byte[] input, string[] args)
     {
         using var output = new MemoryStream();
         using var stdin = new MemoryStream(input);
         using var error = new StringWriter();
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
-        var exitCode = await CommandLine.RunAsync(args, new CliIo(stdin, output, error, IsInteractive: false, TimeProvider.System), limit.Token);
+        var exitCode = await CommandLine.RunAsync(args, new CliIo(stdin, output, error, IsInteractive: false, clock), limit.Token);
         return new CliRun(exitCode, output.ToArray(), error.ToString());
     }
 

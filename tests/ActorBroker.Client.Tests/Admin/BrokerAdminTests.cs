@@ -272,8 +272,13 @@ public sealed class BrokerAdminTests : IDisposable
         Assert.Equal([3], _brokers.Got.Select(asked => asked.Port));
 
         _brokers.Starting.Add(3);
-        using var early = new BrokerAdmin(Options() with { WaitsForBrokers = false });
-        var late = await Assert.ThrowsAsync<BrokerTimeoutException>(() => early.ListTopicsAsync(timeout: TimeSpan.FromMilliseconds(200)));
+        var timeout = TimeSpan.FromMilliseconds(200);
+        var clock = new HeldTimeouts(timeout);
+        using var early = new BrokerAdmin(Options() with { WaitsForBrokers = false, Clock = clock });
+        var listing = early.ListTopicsAsync(timeout: timeout);
+        await FakeCluster.Outcome(clock.BackedOff);
+        clock.Release();
+        var late = await Assert.ThrowsAsync<BrokerTimeoutException>(() => listing);
         Assert.EndsWith(": it is starting, or requires authentication (security.protocol)", late.Message, StringComparison.Ordinal);
         var patient = early.ListTopicsAsync();
         _brokers.Starting.Clear();
