@@ -1,9 +1,13 @@
+using System.Collections.Concurrent;
+
 namespace ActorBroker.Log.Tests.Batches;
 
 public sealed class RecompressionTests
 {
     /// <summary>The last one is larger than any window, and ends within a block of each codec.</summary>
     private static readonly int[] ValueBytes = [1, 40_000, 700_001];
+
+    private static readonly ConcurrentDictionary<(CompressionCodec Codec, int ValueBytes), byte[]> Inputs = new();
 
     public static TheoryData<CompressionCodec, CompressionCodec, int> Pairs
     {
@@ -67,7 +71,10 @@ public sealed class RecompressionTests
         return batch;
     }
 
-    private static byte[] Batch(CompressionCodec codec, int valueBytes)
+    private static byte[] Batch(CompressionCodec codec, int valueBytes) =>
+        Inputs.GetOrAdd((codec, valueBytes), key => Build(key.Codec, key.ValueBytes));
+
+    private static byte[] Build(CompressionCodec codec, int valueBytes)
     {
         var writer = new BatchWriter { Codec = codec, ProducerId = 7, ProducerEpoch = 2, BaseSequence = 40 };
         writer.Add(1_700_000_000_000, "alice"u8, Samples.Make("mixed", seed: 5, valueBytes));

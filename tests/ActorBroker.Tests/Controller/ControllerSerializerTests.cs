@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Runtime.Serialization;
 using System.Text;
 using ActorBroker.Cluster;
@@ -7,11 +6,10 @@ using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Raft;
 using ActorBroker.Replication;
-using Xunit.Abstractions;
 
 namespace ActorBroker.Tests.Controller;
 
-public sealed class ControllerSerializerTests(ITestOutputHelper output)
+public sealed class ControllerSerializerTests
 {
     private static readonly string[] Tokens = ["null", "[]", "{}", "-1", "99999999999999999999", "\"\"", "1.5", "true", "[null]", "[[],[]]", "NaN"];
     private readonly ControllerSerializer _serializer = new(null!) { IsForLinks = true };
@@ -80,21 +78,8 @@ public sealed class ControllerSerializerTests(ITestOutputHelper output)
         var partitions = Enumerable.Range(0, 10_000).Select(number => new PartitionImage(number, [new NodeId(number % 5)], new NodeId(number % 5), new LeaderEpoch(3)));
         var sent = new CommandAnswered(1, 2, new TopicReady(ControllerSamples.Request, new TopicImage(ControllerSamples.Id, "orders", false, [.. partitions], ControllerSamples.Configs)));
         var bytes = _serializer.ToBinary(sent);
-        var began = Stopwatch.GetTimestamp();
-        for (var i = 0; i < 10; i++)
-        {
-            bytes = _serializer.ToBinary(sent);
-        }
+        var read = (CommandAnswered)_serializer.FromBinary(bytes, "answered");
 
-        var written = Stopwatch.GetElapsedTime(began) / 10;
-        began = Stopwatch.GetTimestamp();
-        CommandAnswered read = null!;
-        for (var i = 0; i < 10; i++)
-        {
-            read = (CommandAnswered)_serializer.FromBinary(bytes, "answered");
-        }
-
-        output.WriteLine($"{bytes.Length} bytes, written in {written.TotalMilliseconds:0.0} ms, read in {(Stopwatch.GetElapsedTime(began) / 10).TotalMilliseconds:0.0} ms");
         var topic = ((TopicReady)read.Reply).Topic;
         Assert.Equal(10_000, topic.Partitions.Length);
         Assert.Equal((9_999, 4, 4, 3), (topic.Partitions[^1].Number, topic.Partitions[^1].Replicas.Single().Value, topic.Partitions[^1].Leader.Value, topic.Partitions[^1].Epoch.Value));

@@ -216,7 +216,9 @@ public sealed class FencingTests
             var first = await CreateAsync(client, "new");
             Assert.Equal(ErrorCode.NotController, (ErrorCode)first.ErrorCode);    // it may have been noted: look
             var later = await Eventually.GetAsync(
-                () => CreateAsync(client, "new"), answer => (ErrorCode)answer.ErrorCode == ErrorCode.KafkaStorageError, TimeSpan.FromMinutes(1));
+                () => CreateAsync(client, "new", timeoutMs: 1000),    // a controller that is stopping may not answer
+                answer => (ErrorCode)answer.ErrorCode == ErrorCode.KafkaStorageError,
+                TimeSpan.FromMinutes(1));
             Assert.Contains("no space left", later.ErrorMessage, StringComparison.Ordinal);
 
             Assert.Equal("degraded", node.Health().Status);
@@ -292,9 +294,10 @@ public sealed class FencingTests
     /// <summary>The node learns of a fenced partition after the client does.</summary>
     private static Task DegradedAsync(BrokerNode node) => Eventually.TrueAsync(() => node.Health().Status == "degraded");
 
-    private static async Task<CreateTopicsResponse.CreatableTopicResult> CreateAsync(KafkaClient client, string topic) =>
+    private static async Task<CreateTopicsResponse.CreatableTopicResult> CreateAsync(
+        KafkaClient client, string topic, int timeoutMs = 10_000) =>
         (await client.AskAsync<CreateTopicsResponse>(
-            new CreateTopicsRequest { TimeoutMs = 10_000, Topics = [new() { Name = topic, NumPartitions = 1, ReplicationFactor = 1 }] }, 5)).Topics[0];
+            new CreateTopicsRequest { TimeoutMs = timeoutMs, Topics = [new() { Name = topic, NumPartitions = 1, ReplicationFactor = 1 }] }, 5)).Topics[0];
 
     private static async Task<ErrorCode> FetchErrorAsync(KafkaClient client, string topic, int partition, long from = 0) =>
         (ErrorCode)(await client.AskAsync<FetchResponse>(KafkaRequests.Fetch(topic, partition, from), 11)).Responses[0].Partitions[0].ErrorCode;

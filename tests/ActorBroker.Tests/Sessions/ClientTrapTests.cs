@@ -8,7 +8,7 @@ using ActorBroker.Tests.Support;
 namespace ActorBroker.Tests.Sessions;
 
 /// <summary>What real clients stumble over, one test each.</summary>
-public sealed class ClientTrapTests
+public sealed class ClientTrapTests(PlainNode shared) : IClassFixture<PlainNode>
 {
     [Fact]
     public async Task An_unknown_version_of_ApiVersions_is_answered_in_version_0_with_error_35()
@@ -36,8 +36,7 @@ public sealed class ClientTrapTests
     [InlineData(4)]
     public async Task ApiVersions_has_response_header_0_in_every_version(short version)
     {
-        await using var node = await BrokerNode.StartAsync();
-        await using var client = await KafkaClient.ConnectAsync(node);
+        await using var client = await KafkaClient.ConnectAsync(shared.Node);
         await client.SendAsync(Hello(), version);
         var frame = await client.ReadFrameAsync();
         var reader = new WireReader(frame.AsMemory(4));
@@ -141,8 +140,7 @@ public sealed class ClientTrapTests
     [InlineData(12)]
     public async Task Fetch_errors_carry_empty_records_not_null(short version)
     {
-        await using var node = await BrokerNode.StartAsync();
-        await using var client = await KafkaClient.ConnectAsync(node);
+        await using var client = await KafkaClient.ConnectAsync(shared.Node);
         var answer = (await client.AskAsync<FetchResponse>(KafkaRequests.Fetch("nowhere", 0, 0), version)).Responses[0].Partitions[0];
         Assert.Equal(ErrorCode.UnknownTopicOrPartition, (ErrorCode)answer.ErrorCode);
         Assert.True(answer.Records is { Length: 0 });
@@ -192,10 +190,9 @@ public sealed class ClientTrapTests
 
     private static ApiVersionsRequest Hello() => new() { ClientSoftwareName = "test", ClientSoftwareVersion = "1.0" };
 
-    private static async Task<List<ApiVersionsResponse.ApiVersion>> AdvertisedAsync()
+    private async Task<List<ApiVersionsResponse.ApiVersion>> AdvertisedAsync()
     {
-        await using var node = await BrokerNode.StartAsync();
-        await using var client = await KafkaClient.ConnectAsync(node);
+        await using var client = await KafkaClient.ConnectAsync(shared.Node);
         return (await client.AskAsync<ApiVersionsResponse>(Hello(), 3)).ApiKeys;
     }
 

@@ -9,7 +9,7 @@ using Change = (string Name, sbyte Operation, string? Value);
 namespace ActorBroker.Tests.Sessions;
 
 /// <summary>Settings of topics and nodes, changed one by one as Kafka's tools do.</summary>
-public sealed class SettingTests
+public sealed class SettingTests(PlainNode shared) : IClassFixture<PlainNode>
 {
     private const sbyte Set = 0;
     private const sbyte Delete = 1;
@@ -128,13 +128,13 @@ public sealed class SettingTests
     [InlineData("message.timestamp.difference.max.ms", "9223372036854775807", "9223372036854775807")]
     public async Task A_setting_of_Kafka_that_asks_for_what_is_done_anyway_is_taken(string name, string value, string byDefault)
     {
-        await using var node = await BrokerNode.StartAsync();
-        await using var client = await KafkaClient.ConnectAsync(node);
-        await client.CreateTopicAsync("t", 1, (name, value));
+        var topic = $"{name}-{value}";
+        await using var client = await KafkaClient.ConnectAsync(shared.Node);
+        await client.CreateTopicAsync(topic, 1, (name, value));
 
-        Assert.Equal((value, 1), await DescribeAsync(client, TopicResource, "t", name));
-        Assert.Equal(ErrorCode.None, await AlterAsync(client, TopicResource, "t", (name, Delete, null)));
-        Assert.Equal((byDefault, 5), await DescribeAsync(client, TopicResource, "t", name));
+        Assert.Equal((value, 1), await DescribeAsync(client, TopicResource, topic, name));
+        Assert.Equal(ErrorCode.None, await AlterAsync(client, TopicResource, topic, (name, Delete, null)));
+        Assert.Equal((byDefault, 5), await DescribeAsync(client, TopicResource, topic, name));
     }
 
     [Theory]

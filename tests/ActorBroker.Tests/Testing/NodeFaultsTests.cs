@@ -7,7 +7,7 @@ using ActorBroker.Tests.Support;
 namespace ActorBroker.Tests.Testing;
 
 /// <summary>Faults as they look on the wire. What real clients make of them: tests/clients/Embedded.</summary>
-public sealed class NodeFaultsTests
+public sealed class NodeFaultsTests(PlainNode shared) : IClassFixture<PlainNode>
 {
     private const string Name = "orders";
     private const int Number = 3;
@@ -22,9 +22,8 @@ public sealed class NodeFaultsTests
     [MemberData(nameof(Kinds))]
     public async Task Each_kind_is_refused_in_its_own_form_in_every_version(ApiKey kind)
     {
-        await using var node = await BrokerNode.StartAsync();
-        await using var client = await KafkaClient.ConnectAsync(node);
-        var fault = node.Faults.Refuse(kind, ErrorCode.PolicyViolation);
+        await using var client = await KafkaClient.ConnectAsync(shared.Node);
+        using var fault = shared.Node.Faults.Refuse(kind, ErrorCode.PolicyViolation);
         var served = RequestTable.Default().Find(kind)!;
         for (var version = served.Min; version <= served.Max; version++)
         {
@@ -37,7 +36,7 @@ public sealed class NodeFaultsTests
         }
 
         Assert.Equal(served.Max - served.Min + 1, fault.Felt);
-        Assert.Empty(node.Topics);
+        Assert.Empty(shared.Node.Topics);
     }
 
     [Fact]
