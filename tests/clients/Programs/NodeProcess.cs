@@ -1,5 +1,6 @@
 using System.Globalization;
 using ActorBroker.Client;
+using ActorBroker.MultiNode.Support;
 
 namespace ActorBroker.Clients.Acceptance.Programs;
 
@@ -16,9 +17,10 @@ internal sealed class NodeProcess : IAsyncDisposable
 
     private NodeProcess(IReadOnlyList<string> settings, int id = 1, params IReadOnlyList<string> seeds) => (_settings, _id, _seeds) = (settings, id, seeds);
 
-    public int Port { get; private set; }
+    /// <summary>Not an ephemeral port, which another socket could take between two starts.</summary>
+    public int Port { get; private set; } = FreePorts.Take();
 
-    public int AkkaPort { get; private set; }
+    public int AkkaPort { get; private set; } = FreePorts.Take();
 
     /// <summary>Where it tells its health and its metrics.</summary>
     public int HttpPort { get; private set; }
