@@ -46,7 +46,14 @@ public sealed class RackTests
         }
 
         await producing;
-        Assert.NotEqual(near, _source);
+        await Eventually.GetAsync(PollSource, source => source != near);
+
+        // Statistics come every 100 ms, and only from within Consume.
+        int PollSource()
+        {
+            Assert.Null(consumer.Consume(TimeSpan.FromMilliseconds(10)));
+            return _source;
+        }
     }
 
     private IConsumer<Ignore, byte[]> Consumer(ThreeNodes cluster, string rack)

@@ -76,6 +76,7 @@ public sealed class TransactionTests(NodeFixture fixture) : IClassFixture<NodeFi
     private static int Work(string broker, int left, int giveUpAfter)
     {
         var committed = 0;
+        var read = new List<ConsumeResult<Ignore, string>>();
         using var consumer = new ConsumerBuilder<Ignore, string>(new ConsumerConfig
         {
             BootstrapServers = broker,
@@ -84,7 +85,7 @@ public sealed class TransactionTests(NodeFixture fixture) : IClassFixture<NodeFi
             EnableAutoCommit = false,
             SessionTimeoutMs = 6000,
             ReconnectBackoffMaxMs = 500,
-        }).Build();
+        }).SetPartitionsRevokedHandler((_, _) => read.Clear()).Build();    // uncommitted records are delivered again
         var sending = Task.CompletedTask;
         var producer = new ProducerBuilder<Null, string>(new ProducerConfig { BootstrapServers = broker, TransactionalId = "pipeline", ReconnectBackoffMaxMs = 500 }).Build();
         try
@@ -93,7 +94,7 @@ public sealed class TransactionTests(NodeFixture fixture) : IClassFixture<NodeFi
             consumer.Subscribe("input");
             while (committed < left)
             {
-                var read = new List<ConsumeResult<Ignore, string>>();
+                read.Clear();
                 while (read.Count < 50 && committed + read.Count < left && consumer.Consume(Patience) is { } next) read.Add(next);
                 producer.BeginTransaction();
                 foreach (var record in read) producer.Produce(new TopicPartition("output", record.Partition), new Message<Null, string> { Value = record.Message.Value });

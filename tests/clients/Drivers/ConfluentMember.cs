@@ -41,7 +41,7 @@ internal sealed class ConfluentMember : IAsyncDisposable
             .SetPartitionsLostHandler((_, partitions) => partitions.ForEach(partition => Lose(partition.TopicPartition)))
             .Build();
         _consumer.Subscribe(topic);
-        _reading = Task.Run(Read);
+        _reading = Task.Factory.StartNew(Read, TaskCreationOptions.LongRunning);
     }
 
     public ConcurrentQueue<KafkaRecord> Records { get; } = new();

@@ -1,3 +1,6 @@
+using ActorBroker.Client;
+using ActorBroker.Tests.Support;
+
 namespace ActorBroker.Clients.Acceptance.Programs;
 
 /// <summary>A cluster of three node processes, each in a rack of its own: rack-1, rack-2, rack-3.</summary>
@@ -22,6 +25,10 @@ internal sealed class ThreeNodes : IAsyncDisposable
             await Task.WhenAny(Task.WhenAll(joining)); // one that failed must not hide the other, which runs
             cluster._nodes.AddRange(joining.Where(node => node.IsCompletedSuccessfully).Select(node => node.Result));
             await Task.WhenAll(joining);
+
+            // Nodes serve clients before they vote, and until all three do, the metadata may not survive the loss of one.
+            using var admin = new BrokerAdmin(cluster[0].Broker);
+            await Eventually.GetAsync(() => admin.DescribeQuorumAsync(), quorum => quorum.Members.Count(member => member.IsVoter) == 3);
             return cluster;
         }
         catch
