@@ -97,6 +97,7 @@ internal sealed class ConfluentNetDriver() : ClientDriver("confluent-net", Clien
     private static IConsumer<byte[]?, byte[]?> Consumer(ConsumerConfig config)
     {
         config.EnableAutoCommit = false;
+        config.FetchWaitMaxMs = 100;    // the end of a partition shows only after an empty fetch
         return new ConsumerBuilder<byte[]?, byte[]?>(config).Build();
     }
 

@@ -221,6 +221,7 @@ final class Jkc {
         Map<String, Object> settings = settings(more);
         settings.put("auto.offset.reset", "earliest");
         settings.put("enable.auto.commit", false);
+        settings.put("fetch.max.wait.ms", 100);    // closing waits for the last fetch
         settings.put("isolation.level", "read_committed");
         return new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer());
     }

@@ -90,7 +90,7 @@ def new_consumer(**more):
 
 
 def consume():
-    consumer = new_consumer(**{'enable.partition.eof': True})
+    consumer = new_consumer(**{'enable.partition.eof': True, 'fetch.wait.max.ms': 100})
     deadline = time.monotonic() + float(OPTIONS.get('wait', '60'))
     partitions = [TopicPartition(topic, partition, OFFSET_BEGINNING) for topic in OPTIONS['topics'].split(',')
                   for partition in consumer.list_topics(topic, 30).topics[topic].partitions]

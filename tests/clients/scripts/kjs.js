@@ -126,7 +126,7 @@ async function consume () {
   const out = fs.openSync(options.out, 'w'); let got = 0
   const least = Number(options.count ?? 0)
   if (missing.size === 0 && least === 0) return
-  const consumer = kafka.consumer({ groupId: `kjs-${process.pid}-${Date.now()}`, maxBytesPerPartition: 2 * 1024 * 1024, maxWaitTimeInMs: 500, sessionTimeout: 30000, rebalanceTimeout: 10000 })
+  const consumer = kafka.consumer({ groupId: `kjs-${process.pid}-${Date.now()}`, maxBytesPerPartition: 2 * 1024 * 1024, maxWaitTimeInMs: 100, sessionTimeout: 30000, rebalanceTimeout: 10000 })
   await consumer.connect(); await consumer.subscribe({ topics, fromBeginning: true })
   await new Promise((resolve, reject) => {
     const wait = Number(options.wait ?? 60) * 1000
@@ -148,7 +148,7 @@ async function consume () {
 }
 
 async function group () {
-  const consumer = kafka.consumer({ groupId: options.group, maxWaitTimeInMs: 500, sessionTimeout: 30000, rebalanceTimeout: 10000, heartbeatInterval: 500 })
+  const consumer = kafka.consumer({ groupId: options.group, maxWaitTimeInMs: 100, sessionTimeout: 30000, rebalanceTimeout: 10000, heartbeatInterval: 500 })
   consumer.on(consumer.events.GROUP_JOIN, e => console.log('assigned', Object.values(e.payload.memberAssignment).flat().length))
   await consumer.connect(); await consumer.subscribe({ topics: options.topics.split(','), fromBeginning: true })
   const out = fs.openSync(options.out, 'w'); const count = Number(options.count); let got = 0; const positions = new Map()
