@@ -30,6 +30,7 @@ internal sealed class ConfluentMember : IAsyncDisposable
             GroupId = group,
             GroupProtocol = classic is null ? GroupProtocol.Consumer : GroupProtocol.Classic,
             PartitionAssignmentStrategy = classic,
+            HeartbeatIntervalMs = classic is null ? null : 500,    // each step of a rebalance waits for a heartbeat
             GroupInstanceId = instance,
             AutoOffsetReset = AutoOffsetReset.Earliest,
             TopicMetadataRefreshIntervalMs = 500,
