@@ -7,7 +7,8 @@ public sealed class GuardedFolder : IDisposable
 {
     /// <summary>Sees the end of its input when this process is gone, and outlives a signal to all processes of a test. Deletes more than once: roles may
     /// still write for a moment, and make the folder anew.</summary>
-    private const string Script = "trap '' HUP INT TERM; read line || for again in 1 2 3 4 5 6 7 8 9 10; do rm -rf \"$0\"; sleep 1; done";
+    private const string Script =
+        "exec > /dev/null 2>&1; trap '' HUP INT TERM; read line || for again in 1 2 3 4 5 6 7 8 9 10; do rm -rf \"$0\"; sleep 1; done";
 
     private readonly Process _guard;
 
