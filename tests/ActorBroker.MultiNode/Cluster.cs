@@ -76,11 +76,12 @@ internal sealed class Cluster : IAsyncDisposable
     }
 
     /// <summary>Starts nodes, all when none is named, at the same time, and waits until they serve clients.</summary>
-    public Task StartAsync(params int[] ids)
+    public async Task StartAsync(params int[] ids)
     {
         var starting = (ids.Length == 0 ? Nodes : ids.Select(id => this[id])).ToList();
+        await Task.WhenAll(starting.Select(node => Conductor.DisconnectedAsync(node.Role)));
         starting.ForEach(node => node.Launch());
-        return Task.WhenAll(starting.Select(node => node.ReadyAsync(Patience)));
+        await Task.WhenAll(starting.Select(node => node.ReadyAsync(Patience)));
     }
 
     public Task Kill9Async(int id) => this[id].Process.KillAsync();

@@ -35,6 +35,13 @@ public sealed class Conductor : IDisposable
     public Task ConnectedAsync(string role, TimeSpan? timeout = null) =>
         AwaitAsync(() => IsConnected(role), timeout ?? Patience, () => $"role {role} has not connected; there are: {Names(_roles.Keys)}");
 
+    /// <summary>Waits until the connection of the role's last process has ended.</summary>
+    public Task DisconnectedAsync(string role) => AwaitAsync(() => !IsConnected(role), Patience, () => $"role {role} is still connected");
+
+    /// <summary>Waits until the role is at the barrier, which stays closed.</summary>
+    public Task ArrivedAsync(string role, string barrier) =>
+        AwaitAsync(() => _roles.TryGetValue(role, out var one) && one.IsAt(barrier), Patience, () => $"{role} is not at barrier {barrier}");
+
     /// <summary>Has a role run a command, and waits for the result.</summary>
     /// <param name="args">Becomes JSON.</param>
     public async Task<JsonElement> RunOnAsync(string role, string command, object? args = null, TimeSpan? timeout = null)

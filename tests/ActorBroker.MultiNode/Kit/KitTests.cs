@@ -16,6 +16,7 @@ public sealed class KitTests
     {
         await using var roles = await EchoRoles.StartAsync("a", "b");
         var first = roles.Conductor.RunOnAsync("a", "enter", new { name = "noon" });
+        await roles.Conductor.ArrivedAsync("a", "noon");
 
         var missing = await Assert.ThrowsAsync<MultiNodeException>(() => roles.Conductor.BarrierAsync("noon", ["a", "b"], Silence));
         Assert.Contains("noon: b did not come", missing.Message, StringComparison.Ordinal);
