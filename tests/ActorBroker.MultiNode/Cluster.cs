@@ -179,6 +179,19 @@ internal sealed class Cluster : IAsyncDisposable
         }
     }
 
+    /// <summary>Waits until all nodes that are up name the same metadata leader.</summary>
+    public async Task<int> MetadataLeaderAsync()
+    {
+        var leader = 0;
+        await AwaitAllAsync(async _ =>
+        {
+            var images = await Task.WhenAll(Nodes.Where(node => node.IsUp).Select(node => node.ImageAsync()));
+            leader = images[0].MetadataLeader;
+            return leader > 0 && images.All(image => image.MetadataLeader == leader);
+        }, "all name the same metadata leader");
+        return leader;
+    }
+
     /// <summary>Waits until all nodes that are up see the same cluster.</summary>
     public Task AwaitSameImagesAsync()
     {

@@ -53,7 +53,7 @@ public sealed class DeadNodeSpec(ITestOutputHelper output)
     public Task A_killed_node_that_could_not_reach_another_does_not_take_it_with_it() => Cluster.RunAsync(3, output, async cluster =>
     {
         await StartAsync(cluster);
-        var controller = cluster[(await cluster[1].ImageAsync()).MetadataLeader];
+        var controller = cluster[await cluster.MetadataLeaderAsync()];
         var (killed, other) = (controller.Id % 3 + 1, (controller.Id + 1) % 3 + 1);
         cluster.SetFault(killed, other, LinkFault.Blackhole);
         await cluster.AwaitAllAsync(async node => node != controller || (await node.MembersAsync()).Length == 1, "it has heard from both that they do not reach each other");
@@ -66,9 +66,9 @@ public sealed class DeadNodeSpec(ITestOutputHelper output)
     private static async Task<HashSet<int>> StartAsync(Cluster cluster)
     {
         await cluster.StartAsync();
+        await cluster.AwaitVotersAsync(1, 2, 3);
         await cluster[1].CreateTopicAsync("orders", Partitions);
         await cluster.AwaitImagesAsync(image => image.IsWhole(3) && image.Topic("orders")?.IsSpreadOver(3) == true, "three nodes with a topic");
-        await cluster.AwaitVotersAsync(1, 2, 3);
         var partitions = (await cluster[1].ImageAsync()).Topic("orders")!.Partitions;
         foreach (var partition in partitions)
         {

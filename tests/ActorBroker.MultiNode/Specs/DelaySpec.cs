@@ -35,6 +35,7 @@ public sealed class DelaySpec(ITestOutputHelper output)
 
         // The leader dies while some are released, others are on their way to the dead letters, and the rest waits.
         await SendAsync("later", _ => new(RetryHeaders.Reason, null));
+        await cluster.AwaitImagesAsync(image => image.Topic(Retry)?.IsSettled == true, "all know its leader");
         var leader = (await cluster[1].ImageAsync()).Topic(Retry)!.Partitions[0].Leader;
         await SendAsync("soon", number => new(DeliveryHeaders.After, Encoding.UTF8.GetBytes($"{number}")));
         await SendAsync("dead", _ => new(RetryHeaders.GiveUp, null));

@@ -18,10 +18,10 @@ public sealed class LeavingNodeSpec(ITestOutputHelper output)
     public Task A_node_that_leaves_keeps_nobody_waiting_for_its_partitions(bool isMetadataLeader) => Cluster.RunAsync(3, output, async cluster =>
     {
         await cluster.StartAsync();
-        await cluster[1].CreateTopicAsync("orders", Partitions, replicas: 3);
         await cluster.AwaitImagesAsync(image => image.IsWhole(3), "three nodes");
         await cluster.AwaitVotersAsync(1, 2, 3);
-        var metadataLeader = (await cluster[1].ImageAsync()).MetadataLeader;
+        await cluster[1].CreateTopicAsync("orders", Partitions, replicas: 3);
+        var metadataLeader = await cluster.MetadataLeaderAsync();
         var leaving = isMetadataLeader ? metadataLeader : cluster.Nodes.First(node => node.Id != metadataLeader).Id;
         await using var load = ProduceLoad.Start(cluster, "orders", Partitions);
         await load.AdvanceAsync(100);

@@ -46,6 +46,7 @@ public sealed class LostReplicasSpec(ITestOutputHelper output)
         await cluster.StartAsync();
         await cluster.AwaitVotersAsync(1, 2, 3);
         await cluster[1].CreateTopicAsync("orders", Partitions, replicas: 3);
+        await cluster.AwaitImagesAsync(image => image.Topic("orders") is not null, "all know the topic");
         using var admin = cluster[1].Admin();
         await admin.DrainNodeAsync(new NodeId(3));
         await cluster.AwaitImagesAsync(image => image.Topic("orders")!.Partitions.All(partition => partition.Leader is 1 or 2), "others lead");

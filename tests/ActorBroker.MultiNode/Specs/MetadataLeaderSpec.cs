@@ -26,7 +26,7 @@ public sealed class MetadataLeaderSpec(ITestOutputHelper output)
         var creating = Task.WhenAll(cluster.Nodes.Select(node => CreateAsync(node, confirmed, unconfirmed, stop.Token)));
         await AwaitMoreAsync(cluster, confirmed, 6);
 
-        var leader = (await cluster[1].ImageAsync()).MetadataLeader;
+        var leader = await cluster.MetadataLeaderAsync();
         await cluster.Kill9Async(leader);
         var clock = Stopwatch.StartNew();
         await cluster.AwaitImagesAsync(image => image.MetadataLeader > 0 && image.MetadataLeader != leader, "another metadata leader");
@@ -53,7 +53,7 @@ public sealed class MetadataLeaderSpec(ITestOutputHelper output)
         await cluster.StartAsync();
         await cluster.AwaitImagesAsync(image => image.IsWhole(3), "three nodes");
         await cluster.AwaitVotersAsync(1, 2, 3);
-        var leader = (await cluster[1].ImageAsync()).MetadataLeader;
+        var leader = await cluster.MetadataLeaderAsync();
         var other = cluster.Nodes.First(node => node.Id != leader);
 
         cluster.Pause(leader);

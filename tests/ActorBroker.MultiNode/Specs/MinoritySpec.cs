@@ -17,8 +17,6 @@ public sealed class MinoritySpec(ITestOutputHelper output)
     /// <summary>That it founds a cluster, for example.</summary>
     private const string AkkaSaysWhatItDoes = """akka.stdout-logger-class = "ActorBroker.Observability.LogLines, ActorBroker" """;
 
-    private static readonly TimeSpan NoMajorityFor = TimeSpan.FromSeconds(3);
-
     /// <summary>Healed before anybody is expelled.</summary>
     [Theory]
     [InlineData(true)]
@@ -30,7 +28,7 @@ public sealed class MinoritySpec(ITestOutputHelper output)
         var mine = (await other.ImageAsync()).Topic("orders")!.Partitions.First(partition => partition.Leader == lonely).Number;
         cluster.CutOff(lonely);
 
-        var refusal = await cluster[lonely].TryCreateTopicAsync("nowhere", timeout: NoMajorityFor);
+        var refusal = await cluster[lonely].TryCreateTopicAsync("nowhere");
         output.WriteLine($"through the node that is cut off: {refusal}");
         Assert.NotNull(refusal);
         await cluster.AwaitAllAsync(
@@ -138,7 +136,7 @@ public sealed class MinoritySpec(ITestOutputHelper output)
         await cluster.AwaitVotersAsync(1, 2, 3);
         await cluster[1].CreateTopicAsync("orders", Partitions);
         await cluster.AwaitImagesAsync(image => image.IsWhole(3) && image.Topic("orders")?.IsSpreadOver(3) == true, "three nodes with a topic");
-        var leader = (await cluster[1].ImageAsync()).MetadataLeader;
+        var leader = await cluster.MetadataLeaderAsync();
         return isMetadataLeader ? leader : cluster.Nodes.First(node => node.Id != leader).Id;
     }
 

@@ -55,7 +55,7 @@ public sealed class SeedNodeSpec(ITestOutputHelper output)
             await admin.CreateTopicAsync(new NewTopic("orders", Partitions: 3, ReplicationFactor: 3, new Dictionary<string, string> { ["min.insync.replicas"] = "3" }));
         }
 
-        await cluster.AwaitImagesAsync(image => image.IsWhole(3) && image.Topic("orders")?.IsSettled == true, "three nodes");
+        await cluster.AwaitImagesAsync(image => image.IsWhole(3) && image.Topic("orders")?.IsSpreadOver(3) == true, "three nodes");
         var partitions = (await cluster[1].ImageAsync()).Topic("orders")!.Partitions;
         foreach (var partition in partitions)
         {
