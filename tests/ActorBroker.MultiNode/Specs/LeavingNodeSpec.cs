@@ -3,19 +3,16 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.MultiNode.Specs;
 
-/// <summary>A node ends in good order while clients produce.</summary>
+/// <summary>A node shuts down while clients produce. The simulation's <c>time-limits</c> scenario limits how long they wait.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class LeavingNodeSpec(ITestOutputHelper output)
 {
     private const int Partitions = 6;
 
-    /// <summary>A tenth of it on an idle machine; here others may be at work, too.</summary>
-    private static readonly TimeSpan GapMax = TimeSpan.FromSeconds(2);
-
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public Task A_node_that_leaves_keeps_nobody_waiting_for_its_partitions(bool isMetadataLeader) => Cluster.RunAsync(3, output, async cluster =>
+    public Task A_node_that_leaves_hands_over_its_partitions_and_loses_no_record(bool isMetadataLeader) => Cluster.RunAsync(3, output, async cluster =>
     {
         await cluster.StartAsync();
         await cluster.AwaitImagesAsync(image => image.IsWhole(3), "three nodes");
@@ -33,7 +30,6 @@ public sealed class LeavingNodeSpec(ITestOutputHelper output)
         output.WriteLine($"node {leaving} left, node {metadataLeader} led the metadata");
         load.Describe(output);
         await load.VerifyAsync();
-        Assert.InRange(load.LongestGap, TimeSpan.Zero, GapMax);
         Assert.DoesNotContain((await cluster.Nodes.First(node => node.IsUp).ImageAsync()).Topic("orders")!.Partitions, partition => partition.Leader == leaving);
     });
 }

@@ -16,8 +16,14 @@ internal sealed class TimeLimits(int seed, int nodeCount, Trace trace) : IScenar
 
     /// <summary>A power cut closes no connection: the other nodes wait 2 s for heartbeats before they elect.</summary>
     private static readonly TimeSpan SilentFailoverMax = TimeSpan.FromSeconds(5);
+
+    /// <summary>Less than the election timeout, so only a leadership transfer meets it.</summary>
+    private static readonly TimeSpan ShutdownPauseMax = TimeSpan.FromMilliseconds(700);
     private static readonly TimeSpan GiveUpAfter = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(10);
+
+    /// <summary>Until all nodes vote and lead their share, and the partitions have quiesced.</summary>
+    private static readonly TimeSpan Settling = TimeSpan.FromSeconds(45);
 
     private readonly VirtualWorld _world = new(seed, trace);
     private readonly Dictionary<Node, IClusterMetadata> _running = [];
@@ -48,13 +54,13 @@ internal sealed class TimeLimits(int seed, int nodeCount, Trace trace) : IScenar
         await using var producer = client.CreateProducer<string, string>();
         await FailOverAsync("kill -9", node => node.Kill(), FailoverMax);
         await FailOverAsync("a power cut", node => node.CutPower(Testing.CrashKind.LoseUnflushed), SilentFailoverMax);
+        await ShutDownAsync(producer, isMetadataLeader: true);
+        await ShutDownAsync(producer, isMetadataLeader: false);
 
         async Task FailOverAsync(string fault, Action<Node> end, TimeSpan limit)
         {
             await WriteToAllAsync(producer);
-
-            // Until all nodes vote and lead their share, and the partitions have quiesced.
-            await _world.Pause(TimeSpan.FromSeconds(45));
+            await _world.Pause(Settling);
             var leader = nodes[_running[nodes[0]].Leader.Value - 1];
             if (!_running[leader].Current.Topic(Topic)!.Partitions.Any(partition => partition.Leader == leader.Id))
             {
@@ -70,6 +76,29 @@ internal sealed class TimeLimits(int seed, int nodeCount, Trace trace) : IScenar
             await WriteToAllAsync(producer);
             await WithinAsync(StartUpMax, $"restart after {fault}", () => StartAsync(leader));
         }
+    }
+
+    private async Task ShutDownAsync(Producer<string, string> producer, bool isMetadataLeader)
+    {
+        await _world.Pause(Settling);
+        await WriteToAllAsync(producer);
+        var leaving = _running.Where(node => node.Value.Leader == node.Key.Id == isMetadataLeader).MinBy(node => node.Key.Id.Value).Key;
+        var stopping = leaving.StopAsync();
+        var longest = TimeSpan.Zero;
+        await WithinAsync(GiveUpAfter, "shutdown", async () =>
+        {
+            for (var wasStopped = false; !wasStopped; await _world.Pause(Poll))
+            {
+                wasStopped = stopping.IsCompleted;
+                var began = _world.Now;
+                await WriteToAllAsync(producer);
+                longest = _world.Now - began > longest ? _world.Now - began : longest;
+            }
+
+            await stopping;
+        });
+        Record(ShutdownPauseMax, "slowest write during it", longest);
+        await WithinAsync(StartUpMax, "restart after a shutdown", () => StartAsync(leaving));
     }
 
     private bool IsRunning(NodeId id) => _running.Keys.Any(node => node.Id == id);
@@ -102,7 +131,11 @@ internal sealed class TimeLimits(int seed, int nodeCount, Trace trace) : IScenar
         }
 
         await working;
-        var took = _world.Now - began;
+        Record(limit, what, _world.Now - began);
+    }
+
+    private void Record(TimeSpan limit, string what, TimeSpan took)
+    {
         _times.Add($"{what} {took.TotalSeconds:0.0} s");
         if (took > limit)
         {
