@@ -1,4 +1,3 @@
-using ActorBroker.MultiNode.Links;
 using ActorBroker.MultiNode.Roles;
 using ActorBroker.MultiNode.Support;
 using ActorBroker.Tests.Support;
@@ -83,45 +82,6 @@ public sealed class MinoritySpec(ITestOutputHelper output)
         Assert.Equal(before + 1, await again.ProduceAsync("orders", mine, "afterwards"));
     }, ExpelledSoon + AkkaSaysWhatItDoes);
 
-    /// <summary>The third one hears both. Were both expelled, it would have no majority.</summary>
-    [Theory]
-    [InlineData(1, 2)]
-    [InlineData(2, 3)]
-    public Task Of_two_nodes_that_have_lost_only_each_other_one_stays(int one, int other) => Cluster.RunAsync(3, output, async cluster =>
-    {
-        await StartAsync(cluster, isMetadataLeader: true);
-        cluster.SetFault(one, other, LinkFault.Blackhole);
-        await cluster.AwaitAllAsync(async _ => await LivesAsync() > 3, "somebody is expelled and begins again");
-        cluster.SetFault(one, other, LinkFault.None);
-
-        await AwaitWholeAsync(cluster);
-        await cluster.AwaitMembersAsync(1, 2, 3);
-        Assert.Equal(4, await LivesAsync());
-
-        async Task<int> LivesAsync() => (await Task.WhenAll(cluster.Nodes.Select(node => node.LivesAsync()))).Sum();
-    });
-
-    [Fact]
-    public Task A_node_that_is_left_alone_goes_on_with_one_that_comes_back() => Cluster.RunAsync(3, output, async cluster =>
-    {
-        await cluster.StartAsync(1);
-        await cluster.StartAsync(2);    // older than the third, which alone would be the smaller half
-        await cluster.StartAsync(3);
-        await cluster.AwaitVotersAsync(1, 2, 3);
-        await cluster.Kill9Async(1);
-        await AwaitExpelledAsync(1);
-
-        await cluster.Kill9Async(2);
-        await cluster.StartAsync(1);
-
-        await AwaitExpelledAsync(2);
-        await cluster.AwaitMembersAsync(1, 3);
-        Assert.Equal(1, await cluster[3].LivesAsync());
-
-        Task AwaitExpelledAsync(int id) => cluster.AwaitAllAsync(
-            _ => Task.FromResult(cluster[3].Process.Tail(200).Contains($"{cluster[id].AkkaAddress.Split('@')[1]} was unreachable for too long", StringComparison.Ordinal)), $"node {id} is expelled");
-    }, "akka.cluster.split-brain-resolver.stable-after = 8s");
-
     private static bool HasFoundedAgain(ClusterNode node)
     {
         var lines = node.Process.Tail(200);
@@ -130,7 +90,7 @@ public sealed class MinoritySpec(ITestOutputHelper output)
     }
 
     /// <returns>The node that leads the metadata, or one that does not.</returns>
-    private static async Task<int> StartAsync(Cluster cluster, bool isMetadataLeader)
+    internal static async Task<int> StartAsync(Cluster cluster, bool isMetadataLeader)
     {
         await cluster.StartAsync();
         await cluster.AwaitVotersAsync(1, 2, 3);
@@ -140,7 +100,7 @@ public sealed class MinoritySpec(ITestOutputHelper output)
         return isMetadataLeader ? leader : cluster.Nodes.First(node => node.Id != leader).Id;
     }
 
-    private static async Task AwaitWholeAsync(Cluster cluster)
+    internal static async Task AwaitWholeAsync(Cluster cluster)
     {
         await cluster.AwaitImagesAsync(Whole, "all nodes and partitions are there again");
         await cluster.AwaitSameImagesAsync();

@@ -1,0 +1,50 @@
+using ActorBroker.MultiNode.Links;
+using Xunit.Abstractions;
+
+namespace ActorBroker.MultiNode.Specs;
+
+/// <summary>The split-brain resolver downs no more nodes than it must.</summary>
+[Trait(Tier.Name, Tier.Integration)]
+public sealed class DowningSpec(ITestOutputHelper output)
+{
+    /// <summary>The third one hears both. Were both expelled, it would have no majority.</summary>
+    [Theory]
+    [InlineData(1, 2)]
+    [InlineData(2, 3)]
+    public Task Of_two_nodes_that_have_lost_only_each_other_one_stays(int one, int other) => Cluster.RunAsync(3, output, async cluster =>
+    {
+        await MinoritySpec.StartAsync(cluster, isMetadataLeader: true);
+        cluster.SetFault(one, other, LinkFault.Blackhole);
+        await cluster.AwaitAllAsync(async _ => await LivesAsync() > 3, "somebody is expelled and begins again");
+        cluster.SetFault(one, other, LinkFault.None);
+
+        await MinoritySpec.AwaitWholeAsync(cluster);
+        await cluster.AwaitMembersAsync(1, 2, 3);
+        Assert.Equal(4, await LivesAsync());
+
+        async Task<int> LivesAsync() => (await Task.WhenAll(cluster.Nodes.Select(node => node.LivesAsync()))).Sum();
+    });
+
+    [Fact]
+    public Task A_node_that_is_left_alone_goes_on_with_one_that_comes_back() => Cluster.RunAsync(3, output, async cluster =>
+    {
+        await cluster.StartAsync(1);
+        await cluster.StartAsync(2);    // older than the third, which alone would be the smaller half
+        await cluster.StartAsync(3);
+        await cluster.AwaitVotersAsync(1, 2, 3);
+        await cluster.Kill9Async(1);
+        await AwaitExpelledAsync(1);
+
+        await cluster.Kill9Async(2);
+        await cluster.StartAsync(1);
+
+        await AwaitExpelledAsync(2);
+        await cluster.AwaitMembersAsync(1, 3);
+        Assert.Equal(1, await cluster[3].LivesAsync());
+
+        Task AwaitExpelledAsync(int id) => cluster.AwaitAllAsync(
+            _ => Task.FromResult(cluster[3].Process.Tail(200).Contains(
+                $"{cluster[id].AkkaAddress.Split('@')[1]} was unreachable for too long", StringComparison.Ordinal)),
+            $"node {id} is expelled");
+    }, "akka.cluster.split-brain-resolver.stable-after = 8s");
+}
