@@ -24,6 +24,9 @@ internal sealed class ProduceLoad : IAsyncDisposable
             .. _readers.Select(reader => Task.Run(() => reader.RunAsync(_stop.Token)))]);
     }
 
+    /// <summary>Between two acknowledged records of the partition that waited longest, since <see cref="ForgetGaps"/>.</summary>
+    public TimeSpan LongestGap => _lanes.Max(lane => lane.LongestGap);
+
     public static ProduceLoad Start(Cluster cluster, string topic, int partitions) => new(cluster, topic, partitions);
 
     /// <summary>Waits until so many more records are acknowledged in each partition, and all until then are read.</summary>
