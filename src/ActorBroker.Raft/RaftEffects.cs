@@ -49,7 +49,7 @@ public sealed record StartOver(ReplicaId Leader, long StartOffset, ImmutableArra
 /// <summary>Everything before this offset is committed, for ever; but see <see cref="CommitForgotten"/>.</summary>
 public sealed record CommitMoved(long Commit) : RaftEffect;
 
-/// <summary>Every voter that had some committed records lost power before its disk had them, so that they may be gone. What was announced as committed
+/// <summary>A majority of voters lost power, so committed records may be gone. What was announced as committed
 /// counts only before this offset, the log's start, until <see cref="CommitMoved"/> goes on from there; a <see cref="TruncateLog"/> may cut off the rest.</summary>
 public sealed record CommitForgotten(long Commit) : RaftEffect;
 
