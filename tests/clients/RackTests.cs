@@ -25,7 +25,8 @@ public sealed class RackTests
         await cluster[0].CreateTopicAsync("near", 1);
         var near = await LeaderAsync(cluster, "near") % 3 + 1;    // one that follows
         KafkaRecord[] sent = [.. Enumerable.Range(0, Count).Select(i => KafkaRecord.ToSend("near", 0, null, Encoding.UTF8.GetBytes($"{i}")))];
-        var producing = ClientDrivers.ConfluentNet.ProduceAsync(cluster.Brokers, sent, new ProduceOptions(RecordsPerSecond: 1_500), new AckLog());
+        var options = new ProduceOptions(IsIdempotent: true, RecordsPerSecond: 1_500);
+        var producing = ClientDrivers.ConfluentNet.ProduceAsync(cluster.Brokers, sent, options, new AckLog());
 
         using var consumer = Consumer(cluster, $"rack-{near}");
         consumer.Assign(new TopicPartitionOffset("near", 0, 0));

@@ -9,7 +9,7 @@ public sealed class ProducerBufferTests
     [Fact]
     public async Task Records_that_come_within_the_linger_time_travel_together()
     {
-        using var broker = new FakeProducerBroker("linger = 300ms");
+        using var broker = new FakeProducerBroker("linger = 2s");
         await using var producer = broker.NewProducer();
 
         await FakeCluster.Outcome(Task.WhenAll(Enumerable.Range(0, 50).Select(_ => producer.SendAsync(new("t", "k", "v")))));

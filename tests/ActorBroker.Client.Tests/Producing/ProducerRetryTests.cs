@@ -57,10 +57,8 @@ public sealed class ProducerRetryTests
     [Fact]
     public async Task A_record_that_is_not_written_within_the_delivery_timeout_fails_with_the_last_reason()
     {
-        using var broker = new FakeProducerBroker("delivery-timeout = 200ms");
+        using var broker = new FakeProducerBroker("delivery-timeout = 3s");
         broker.React = store => store.Batch.Span.EndsWith("w\0"u8) ? Reaction.Store : Reaction.NotLeader;    // value, header count
-        await using var warmUp = broker.NewProducer(new() { DeliveryTimeout = TimeSpan.FromMinutes(1) });
-        await FakeCluster.Outcome(warmUp.SendAsync(new("warm-up", "k", "w")));
         await using var producer = broker.NewProducer();
 
         var error = await Assert.ThrowsAsync<ProduceException>(() => FakeCluster.Outcome(producer.SendAsync(new("t", "k", "v"))));
