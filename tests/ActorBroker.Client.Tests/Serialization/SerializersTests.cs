@@ -8,6 +8,8 @@ namespace ActorBroker.Client.Tests.Serialization;
 
 public sealed class SerializersTests
 {
+    private static readonly Config FixedSeed = Config.QuickThrowOnFailure.WithReplay(1UL, 1UL);
+
     private enum Colour
     {
         Red,
@@ -16,16 +18,16 @@ public sealed class SerializersTests
     [Fact]
     public void Numbers_and_guids_come_back_as_they_were()
     {
-        Prop.ForAll<int>(value => RoundTrip(Serializers.Int32, Deserializers.Int32, value) == value).QuickCheckThrowOnFailure();
-        Prop.ForAll<long>(value => RoundTrip(Serializers.Int64, Deserializers.Int64, value) == value).QuickCheckThrowOnFailure();
-        Prop.ForAll<Guid>(value => RoundTrip(Serializers.Guid, Deserializers.Guid, value) == value).QuickCheckThrowOnFailure();
+        Prop.ForAll<int>(value => RoundTrip(Serializers.Int32, Deserializers.Int32, value) == value).Check(FixedSeed);
+        Prop.ForAll<long>(value => RoundTrip(Serializers.Int64, Deserializers.Int64, value) == value).Check(FixedSeed);
+        Prop.ForAll<Guid>(value => RoundTrip(Serializers.Guid, Deserializers.Guid, value) == value).Check(FixedSeed);
     }
 
     [Fact]
     public void Bytes_come_back_as_they_were()
     {
-        Prop.ForAll<byte[]>(value => RoundTrip(Serializers.Bytes, Deserializers.Bytes, value).SequenceEqual(value)).QuickCheckThrowOnFailure();
-        Prop.ForAll<byte[]>(value => RoundTrip(Serializers.Memory, Deserializers.Memory, value).Span.SequenceEqual(value)).QuickCheckThrowOnFailure();
+        Prop.ForAll<byte[]>(value => RoundTrip(Serializers.Bytes, Deserializers.Bytes, value).SequenceEqual(value)).Check(FixedSeed);
+        Prop.ForAll<byte[]>(value => RoundTrip(Serializers.Memory, Deserializers.Memory, value).Span.SequenceEqual(value)).Check(FixedSeed);
     }
 
     [Fact]
@@ -33,7 +35,7 @@ public sealed class SerializersTests
     {
         var text = (value ?? "") + "ü€😀";
         return HalfPairs(text) || RoundTrip(Serializers.Utf8, Deserializers.Utf8, text) == text;
-    }).QuickCheckThrowOnFailure();
+    }).Check(FixedSeed);
 
     [Fact]
     public void Json_comes_back_as_it_was()

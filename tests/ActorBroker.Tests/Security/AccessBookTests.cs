@@ -10,6 +10,8 @@ namespace ActorBroker.Tests.Security;
 /// <summary>Who may do what, by rules as Kafka has them.</summary>
 public sealed class AccessBookTests
 {
+    private static readonly Config FixedSeed = Config.QuickThrowOnFailure.WithReplay(1UL, 1UL);
+
     private const string Alice = "User:alice";
 
     [Fact]
@@ -92,7 +94,7 @@ public sealed class AccessBookTests
             var isForbidden = about.Any(rule => !rule.IsAllowed && (rule.Operation == All || rule.Operation == each.operation));
             var isAllowed = about.Any(rule => rule.IsAllowed && (rule.Operation == All || rule.Operation == each.operation || each.operation == Describe));
             return Book([.. each.all]).Allows(Alice, "1.1.1.1", each.operation, Topic, each.name) == (isAllowed && !isForbidden);
-        }).QuickCheckThrowOnFailure();
+        }).Check(FixedSeed);
     }
 
     [Fact]
