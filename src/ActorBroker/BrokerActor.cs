@@ -98,13 +98,14 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         var (defaults, partitionSettings, cleaning, flushThreads) = (settings.TopicDefaults, settings.Partition, settings.Cleaning, settings.FlushThreads);
         Func<NodeId, NodeThrottle?> throttleOf = node => ThrottleOf(node, image);
         var peers = new ReplicaPeers();
-        var watch = Context.ActorOf(PeerWatchActor.Props(peers, world.NewId), "peers");
+        var watch = Context.ActorOf(PeerWatchActor.Props(peers, world.NewId, settings.Partition.Timing.MissedNodeHeartbeatsMax), "peers");
         var partitions = Context.ActorOf(
             Props.Create(() => new PartitionHostActor(self, defaults, partitionSettings, cleaning, flushThreads, disk, directory, throttleOf, peers, watch)), "partitions");
         _partitions = partitions;
         var controllerSettings = new ControllerSettings(
             node, settings.TopicDefaults, settings.DefaultPartitions, settings.DefaultReplicas, settings.PartitionsMax, settings.PartitionsTotalMax, settings.Cluster,
-            world.NewId, world.Random, world.Members, events);
+            world.NewId, world.Random, world.Members, events)
+        { Timing = settings.Partition.Timing };
         _controller = Context.ActorOf(Props.Create(() => new ControllerActor(controllerSettings, image, partitions, disk, identity, peers)).WithDispatcher("broker.control-dispatcher"), "controller");
         var (groups, metadata, served) = (settings.Groups with { NewId = world.NewId, Events = events }, SeenByClients(), faults?.Partitions ?? directory);
         _groups = Context.ActorOf(Props.Create(() => new GroupsActor(self, groups, metadata, served, clock)), "groups");

@@ -4,6 +4,7 @@ using ActorBroker.Groups;
 using ActorBroker.Messages;
 using ActorBroker.Messages.Configuration;
 using ActorBroker.Partitions;
+using ActorBroker.Replication;
 using ActorBroker.Security;
 using ActorBroker.Security.Login;
 using ActorBroker.Security.Tls;
@@ -79,7 +80,7 @@ public sealed record BrokerSettings(
             PartitionsMax: partitionsMax,
             PartitionsTotalMax: topics.Count("partitions-total-max", 1, 10_000_000),
             TopicDefaults: TopicSettings.ReadDefaults(at.At("log")),
-            Partition: PartitionSettings.Read(at.At("partition")),
+            Partition: PartitionSettings.Read(at.At("partition")) with { Timing = RaftTiming.Read(at.At("raft")) },
             Groups: GroupSettings.Read(at.At("groups")),
             Transactions: TransactionSettings.Read(at.At("transactions")),
             RetentionCheckInterval: at.At("storage").Duration("retention-check-interval", TimeSpan.FromMilliseconds(10), TimeSpan.FromDays(1)),

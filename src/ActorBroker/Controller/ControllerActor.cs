@@ -61,7 +61,7 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
         var serializer = new ControllerSerializer((ExtendedActorSystem)Context.System) { IsForLinks = true };
         _links = new PeerLinks(Context, identity, _peers, () => _metadata?.State.Image ?? ClusterImage.Empty, serializer, storage.Clock, ways);
         _links.Open();
-        _isolation = new Isolation(settings.Node.Id, _peers, _links);
+        _isolation = new Isolation(settings.Node.Id, _peers, _links, settings.Timing.MetadataLeaderAbsence);
         _admission = new NodeAdmission(_peers, () => Now);
         _hosting = new ImageHosting(partitions, Self);
         _router = new CommandRouter(
@@ -216,7 +216,7 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
     {
         (_clusterId, _incarnation) = (clusterId, incarnation);
         var self = new ReplicaId(_settings.Node.Id.Value, incarnation);
-        _metadata = new MetadataLog(self, state, _store!, this, _storage.Clock, _settings.Random, _settings.Cluster.RecordsPerSnapshot);
+        _metadata = new MetadataLog(self, _settings.Timing.Metadata, state, _store!, this, _storage.Clock, _settings.Random, _settings.Cluster.RecordsPerSnapshot);
         _metadata.Begin();
         var membership = _metadata.Replica.Membership;
         if (membership.IsVoter(self) && membership.Voters.Length == 1)
@@ -446,9 +446,9 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
 
     private void LoseSilentLeader()
     {
-        if (_leader is { } leader && !IsLeading && Now - _leaderHeard > ControllerSettings.LeaderSilence)
+        if (_leader is { } leader && !IsLeading && Now - _leaderHeard > _settings.Timing.MetadataLeaderSilence)
         {
-            _log.Warning("No contact with the metadata leader, node {0}, for {1}", leader.Node, ControllerSettings.LeaderSilence);
+            _log.Warning("No contact with the metadata leader, node {0}, for {1}", leader.Node, _settings.Timing.MetadataLeaderSilence);
             FollowLeader(null);
         }
     }
@@ -468,7 +468,7 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
             return;
         }
 
-        if (_metadata is null || !_hosting.HasBegun || !_peers.Others.Any() || (_leader is null && Now - _leaderHeard > ControllerSettings.LeaderAbsence))
+        if (_metadata is null || !_hosting.HasBegun || !_peers.Others.Any() || (_leader is null && Now - _leaderHeard > _settings.Timing.MetadataLeaderAbsence))
         {
             departure.Skip();    // it has never been part of a cluster, or everybody else has gone, or too many have to agree on anything
         }

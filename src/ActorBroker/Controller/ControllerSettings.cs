@@ -1,7 +1,7 @@
 using ActorBroker.Cluster;
 using ActorBroker.History;
 using ActorBroker.Membership;
-using ActorBroker.Raft;
+using ActorBroker.Replication;
 using ActorBroker.Topics;
 using Akka.Actor;
 
@@ -30,16 +30,7 @@ internal sealed record ControllerSettings(
     EventTrail? Events = null)
 {
     /// <summary>Time between two ticks of the controller and of its Raft core.</summary>
-    public static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
+    public static readonly TimeSpan Tick = RaftTiming.Tick;
 
-    /// <summary>In ticks: a leader of the metadata that is silent for two to three seconds is replaced. Shorter, and a machine that has other things to do
-    /// for a second costs an election. Only changes of topics wait for it: Akka.Cluster takes longer to miss the node, and with it its partitions.</summary>
-    public static readonly RaftOptions Raft =
-        new() { ElectionTicksMin = 20, ElectionTicksMax = 27, HeartbeatTicks = 2, RetriesSplitVotes = true };
-
-    /// <summary>A follower that has not heard its leader for so long knows of none. One without a vote stands for no election, so nothing else tells it.</summary>
-    public static readonly TimeSpan LeaderSilence = TimeSpan.FromSeconds(4);
-
-    /// <summary>Longer than it takes to elect another one, where that is possible. A node that ends does not wait for a leader any longer.</summary>
-    public static readonly TimeSpan LeaderAbsence = TimeSpan.FromSeconds(10);
+    public RaftTiming Timing { get; init; } = RaftTiming.Default;
 }

@@ -7,10 +7,9 @@ namespace ActorBroker.Membership;
 /// <summary>Notices that this node is alone. A node that starts while it cannot reach the others may found an Akka cluster of its own; later nothing
 /// in Akka brings the two together. So a node without a metadata leader asks the nodes that the image knows and that are no members here.</summary>
 /// <remarks>Owner: the controller.</remarks>
-internal sealed class Isolation(NodeId self, ClusterPeers peers, PeerLinks links)
+/// <param name="afterSilence">Longer than any election takes.</param>
+internal sealed class Isolation(NodeId self, ClusterPeers peers, PeerLinks links, TimeSpan afterSilence)
 {
-    /// <summary>Longer than any election takes.</summary>
-    private static readonly TimeSpan AfterSilence = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan AskEvery = TimeSpan.FromSeconds(1);
 
     private (NodeId Node, string Address)[] _others = [];
@@ -18,7 +17,7 @@ internal sealed class Isolation(NodeId self, ClusterPeers peers, PeerLinks links
     private TimeSpan _nextQuestion;
 
     /// <summary>This node has had no leader for longer than any election takes.</summary>
-    public bool IsLong(TimeSpan now) => now - _leaderSeen > AfterSilence;
+    public bool IsLong(TimeSpan now) => now - _leaderSeen > afterSilence;
 
     /// <returns>Whether to ask around now.</returns>
     public bool OnTick(bool hasLeader, TimeSpan now)

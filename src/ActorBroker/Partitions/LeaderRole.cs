@@ -284,7 +284,8 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
             _readers?.Wake();
         }
 
-        (_deletions ??= new PendingDeletions(replica, self)).Add(client, command.Id, log.Offsets.Start);
+        _deletions ??= new PendingDeletions(replica, self, _settings.Timing.Partitions.ElectionTicksMin);
+        _deletions.Add(client, command.Id, log.Offsets.Start);
         _deletions.ReleaseReplicated();
         if (HasPendingDeletions && !replica.IsBusy)
         {

@@ -1,4 +1,5 @@
 using ActorBroker.Messages.Configuration;
+using ActorBroker.Replication;
 
 namespace ActorBroker.Partitions;
 
@@ -14,6 +15,9 @@ public sealed record PartitionSettings(
     TimeSpan? IdleTimeout,
     int AwakeMax)
 {
+    /// <summary>broker.raft.*</summary>
+    internal RaftTiming Timing { get; init; } = RaftTiming.Default;
+
     public static PartitionSettings Read(SettingsReader at)
     {
         ArgumentNullException.ThrowIfNull(at);

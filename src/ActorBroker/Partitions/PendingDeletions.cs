@@ -9,11 +9,9 @@ namespace ActorBroker.Partitions;
 /// <summary>DeleteRecords requests that wait until every live voter, and at least a majority, has moved its log start (KIP-107).</summary>
 /// <remarks>Owner: the leader. Every Raft message carries its sender's durable log start. Any later leader needs a vote from this
 /// majority, and takes the log start from that vote.</remarks>
-internal sealed class PendingDeletions(ReplicatedLog replica, IActorRef self)
+/// <param name="silentTicksMax">The shortest election timeout. A follower that is silent for this long is not waited for.</param>
+internal sealed class PendingDeletions(ReplicatedLog replica, IActorRef self, int silentTicksMax)
 {
-    /// <summary>A follower that is silent for the shortest election timeout is not waited for.</summary>
-    private const int SilentTicksMax = 8;
-
     private readonly Queue<(IActorRef Client, RequestId Id, Offset LogStart)> _waiting = [];
     private readonly Dictionary<ReplicaId, long> _followerStarts = [];
 
@@ -50,7 +48,7 @@ internal sealed class PendingDeletions(ReplicatedLog replica, IActorRef self)
             {
                 confirmed++;
             }
-            else if (follower.SilentTicks < SilentTicksMax)
+            else if (follower.SilentTicks < silentTicksMax)
             {
                 return false;
             }

@@ -16,11 +16,6 @@ namespace ActorBroker.Partitions;
 /// <see cref="ReplicaMail"/>, time as <see cref="ReplicaTick"/>. While it leads, <see cref="LeaderRole"/> serves clients; otherwise it sends them away.</remarks>
 internal sealed class ReplicaActor(PartitionIdentity identity) : LogOwnerActor(identity), IReplicatedLogHost
 {
-    /// <summary>In ticks of <see cref="PartitionHostActor"/>: a leader that is silent for 0.8 to 1.4 seconds is replaced, and a group without traffic goes quiet
-    /// after half a second: it costs less to wake than to stay awake. What a leader sends ahead is short, since the records of all partitions wait for one
-    /// connection.</summary>
-    private static readonly RaftOptions Times = new() { ElectionTicksMin = 8, ElectionTicksMax = 14, HeartbeatTicks = 2, QuietTicks = 5, BytesInFlightMax = 2 * ByteSizes.MiB };
-
     private ReplicaState? _stored;
     private int _incarnation;
     private Assign? _assigned;
@@ -325,6 +320,8 @@ internal sealed class ReplicaActor(PartitionIdentity identity) : LogOwnerActor(i
             Take(Following);
         }
     }
+
+    private RaftOptions Times => Identity.Settings.Timing.Partitions;
 
     private ReplicaId Id => new(Identity.Node.Value, _incarnation);
 

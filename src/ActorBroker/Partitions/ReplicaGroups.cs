@@ -13,7 +13,7 @@ namespace ActorBroker.Partitions;
 internal sealed class ReplicaGroups(NodeId self, IReadOnlyDictionary<IActorRef, HostedPartition> awake, TimeProvider clock, IActorRef watch)
 {
     /// <summary>Time between two <see cref="ReplicaTick"/>.</summary>
-    public static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
+    public static readonly TimeSpan Tick = RaftTiming.Tick;
 
     /// <summary>For other nodes to take over: an election among those that are there takes milliseconds.</summary>
     private static readonly TimeSpan HandOverWithin = TimeSpan.FromSeconds(2);

@@ -5,7 +5,8 @@ namespace ActorBroker.Replication;
 /// the other has heard all that went before. Who hears nothing for a while, or anything else than was agreed on, has lost the other and draws another number, which
 /// tells the other end of the loss, even if that one hears well and was not heard.</remarks>
 /// <param name="draw">Gives a number that no node has had, and not 0.</param>
-internal sealed class PeerWatch(Func<long> draw)
+/// <param name="missingMax">See <see cref="RaftTiming.MissedNodeHeartbeatsMax"/>.</param>
+internal sealed class PeerWatch(Func<long> draw, int missingMax = PeerWatch.MissingMax)
 {
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
 
@@ -47,7 +48,7 @@ internal sealed class PeerWatch(Func<long> draw)
     /// <summary>Notices silence. Called once each <see cref="Interval"/>; time in which this node itself stood still does not count against the other.</summary>
     public void Look()
     {
-        if (++_missing > (_isInDoubt ? MissingMaxInDoubt : MissingMax))
+        if (++_missing > (_isInDoubt ? MissingMaxInDoubt : missingMax))
         {
             Lose();
         }

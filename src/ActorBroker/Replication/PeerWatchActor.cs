@@ -28,7 +28,7 @@ internal sealed record PeersSeen(ImmutableDictionary<int, PeerSession> Sessions)
 internal sealed class PeerWatchActor : ReceiveActor, IWithTimers
 {
     private readonly IReplicaPeers _peers;
-    private readonly Func<long> _draw;
+    private readonly Func<PeerWatch> _newWatch;
     private readonly Dictionary<int, PeerWatch> _watches = [];
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private PeersSeen _told = PeersSeen.Nobody;
@@ -36,10 +36,10 @@ internal sealed class PeerWatchActor : ReceiveActor, IWithTimers
     private bool _mustEnd;
 
     /// <param name="newId">Each time another one, on all nodes.</param>
-    public PeerWatchActor(IReplicaPeers peers, Func<Guid> newId)
+    public PeerWatchActor(IReplicaPeers peers, Func<Guid> newId, int missingMax)
     {
         _peers = peers;
-        _draw = () => NumberOf(newId());
+        _newWatch = () => new PeerWatch(() => NumberOf(newId()), missingMax);
         Receive<WatchPeers>(OnWatch);
         Receive<PeerHeartbeat>(OnHeartbeat);
         Receive<PeerHungUp>(message => _watches.GetValueOrDefault(message.Node)?.Doubt());
@@ -49,8 +49,8 @@ internal sealed class PeerWatchActor : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(IReplicaPeers peers, Func<Guid> newId) =>
-        Akka.Actor.Props.Create(() => new PeerWatchActor(peers, newId)).WithDispatcher("broker.control-dispatcher");
+    public static Props Props(IReplicaPeers peers, Func<Guid> newId, int missingMax = PeerWatch.MissingMax) =>
+        Akka.Actor.Props.Create(() => new PeerWatchActor(peers, newId, missingMax)).WithDispatcher("broker.control-dispatcher");
 
     protected override void PreStart() => Timers.StartPeriodicTimer(nameof(HeartbeatTick), new HeartbeatTick(), PeerWatch.Interval);
 
@@ -70,7 +70,7 @@ internal sealed class PeerWatchActor : ReceiveActor, IWithTimers
 
         foreach (var node in command.Nodes.Except(_watches.Keys).Order())
         {
-            _watches.Add(node, new PeerWatch(_draw));
+            _watches.Add(node, _newWatch());
             Beat(node);
         }
 

@@ -54,10 +54,12 @@ internal sealed class MetadataLog : IReplicatedLogHost
     private bool _isSnapshotWritten;
     private MetadataSnapshot? _fetched;
 
-    public MetadataLog(ReplicaId self, HardState stored, MetadataStore store, IMetadataLogHost host, TimeProvider clock, Random random, int recordsPerSnapshot)
+    public MetadataLog(
+        ReplicaId self, RaftOptions options, HardState stored, MetadataStore store, IMetadataLogHost host, TimeProvider clock, Random random,
+        int recordsPerSnapshot)
     {
         (_store, _host, _clock, _recordsPerSnapshot) = (store, host, clock, recordsPerSnapshot);
-        _replica = new ReplicatedLog(self, ControllerSettings.Raft, stored, store.Log, store.Epochs(), this, clock, random);
+        _replica = new ReplicatedLog(self, options, stored, store.Log, store.Epochs(), this, clock, random);
         _applied = store.Snapshot?.EndOffset ?? 0;
         Receipts = new CommandReceipts(_applied);
         State = store.StateAtStart();

@@ -48,7 +48,8 @@ internal sealed class MetadataNode(MetadataWorld world, ReplicaId id, Raft.Membe
         {
             _store = MetadataStore.Open(storage);
             var state = JsonSerializer.Deserialize<ReplicaState>(_hardState)!.ToHardState();
-            _log = new MetadataLog(Id, state, _store, this, world.Time, new Random(world.Random.Next()), RecordsPerSnapshot);
+            _log = new MetadataLog(
+                Id, RaftTiming.Default.Metadata, state, _store, this, world.Time, new Random(world.Random.Next()), RecordsPerSnapshot);
         }
         catch (LogIOException failure) when (failure is not LogCorruptException)
         {
