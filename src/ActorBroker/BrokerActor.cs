@@ -45,7 +45,7 @@ internal sealed record ClockMoved;
 internal sealed record NodeViews(PublishedImage Image, PartitionDirectory Directory, NodeFaults? Faults, BrokerMeter? Meter = null);
 
 /// <summary>What comes to a node from outside, beside its disk, its clock and its clients; a simulation gives others.</summary>
-/// <param name="Members">Of the actor that tells the controller who is there: <see cref="MembersSeen"/>.</param>
+/// <param name="Members">Of the actor that tells the transport who is there: <see cref="MembersSeen"/>.</param>
 /// <param name="Random">Used by the controller alone.</param>
 /// <param name="NewId">Each time another one, on all nodes.</param>
 internal sealed record NodeSurroundings(Props Members, PeerIdentity Identity, Random Random, Func<Guid> NewId)
@@ -81,7 +81,6 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
     private IActorRef? _eventWriter;
     private IActorRef? _stopClient;
     private bool _hasLeft;
-    private string? _failure;
     private bool _isControllerGone;
     private string? _refusal;
     private ClusterImage? _started;
@@ -102,16 +101,17 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         var partitions = Context.ActorOf(
             Props.Create(() => new PartitionHostActor(self, defaults, partitionSettings, cleaning, flushThreads, disk, directory, throttleOf, peers, watch)), "partitions");
         _partitions = partitions;
-        var controllerSettings = new ControllerSettings(
-            node, settings.TopicDefaults, settings.DefaultPartitions, settings.DefaultReplicas, settings.PartitionsMax, settings.PartitionsTotalMax, settings.Cluster,
-            world.NewId, world.Random, world.Members, events)
-        { Timing = settings.Partition.Timing };
-        _controller = Context.ActorOf(Props.Create(() => new ControllerActor(controllerSettings, image, partitions, disk, identity, peers)).WithDispatcher("broker.control-dispatcher"), "controller");
+        var serializer = new ControllerSerializer((ExtendedActorSystem)Context.System) { IsForLinks = true };
+        var transportSettings = new PeerTransportSettings(identity, Address.Parse(node.AkkaAddress), world.Members, serializer, clock);
+        var transport = Context.ActorOf(PeerTransportActor.Props(transportSettings, peers), "transport");
+        _controller = StartController(node, world, new LocalNode(Self, partitions, transport, watch, image, directory, storage));
         var (groups, metadata, served) = (settings.Groups with { NewId = world.NewId, Events = events }, SeenByClients(), faults?.Partitions ?? directory);
         _groups = Context.ActorOf(Props.Create(() => new GroupsActor(self, groups, metadata, served, clock)), "groups");
         var (positions, transactions) = (_groups, settings.Transactions with { Events = events });
-        _transactions = Context.ActorOf(Props.Create(() => new TransactionsActor(self, transactions, metadata, served, clock, positions)), "transactions");
-        var deadLetters = Context.ActorOf(Props.Create(() => new DeadLettersActor(self, defaults, metadata, served, world.NewId)), "dead-letters");
+        _transactions = Context.ActorOf(
+            Props.Create(() => new TransactionsActor(self, transactions, metadata, served, clock, positions, transport)), "transactions");
+        var deadLetters = Context.ActorOf(
+            Props.Create(() => new DeadLettersActor(self, defaults, metadata, served, world.NewId, transport)), "dead-letters");
         Context.ActorOf(Props.Create(() => new JanitorActor(partitions, interval)), "janitor");
         var space = settings.Space;
         Context.ActorOf(Props.Create(() => new DiskWatchActor(disk, space, events)).WithDispatcher("broker.io-dispatcher"), "disk-watch");
@@ -119,7 +119,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         var security = _audit is null ? world.Security : world.Security with { Audit = new AuditTrail(_audit, settings.NodeId.Value, storage.Clock) };
         var services = new NodeServices(
             self, metadata, served, partitions, _groups, settings.Kafka, defaults, settings.AutoCreateTopics, storage,
-            new PeerServices(identity, _controller, new ReplicaDoor(image, directory, watch)))
+            new PeerServices(identity, transport, new ReplicaDoor(image, directory, watch)))
         {
             Security = security,
             Transactions = _transactions,
@@ -136,8 +136,18 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         (_reconciler, _leaderless) = (new LeadershipReconciler(self, directory), new LeaderlessPartitions(_log));
         _kafka = Context.ActorOf(Props.Create(() => new KafkaListenerActor(doors, services, table)), "kafka");
         _services = services;
-        Context.Watch(_controller);
         Serve(deadLetters);
+    }
+
+    private IActorRef StartController(NodeImage node, NodeSurroundings world, LocalNode local)
+    {
+        var settings = new ControllerSettings(
+            node, _settings.TopicDefaults, _settings.DefaultPartitions, _settings.DefaultReplicas, _settings.PartitionsMax,
+            _settings.PartitionsTotalMax, _settings.Cluster, world.NewId, world.Random, _events)
+        {
+            Timing = _settings.Partition.Timing,
+        };
+        return Context.ActorOf(ControllerSupervisorActor.Props(settings, local), RemoteControllers.ActorName);
     }
 
     private void Serve(IActorRef deadLetters)
@@ -145,7 +155,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         Receive<ControllerStarted>(OnControllerStarted);
         Receive<ImagePublished>(published => OnImage(published.Image));
         Receive<NodeRejected>(OnRejected);
-        Receive<ControllerFailed>(failed => _failure = failed.Reason);
+        Receive<ControllerStopped>(stopped => OnControllerStopped(stopped.Reason));
         Receive<LeaderElected>(OnLeaderElected);
         Receive<FollowersLag>(lag =>
         {
@@ -170,14 +180,12 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         Receive<ClusterLeft>(_ => OnLeft());
         Receive<LeadershipHandedOver>(_ => OnHandedOver());
         Receive<PartitionsClosed>(_ => OnPartitionsClosed());
-        Receive<Terminated>(OnTerminated);
     }
 
-    /// <summary>A controller whose disk fails is not restarted; for any other failure it begins anew from its disk.</summary>
+    /// <summary>A child is restarted unless its disk or its start has failed.</summary>
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(3, TimeSpan.FromMinutes(1), localOnlyDecider: cause =>
     {
         _log.Error(cause, "A part of the node failed: {0}", cause.Message);
-        _failure = cause.Message;
         return cause is LogIOException or ActorInitializationException ? Directive.Stop : Directive.Restart;
     });
 
@@ -452,15 +460,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         Context.Stop(Self);
     }
 
-    private void OnTerminated(Terminated terminated)
-    {
-        if (terminated.ActorRef.Equals(_controller))
-        {
-            OnControllerGone();
-        }
-    }
-
-    private void OnControllerGone()
+    private void OnControllerStopped(string reason)
     {
         _isControllerGone = true;
         if (_stopClient is not null)
@@ -469,12 +469,10 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
             return;
         }
 
-        var reason = $"the node's metadata cannot be read or written: {_failure ?? "see the log above"}";
         _log.Error(
-            "The controller stopped, {0}. This node no longer replicates or receives metadata updates; its single-replica partitions "
-            + "still work. Free disk space, or fix the disk, and restart the node",
+            "The controller stopped, {0}. This node receives no metadata updates. It still replicates the partitions that it has, and "
+            + "transfers their leadership where it can. Free disk space, or fix the disk, and restart the node",
             reason);
-        _image.Substitute = Context.ActorOf(Props.Create(() => new StoppedControllerActor(reason)), "stopped-controller");
         _refusal ??= reason;
         RefuseIfHopeless();
     }

@@ -18,7 +18,8 @@ internal static class Program
           --minutes   of virtual time that each life lasts (1)
           --lives     how many there are (1)
           --seconds   of real time, after which no further life begins
-          --scenario  faults (the default); on 3 nodes or more also time-limits, slow-opens, delete-records, stale-markers or admin-failover
+          --scenario  faults (the default); on 3 nodes or more also time-limits, slow-opens, delete-records, stale-markers,
+                      admin-failover, long-timeouts or controller-failure
           --then      begins another set of options, which runs in the same process
           --trace     writes all that happens to this file; of several lives, the last
           --lie       a promise that is broken on purpose, and the run ends when it has found that: UnflushedRecords, UnflushedVotes, ForgottenEpochs, CutLogs,
@@ -35,6 +36,8 @@ internal static class Program
         ["slow-opens"] = (seed, nodes, trace) => new SlowOpens(seed, nodes, trace),
         ["delete-records"] = (seed, nodes, trace) => new RecordDeletions(seed, nodes, trace),
         ["stale-markers"] = (seed, nodes, trace) => new StaleMarkers(seed, nodes, trace),
+        ["controller-failure"] = (seed, nodes, trace) => new ControllerFailure(seed, nodes, trace),
+        ["long-timeouts"] = (seed, nodes, trace) => new LongTimeouts(seed, nodes, trace),
         ["admin-failover"] = (seed, nodes, trace) => new AdminFailover(seed, nodes, trace),
     };
 

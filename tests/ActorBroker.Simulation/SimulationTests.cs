@@ -71,6 +71,8 @@ public sealed class SimulationTests(ITestOutputHelper output)
             ("slow-opens", 5),
             ("admin-failover", 3),
             ("delete-records", 3),
+            ("long-timeouts", 1),
+            ("controller-failure", 3),
         ];
 
         var (exitCode, lines) = await RunAsync([.. scenarios.Select(each => $"--scenario {each.Name} --lives {each.Seeds}")]);

@@ -15,7 +15,7 @@ namespace ActorBroker.Controller;
 
 /// <summary>This node's part in the cluster's metadata: keeps a replica of the metadata log, publishes the <see cref="ClusterImage"/> that it
 /// gives, has this node's partitions follow it, and takes commands to the replica that leads.</summary>
-/// <remarks>Path on every node: <c>/user/broker/controller</c>. A disk error stops it: the node goes on with the image that it has.</remarks>
+/// <remarks>A disk error stops it: the node goes on with the image that it has.</remarks>
 internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMetadataLogHost
 {
     /// <summary>Partitions that come up together are reported together.</summary>
@@ -23,6 +23,7 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
 
     private readonly ControllerSettings _settings;
     private readonly PublishedImage _published;
+    private readonly IActorRef _broker;
     private readonly IActorRef _partitions;
     private readonly NodeStorage _storage;
     private readonly ClusterPeers _peers;
@@ -53,26 +54,25 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
     private TimeSpan _nextReports;
     private bool _hasFailed;
 
-    public ControllerActor(ControllerSettings settings, PublishedImage published, IActorRef partitions, NodeStorage storage, PeerIdentity identity, ReplicaPeers ways)
+    public ControllerActor(ControllerSettings settings, LocalNode local)
     {
+        var (published, partitions, storage) = (local.Published, local.Partitions, local.Storage);
+        _broker = local.Broker;
         (_settings, _published, _partitions, _storage) = (settings, published, partitions, storage);
         _started = storage.Clock.GetTimestamp();
         _peers = new ClusterPeers(Address.Parse(settings.Node.AkkaAddress));
-        var serializer = new ControllerSerializer((ExtendedActorSystem)Context.System) { IsForLinks = true };
-        _links = new PeerLinks(Context, identity, _peers, () => _metadata?.State.Image ?? ClusterImage.Empty, serializer, storage.Clock, ways);
-        _links.Open();
+        _links = new PeerLinks(Context.System, Self, local.Transport, _peers);
         _isolation = new Isolation(settings.Node.Id, _peers, _links, settings.Timing.MetadataLeaderAbsence);
         _admission = new NodeAdmission(_peers, () => Now);
         _hosting = new ImageHosting(partitions, Self);
         _router = new CommandRouter(
             _settings.NewId(), Self, FindLeader, (client, reply) => _hosting.Deliver(_published.Current, client, reply));
-        _elections = new PreferredElections((node, prefer) => (node == settings.Node.Id ? Self : _links.Find(new ReplicaId(node.Value)))?.Tell(prefer, Self), (client, reply) => client.Tell(reply, Self));
+        _elections = new PreferredElections((node, prefer) => (node == settings.Node.Id ? Self : _links.Find(node.Value)?.Actor)?.Tell(prefer, Self), (client, reply) => client.Tell(reply, Self));
         _reports = new LeaderReports(settings.Node.Id);
         _inSync = new InSyncReports(settings.Node.Id);
         _fetcher = new SnapshotFetcher((leader, ask) => TellReplica(leader, ask), () => Now, (end, snapshot) => _metadata!.SnapshotFetched(end, snapshot));
         _flusher = Context.ActorOf(Props.Create(() => new FlushActor()).WithDispatcher("broker.metadata-io-dispatcher"), "flush");
         _snapshotWriter = Context.ActorOf(Props.Create(() => new SnapshotWriterActor()).WithDispatcher("broker.metadata-io-dispatcher"), "snapshots");
-        Context.ActorOf(settings.Members, "members");
 
         Recover<ReplicaState>(state => _recovered = state);
         Recover<RecoveryCompleted>(_ => OnRecovered());
@@ -102,7 +102,6 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
 
     protected override void PostStop()
     {
-        _links.Close();
         try
         {
             if (!_hasFailed)
@@ -138,7 +137,8 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
     private void ReceiveFromNode()
     {
         Command<ControllerTick>(_ => OnTick());
-        Command<MembersSeen>(OnMembers);
+        Command<PeersChanged>(OnPeersChanged);
+        Command<ControllerDetached>(_ => _links.Reattach());
         Command<SendReports>(_ => Report(_reports.TakeNew()));
         Command<IControllerCommand>(command => _router.Send(command, Sender, Now));
         Command<RetriedCommand>(retried => _router.Send(retried.Command, Sender, Now, retried.Timeout));
@@ -148,7 +148,6 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
         Command<ReplicaLost>(lost => ToLeader(new ReportReplicaLost(lost.TopicId, lost.Partition.Partition, _settings.Node.Id.Value)));
         Command<GroupChanged>(done => ToLeader(new ReportMoveReady(new MoveFinished(done.TopicId, done.Partition, done.Move, done.Epoch, _settings.Node.Id.Value))));
         Command<TopicDropped>(dropped => _hosting.Dropped(dropped.TopicId));
-        Command<TellNode>(tell => TellReplica(new ReplicaId(tell.Node.Value), tell.Letter));
         Command<LeaveCluster>(_ =>
         {
             _departure ??= new NodeDeparture(Sender, _settings.Node.Id, _settings.Cluster.LeaveTimeout, Now);
@@ -161,21 +160,10 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
 
     private void ReceiveFromPeers()
     {
-        Command<PeerDelivery>(_links.Deliver);
-        Command<ReplicaMail>(_links.Send);
-        Command<PeerHeartbeat>(_links.Send);
-        Command<TicketWanted>(wanted => _links.FindInCluster(wanted.Node)?.Tell(new AskPeerTicket(_settings.Node.Id.Value), Self));
-        Command<NodeUnheard>(_links.Warn);
-        Command<AskPeerTicket>(_links.GiveTicket);
-        Command<PeerTicket>(ticket =>
-        {
-            _links.TakeTicket(ticket, Sender.Path.Address);
-            _published.Versions = _peers.Versions;
-        });
         Command<RaftEnvelope>(OnRaft);
         Command<RegisterNode>(OnRegister);
         Command<NodeAccepted>(OnAccepted);
-        Command<NodeRejected>(rejected => Context.Parent.Tell(rejected));
+        Command<NodeRejected>(rejected => _broker.Tell(rejected));
         Command<AskElsewhere>(answer => _admission.Answered(Sender.Path.Address, answer.HasMetadata));
         Command<ForwardedCommand>(OnForwarded);
         Command<CommandAnswered>(_router.Answered);
@@ -190,13 +178,12 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
         Command<LeaveProgress>(OnLeaveProgress);
         Command<FindCluster>(OnFindCluster);
         Command<ClusterFound>(OnClusterFound);
-        Command<INodeLetter>(Context.Parent.Forward);
     }
 
-    private void OnMembers(MembersSeen seen)
+    private void OnPeersChanged(PeersChanged changed)
     {
-        _peers.Follow(seen);
-        _links.KeepMembers();
+        _links.Update(changed);
+        _published.Versions = _peers.Versions;
         Admit();
     }
 
@@ -208,6 +195,7 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
             Follow(state.GroupId, state.Incarnation, state.ToHardState());
         }
 
+        _links.Attach(_metadata?.State.Image ?? ClusterImage.Empty);
         Admit();
     }
 
@@ -235,7 +223,6 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
         {
             _metadata.Do(replica => replica.Tick());
             _fetcher.OnTick();
-            _links.Meet();
         }
 
         if (Now >= _nextReports)
@@ -311,7 +298,7 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
         if (_storage.Files.ListFolders(_storage.PartitionsFolder) is { Count: > 0 and var count })
         {
             // In a new cluster no topic would have them.
-            Context.Parent.Tell(new NodeRejected(
+            _broker.Tell(new NodeRejected(
                 $"its data folder has {count} partitions and no metadata, and no other node knows of a cluster: restore "
                 + $"{_storage.MetadataFolder}, start the other nodes, or move {_storage.PartitionsFolder} away to start empty"));
             return;
@@ -351,7 +338,7 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
     {
         if (_metadata is not null && (accepted.ClusterId != _clusterId || accepted.Incarnation != _incarnation))
         {
-            Context.Parent.Tell(new NodeRejected(
+            _broker.Tell(new NodeRejected(
                 $"its data folder holds metadata of cluster {_clusterId}, incarnation {_incarnation}, and the cluster expects {accepted.ClusterId}, incarnation {accepted.Incarnation}: "
                 + "start it with an empty data folder"));
             return;
@@ -373,14 +360,14 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
             && metadata.State.Image.Nodes.ContainsKey(_settings.Node.Id))
         {
             _published.Publish(metadata.State.Image);
-            Context.Parent.Tell(new ControllerStarted(metadata.State.Image));    // before any partition can say that it leads
+            _broker.Tell(new ControllerStarted(metadata.State.Image));    // before any partition can say that it leads
             _hosting.Begin(metadata.State.Image);
             _router.ImageMoved(metadata.State.Image.Version);
         }
     }
 
     private LeaderLink? FindLeader() => IsLeading ? new LeaderLink(Self, KeepsReceipts: true)
-        : LeaderController is { } link ? new LeaderLink(link, _links.KeepsReceipts(_leader!.Value.Node))
+        : _leader is { } leader && _links.Find(leader.Node) is { } link ? new LeaderLink(link.Actor, link.KeepsReceipts)
         : null;
 
     private void OnForwarded(ForwardedCommand forwarded)
@@ -422,9 +409,9 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
 
     private void ToLeader(IPeerMessage message) => (IsLeading ? Self : LeaderController)?.Tell(message, Self);
 
-    private IActorRef? LeaderController => _leader is { } leader ? _links.Find(leader) : null;
+    private IActorRef? LeaderController => _leader is { } leader ? _links.Find(leader.Node)?.Actor : null;
 
-    private void TellReplica(ReplicaId replica, IPeerMessage message) => _links.Find(replica)?.Tell(message, Self);
+    private void TellReplica(ReplicaId replica, IPeerMessage message) => _links.Find(replica.Node)?.Actor.Tell(message, Self);
 
     private void OnRaft(RaftEnvelope envelope)
     {
@@ -531,6 +518,7 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
     void IMetadataLogHost.Applied(MetadataState before, IReadOnlyList<IMetadataEvent>? events)
     {
         var image = _metadata!.State.Image;
+        _links.Attach(image);
         ServeIfAdmitted();
         if (_hosting.HasBegun)
         {
@@ -538,7 +526,7 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
             _hosting.Applied(before.Image, image, events);
             _reports.Applied(image);
             _router.ImageMoved(image.Version);
-            Context.Parent.Tell(new ImagePublished(image));
+            _broker.Tell(new ImagePublished(image));
             if (_isolation.NoteOthers(image) is { } others)
             {
                 _snapshotWriter.Tell(new WritePeers(_storage, others));
@@ -580,7 +568,7 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
         Report(_reports.TakeAll());
         if (!_hosting.HasBegun && leader is not null)
         {
-            (IsLeading ? Self : _links.FindInCluster(leader.Value.Node))?.Tell(Registration(), Self);
+            (IsLeading ? Self : _links.Find(leader.Value.Node) is { } link ? _links.At(link.Address) : null)?.Tell(Registration(), Self);
         }
     }
 

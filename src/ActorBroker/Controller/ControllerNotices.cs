@@ -16,3 +16,6 @@ internal sealed record SendReports;
 
 /// <summary>Event: the controller is about to stop, because its own state could not be read or written.</summary>
 internal sealed record ControllerFailed(string Reason);
+
+/// <summary>Event: the controller has stopped until the node restarts.</summary>
+internal sealed record ControllerStopped(string Reason);

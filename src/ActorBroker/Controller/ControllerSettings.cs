@@ -1,9 +1,7 @@
 using ActorBroker.Cluster;
 using ActorBroker.History;
-using ActorBroker.Membership;
 using ActorBroker.Replication;
 using ActorBroker.Topics;
-using Akka.Actor;
 
 namespace ActorBroker.Controller;
 
@@ -14,7 +12,6 @@ namespace ActorBroker.Controller;
 /// <param name="PartitionsMax">Of one topic.</param>
 /// <param name="PartitionsTotalMax">Of all topics.</param>
 /// <param name="Random">Used by the controller alone.</param>
-/// <param name="Members">Of the actor that tells the controller, its parent, <see cref="MembersSeen"/>.</param>
 /// <param name="Events">Null: no history is kept.</param>
 internal sealed record ControllerSettings(
     NodeImage Node,
@@ -26,7 +23,6 @@ internal sealed record ControllerSettings(
     ClusterLimits Cluster,
     Func<Guid> NewId,
     Random Random,
-    Props Members,
     EventTrail? Events = null)
 {
     /// <summary>Time between two ticks of the controller and of its Raft core.</summary>

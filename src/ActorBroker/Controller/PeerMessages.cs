@@ -1,5 +1,4 @@
 using ActorBroker.Cluster;
-using ActorBroker.Messages;
 using ActorBroker.Raft;
 using ActorBroker.Replication;
 
@@ -37,9 +36,6 @@ internal sealed record ReportReplicaLost(Guid TopicId, int Partition, int Node) 
 
 /// <summary>Command: if you lead this partition, let this node lead it, which is its preferred leader. Not answered: who leads is reported.</summary>
 internal sealed record PreferLeader(Guid TopicId, int Partition, int Node) : IPeerMessage;
-
-/// <summary>Command to the controller: tell that node's coordinators. It may be lost on its way.</summary>
-internal sealed record TellNode(NodeId Node, INodeLetter Letter);
 
 /// <summary>Command: a part of the metadata snapshot. Answered by <see cref="SnapshotPart"/>.</summary>
 internal sealed record FetchSnapshotPart(Guid ClusterId, long EndOffset, int Position) : IPeerMessage;

@@ -1,6 +1,6 @@
 using ActorBroker.Cluster;
-using ActorBroker.Controller;
 using ActorBroker.Log;
+using ActorBroker.Membership;
 using ActorBroker.Messages;
 using ActorBroker.Messages.Delivery;
 using ActorBroker.Partitions;
@@ -21,15 +21,17 @@ internal sealed class DeadLettersActor : ReceiveActor, IWithTimers
     private readonly IClusterMetadata _metadata;
     private readonly PartitionDirectory _directory;
     private readonly Func<Guid> _newId;
+    private readonly IActorRef _transport;
 
     /// <summary>How to answer: by the number of an append here, or by the id of a letter to another node.</summary>
     private readonly Dictionary<object, Action<string?>> _calls = [];
     private long _appends;
 
     /// <param name="defaults">Of the node's file.</param>
-    public DeadLettersActor(NodeId node, TopicSettings defaults, IClusterMetadata metadata, PartitionDirectory directory, Func<Guid> newId)
+    public DeadLettersActor(
+        NodeId node, TopicSettings defaults, IClusterMetadata metadata, PartitionDirectory directory, Func<Guid> newId, IActorRef transport)
     {
-        (_node, _defaults, _metadata, _directory, _newId) = (node, defaults, metadata, directory, newId);
+        (_node, _defaults, _metadata, _directory, _newId, _transport) = (node, defaults, metadata, directory, newId, transport);
         Receive<WriteDeadLetters>(OnWrite);
         Receive<PassDeadLetters>(OnPass);
         Receive<DeadLettersPassed>(passed => Answer(passed.Call, passed.Problem));
@@ -59,7 +61,7 @@ internal sealed class DeadLettersActor : ReceiveActor, IWithTimers
         }
         else
         {
-            _metadata.Controller.Tell(new TellNode(leader, new PassDeadLetters(Begin(_newId(), Reply), to, command.Batch)));
+            _transport.Tell(new TellNode(leader, new PassDeadLetters(Begin(_newId(), Reply), to, command.Batch)));
         }
     }
 

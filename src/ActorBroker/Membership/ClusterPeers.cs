@@ -6,7 +6,7 @@ using Akka.Actor;
 namespace ActorBroker.Membership;
 
 /// <summary>The nodes that are there, by number and by address. Says who can be reached, not who belongs to the cluster's metadata.</summary>
-/// <remarks>Owner: the controller.</remarks>
+/// <remarks>The transport and the controller each own one.</remarks>
 internal sealed class ClusterPeers(Address self)
 {
     private ImmutableArray<ClusterMember> _members = [];

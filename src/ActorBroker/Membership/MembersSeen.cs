@@ -5,7 +5,7 @@ using Akka.Cluster;
 
 namespace ActorBroker.Membership;
 
-/// <summary>Event, to the controller from its child: who is there now. Comes at the start and after every change.</summary>
+/// <summary>Event, to the transport from its child: who is there now. Comes at the start and after every change.</summary>
 /// <param name="Members">All of them, the oldest first.</param>
 internal sealed record MembersSeen(ImmutableArray<ClusterMember> Members);
 

@@ -8,7 +8,7 @@ namespace ActorBroker.Membership;
 internal sealed class ReplicaPeers : IReplicaPeers
 {
     private ImmutableDictionary<int, IActorRef> _links = ImmutableDictionary<int, IActorRef>.Empty;
-    private IActorRef? _controller;
+    private IActorRef? _transport;
 
     public void Send(ReplicaMail mail)
     {
@@ -24,14 +24,14 @@ internal sealed class ReplicaPeers : IReplicaPeers
 
     public void Send(PeerHeartbeat heartbeat) => WayTo(heartbeat.Node)?.Tell(heartbeat, ActorRefs.NoSender);
 
-    /// <summary>Called by the controller alone, which owns the links.</summary>
-    /// <param name="controller">Null: there is none any more.</param>
-    public void Publish(IActorRef? controller, ImmutableDictionary<int, IActorRef> links)
+    /// <summary>Called by the transport alone, which owns the links.</summary>
+    /// <param name="transport">Null: there is none any more.</param>
+    public void Publish(IActorRef? transport, ImmutableDictionary<int, IActorRef> links)
     {
         Volatile.Write(ref _links, links);
-        Volatile.Write(ref _controller, controller);
+        Volatile.Write(ref _transport, transport);
     }
 
-    /// <summary>The link, or the controller, which makes it and sends by it.</summary>
-    private IActorRef? WayTo(int node) => Volatile.Read(ref _links).GetValueOrDefault(node) ?? Volatile.Read(ref _controller);
+    /// <summary>The link, or the transport, which makes it and sends by it.</summary>
+    private IActorRef? WayTo(int node) => Volatile.Read(ref _links).GetValueOrDefault(node) ?? Volatile.Read(ref _transport);
 }

@@ -86,7 +86,14 @@ internal sealed class PeerLane
     public void Add(PeerLetter letter) => _letters.Add(letter, letter.Body.Length);
 
     /// <summary>The latest one counts.</summary>
-    public void Add(PeerHeartbeat heartbeat) => _heartbeat = heartbeat;
+    public void Add(PeerHeartbeat heartbeat)
+    {
+        // One without a session only opens the connection, and must not replace a real one.
+        if (_heartbeat is null || heartbeat.Session != PeerSession.None)
+        {
+            _heartbeat = heartbeat;
+        }
+    }
 
     /// <summary>Takes over the records.</summary>
     public void Add(ReplicaMail mail)

@@ -68,9 +68,9 @@ internal sealed record NodeServices(
 }
 
 /// <summary>What sessions of other nodes need.</summary>
-/// <param name="Controller">Gets what they say of the cluster ...</param>
-/// <param name="Replicas">... and these what they say of partitions.</param>
-internal sealed record PeerServices(PeerIdentity Identity, IActorRef Controller, ReplicaDoor Replicas);
+/// <param name="Transport">Routes RPCs from and to other nodes.</param>
+/// <param name="Replicas">Routes the Raft messages of partitions.</param>
+internal sealed record PeerServices(PeerIdentity Identity, IActorRef Transport, ReplicaDoor Replicas);
 
 /// <summary>Command: clients are served from now on.</summary>
 internal sealed record ServeClients;

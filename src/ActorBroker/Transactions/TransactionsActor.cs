@@ -3,6 +3,7 @@ using ActorBroker.Controller;
 using ActorBroker.Coordination;
 using ActorBroker.Groups;
 using ActorBroker.Log;
+using ActorBroker.Membership;
 using ActorBroker.Messages;
 using ActorBroker.Partitions;
 using ActorBroker.Topics;
@@ -23,6 +24,7 @@ internal sealed class TransactionsActor : CoordinatorsActor
     private readonly PartitionDirectory _directory;
     private readonly TimeProvider _clock;
     private readonly IActorRef _groups;
+    private readonly IActorRef _transport;
     private readonly Dictionary<long, (Action<TransactionError> Answer, TimeSpan Since)> _questions = [];
 
     /// <summary>Questions of partitions here that other nodes have to answer: their node may die, and another one coordinate.</summary>
@@ -31,10 +33,12 @@ internal sealed class TransactionsActor : CoordinatorsActor
     private long _calls;
 
     /// <param name="groups">The node's <see cref="GroupsActor"/>: positions that were committed in a transaction are its business.</param>
-    public TransactionsActor(NodeId node, TransactionSettings settings, IClusterMetadata metadata, PartitionDirectory directory, TimeProvider clock, IActorRef groups)
+    public TransactionsActor(
+        NodeId node, TransactionSettings settings, IClusterMetadata metadata, PartitionDirectory directory, TimeProvider clock,
+        IActorRef groups, IActorRef transport)
         : base(node, TopicNames.TransactionState, settings.StatePartitions, metadata, directory)
     {
-        (_settings, _directory, _clock, _groups) = (settings, directory, clock, groups);
+        (_settings, _directory, _clock, _groups, _transport) = (settings, directory, clock, groups, transport);
         Receive<ITransactionCommand>(OnCommand);
         Receive<ListTransactions>(OnList);
         Receive<CheckTransaction>(OnCheck);
@@ -103,7 +107,7 @@ internal sealed class TransactionsActor : CoordinatorsActor
     {
         _askedOthers[call] = (coordinator, question);
         var transaction = question.Transaction;
-        Metadata.Controller.Tell(new TellNode(coordinator, new AskTransactionCheck(
+        _transport.Tell(new TellNode(coordinator, new AskTransactionCheck(
             call, question.Partition, transaction.TransactionalId, transaction.ProducerId, transaction.ProducerEpoch, transaction.MayJoin)));
     }
 
@@ -169,7 +173,7 @@ internal sealed class TransactionsActor : CoordinatorsActor
             }
             else if (there.Key != NodeId.None)
             {
-                Metadata.Controller.Tell(new TellNode(there.Key, tell with { Partitions = [.. there] }));
+                _transport.Tell(new TellNode(there.Key, tell with { Partitions = [.. there] }));
             }
         }
     }

@@ -51,7 +51,7 @@ internal sealed class Gossip(VirtualWorld world, VirtualNetwork network)
     /// <summary>Of an actor that tells its parent who is there.</summary>
     public Props MembersOf(Node node)
     {
-        Action<IActorRef> listen = controller => _listeners[node] = new Listener(node.Machine!, controller);
+        Action<IActorRef> listen = transport => _listeners[node] = new Listener(node.Machine!, transport);
         return Props.Create(() => new MembersActor(listen));
     }
 
@@ -135,7 +135,7 @@ internal sealed class Gossip(VirtualWorld world, VirtualNetwork network)
         public bool IsUp => Node.Machine == Machine;
     }
 
-    private sealed class Listener(Machine machine, IActorRef controller)
+    private sealed class Listener(Machine machine, IActorRef transport)
     {
         private ImmutableArray<ClusterMember>? _seen;
 
@@ -144,7 +144,7 @@ internal sealed class Gossip(VirtualWorld world, VirtualNetwork network)
             if (_seen is not { } before || !before.SequenceEqual(seen))
             {
                 _seen = seen;
-                world.After(world.UpTo(NewsMax), machine, () => controller.Tell(new MembersSeen(seen)));
+                world.After(world.UpTo(NewsMax), machine, () => transport.Tell(new MembersSeen(seen)));
             }
         }
     }

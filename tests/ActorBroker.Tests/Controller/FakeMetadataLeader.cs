@@ -32,8 +32,7 @@ internal sealed class FakeMetadataLeader : IMetadataLeader
             PartitionsTotalMax: 150,
             new ClusterLimits(4, 2, TimeSpan.FromSeconds(30), TimeSpan.FromMinutes(5), TimeSpan.FromSeconds(20), TimeSpan.FromMinutes(15), TimeSpan.FromMinutes(1), 1000),
             () => new Guid(++_ids, 0, 0, new byte[8]),
-            new Random(1),
-            Props.Empty);
+            new Random(1));
         Peers = new ClusterPeers(Address.Parse(AddressOf(1)));
         _committed = MetadataState.Empty.Apply(new ClusterCreated(ClusterId));
         for (var node = 1; node <= nodes; node++)

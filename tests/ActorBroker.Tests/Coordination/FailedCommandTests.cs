@@ -21,7 +21,8 @@ public sealed class FailedCommandTests : SessionKit
         var log = Topic("__transaction_state");
         var node = Node();
         var settings = new TransactionSettings(1, TimeSpan.FromMinutes(15), TimeSpan.FromDays(7));
-        var transactions = Start(Props.Create(() => new TransactionsActor(new NodeId(1), settings, node.Metadata, node.Partitions, node.Clock, node.Groups)));
+        var transactions = Start(Props.Create(() => new TransactionsActor(
+            new NodeId(1), settings, node.Metadata, node.Partitions, node.Clock, node.Groups, ActorRefs.Nobody)));
         transactions.Tell(Begin(1, "good"), Client);
         Load(log);
 

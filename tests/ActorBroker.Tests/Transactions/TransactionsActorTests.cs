@@ -1,6 +1,7 @@
 using ActorBroker.Cluster;
 using ActorBroker.Controller;
 using ActorBroker.Log;
+using ActorBroker.Membership;
 using ActorBroker.Messages;
 using ActorBroker.Partitions;
 using ActorBroker.Tests.Sessions;
@@ -111,20 +112,21 @@ public sealed class TransactionsActorTests : SessionKit
     public void Who_coordinates_after_a_dead_node_is_asked_instead_of_it()
     {
         CoordinatedBy(2);
-        var transactions = Transactions();
+        var transport = CreateTestProbe();
+        var transactions = Transactions(transport);
 
         transactions.Tell(new CheckTransaction(new TopicPartition("t", 0), new BatchTransaction("id", 7, 0, MayJoin: true)), Client);
-        Assert.Equal(new NodeId(2), Controller.ExpectMsg<TellNode>().Node);
+        Assert.Equal(new NodeId(2), transport.ExpectMsg<TellNode>().Node);
         Clock.Advance(TimeSpan.FromSeconds(1));
-        ExpectNothing(Controller);
+        ExpectNothing(transport);
         CoordinatedBy(3);
         Clock.Advance(TimeSpan.FromSeconds(1));
-        var again = Controller.ExpectMsg<TellNode>();
+        var again = transport.ExpectMsg<TellNode>();
         Assert.Equal(new NodeId(3), again.Node);
         transactions.Tell(new TransactionCheckAnswered(Assert.IsType<AskTransactionCheck>(again.Letter).Call, (int)TransactionError.None));
 
         Client.ExpectMsg(new TransactionChecked(7, 0, null));
-        ExpectNothing(Controller);
+        ExpectNothing(transport);
     }
 
     private void CoordinatedBy(int node)
@@ -151,10 +153,10 @@ public sealed class TransactionsActorTests : SessionKit
         log.Reply(new Appended(append.Id, new Offset(offset), -1, Offset.Zero));
     }
 
-    private IActorRef Transactions()
+    private IActorRef Transactions(IActorRef? transport = null)
     {
-        var node = Node();
-        var (settings, metadata, directory, clock, groups) = (node.Settings, node.Metadata, node.Partitions, node.Clock, node.Groups);
-        return Start(Props.Create(() => new TransactionsActor(new NodeId(1), new TransactionSettings(1, TimeSpan.FromMinutes(15), TimeSpan.FromDays(7)), metadata, directory, clock, groups)));
+        var (node, settings) = (Node(), new TransactionSettings(1, TimeSpan.FromMinutes(15), TimeSpan.FromDays(7)));
+        return Start(Props.Create(() => new TransactionsActor(
+            new NodeId(1), settings, node.Metadata, node.Partitions, node.Clock, node.Groups, transport ?? ActorRefs.Nobody)));
     }
 }

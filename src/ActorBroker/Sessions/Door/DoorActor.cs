@@ -4,6 +4,7 @@ using ActorBroker.Configuration;
 using ActorBroker.Controller;
 using ActorBroker.Delays;
 using ActorBroker.Log;
+using ActorBroker.Membership;
 using ActorBroker.Messages;
 using ActorBroker.Messages.Door;
 using ActorBroker.Observability;
@@ -224,7 +225,7 @@ internal sealed class DoorActor : ReceiveActor, IWithTimers
             case RouteGap.Elsewhere when _isOwn && !call.IsPassedOn:
                 var leader = image.LeaderOf(image.Partition(call.Place)!);
                 var letter = new WriteForNode(call.Topic, partition, ((Produce)call.Message).Value!.Value.ToArray(), _node.Node.Value, call.Correlation);
-                _node.Metadata.Controller.Tell(new TellNode(leader, letter), Self);
+                _node.Peers?.Transport.Tell(new TellNode(leader, letter), Self);
                 break;
             case RouteGap.Elsewhere when !call.IsPassedOn && image.Nodes[image.LeaderOf(image.Partition(call.Place)!)].AkkaAddress is { Length: > 0 } address:
                 Context.ActorSelection(address + BrokerDoor.Path).Tell(new PassedOn(call.Message), call.Client);
@@ -356,7 +357,8 @@ internal sealed class DoorActor : ReceiveActor, IWithTimers
                 EndCreation(call.Topic, each => each.Fail(refused.Message, refused.Error == ControllerError.NotAvailable, Self));
                 break;
             case Appended appended when call.Waiting is { } node:
-                _node.Metadata.Controller.Tell(new TellNode(node, new WrittenForNode(call.Topic, call.Place.Partition, appended.BaseOffset.Value, call.Correlation)), Self);
+                var written = new WrittenForNode(call.Topic, call.Place.Partition, appended.BaseOffset.Value, call.Correlation);
+                _node.Peers?.Transport.Tell(new TellNode(node, written), Self);
                 break;
             case Appended appended:
                 call.Client.Tell(new Produced(call.Topic, call.Place.Partition, call.IsDelayed ? -1 : appended.BaseOffset.Value, call.Correlation), Self);

@@ -19,7 +19,8 @@ internal sealed class PeerMessagesHandler() : RequestHandler<PeerMessagesRequest
         var peers = request.Node.Peers!;
         if (body.Messages.Count > 0)
         {
-            peers.Controller.Tell(new PeerDelivery(peer, [.. body.Messages.Select(message => new PeerLetter(message.Kind, message.Body.ToArray()))]), ActorRefs.NoSender);
+            var messages = body.Messages.Select(message => new PeerLetter(message.Kind, message.Body.ToArray()));
+            peers.Transport.Tell(new PeerDelivery(peer, [.. messages]), ActorRefs.NoSender);
         }
 
         if (body.SenderNumber != 0)

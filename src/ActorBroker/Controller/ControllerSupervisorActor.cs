@@ -1,0 +1,47 @@
+using ActorBroker.Log;
+using ActorBroker.Replication;
+using Akka.Actor;
+using Akka.Event;
+
+namespace ActorBroker.Controller;
+
+/// <summary>Holds the path that other nodes address through Akka.Remote, so that ticket requests reach the transport whatever happens to
+/// the <see cref="ControllerActor"/>. Replaces a failed one with a <see cref="StoppedControllerActor"/>.</summary>
+internal sealed class ControllerSupervisorActor : ReceiveActor
+{
+    private const string Dispatcher = "broker.control-dispatcher";
+
+    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private IActorRef _controller;
+    private string _failure = "see the log above";
+
+    public ControllerSupervisorActor(ControllerSettings settings, LocalNode node)
+    {
+        var props = Akka.Actor.Props.Create(() => new ControllerActor(settings, node));
+        _controller = Context.Watch(Context.ActorOf(props.WithDispatcher(Dispatcher), "metadata"));
+
+        Receive<AskPeerTicket>(node.Transport.Forward);
+        Receive<PeerTicket>(node.Transport.Forward);
+        Receive<ControllerFailed>(failed => _failure = failed.Reason);
+        Receive<Terminated>(_ => Replace(settings, node, $"the node's metadata cannot be read or written: {_failure}"));
+        ReceiveAny(message => _controller.Forward(message));
+    }
+
+    public static Props Props(ControllerSettings settings, LocalNode node) =>
+        Akka.Actor.Props.Create(() => new ControllerSupervisorActor(settings, node)).WithDispatcher(Dispatcher);
+
+    /// <summary>A disk error stops the controller. After any other failure it recovers from its disk.</summary>
+    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(3, TimeSpan.FromMinutes(1), cause =>
+    {
+        _log.Error(cause, "A part of the node failed: {0}", cause.Message);
+        _failure = cause.Message;
+        return cause is LogIOException or ActorInitializationException ? Directive.Stop : Directive.Restart;
+    });
+
+    private void Replace(ControllerSettings settings, LocalNode node, string reason)
+    {
+        _controller = Context.ActorOf(Akka.Actor.Props.Create(() => new StoppedControllerActor(settings, node, reason)), "stopped");
+        node.Published.Substitute = _controller;
+        node.Broker.Tell(new ControllerStopped(reason));
+    }
+}

@@ -1,0 +1,223 @@
+using System.Collections.Immutable;
+using System.Runtime.Serialization;
+using ActorBroker.Cluster;
+using ActorBroker.Messages;
+using ActorBroker.Replication;
+using Akka.Actor;
+using Akka.Event;
+using Akka.Serialization;
+
+namespace ActorBroker.Membership;
+
+/// <param name="Address">This node's Akka address.</param>
+/// <param name="Members">Of an actor that sends <see cref="MembersSeen"/> to its parent.</param>
+/// <param name="Serializer">For the RPCs on the links.</param>
+internal sealed record PeerTransportSettings(
+    PeerIdentity Identity, Address Address, Props Members, SerializerWithStringManifest Serializer, TimeProvider Clock);
+
+/// <summary>Owns the links to other nodes, exchanges their tickets, and routes inbound RPCs: an <see cref="INodeLetter"/> to its parent,
+/// and the others to the controller.</summary>
+/// <remarks>It uses no disk and outlives the controller. Partitions send to the links directly (<see cref="ReplicaPeers"/>).</remarks>
+internal sealed class PeerTransportActor : ReceiveActor
+{
+    private readonly PeerTransportSettings _settings;
+    private readonly ReplicaPeers _replicaPeers;
+    private readonly ClusterPeers _peers;
+    private readonly RemoteControllers _remote = new(Context.System);
+    private readonly Dictionary<int, PeerTicket> _tickets = [];
+    private readonly SortedSet<int> _awaitingTicket = [];
+    private readonly HashSet<int> _preconnected = [];
+    private readonly HashSet<int> _warnedOf = [];
+    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private ImmutableDictionary<int, IActorRef> _links = ImmutableDictionary<int, IActorRef>.Empty;
+    private ImmutableDictionary<NodeId, NodeImage> _registered = ClusterImage.Empty.Nodes;
+    private MembersSeen _members = new([]);
+    private IActorRef? _controller;
+
+    public PeerTransportActor(PeerTransportSettings settings, ReplicaPeers replicaPeers)
+    {
+        (_settings, _replicaPeers, _peers) = (settings, replicaPeers, new ClusterPeers(settings.Address));
+        replicaPeers.Publish(Self, _links);
+        Context.ActorOf(settings.Members, "members");
+
+        Receive<PeerDelivery>(OnDelivery);
+        Receive<TellNode>(OnTellNode);
+        Receive<ReplicaMail>(OnRaftMessage);
+        Receive<PeerHeartbeat>(heartbeat => LinkTo(heartbeat.Node).Tell(heartbeat));
+        Receive<MembersSeen>(OnMembers);
+        Receive<AttachController>(OnAttach);
+        Receive<TicketWanted>(OnTicketWanted);
+        Receive<AskPeerTicket>(request => IssueTicket(request.Node));
+        Receive<PeerTicket>(OnTicket);
+        Receive<NodeUnheard>(OnUnreachable);
+    }
+
+    private PeerIdentity Identity => _settings.Identity;
+
+    public static Props Props(PeerTransportSettings settings, ReplicaPeers replicaPeers) =>
+        Akka.Actor.Props.Create(() => new PeerTransportActor(settings, replicaPeers)).WithDispatcher("broker.control-dispatcher");
+
+    protected override void PreRestart(Exception reason, object message)
+    {
+        _controller?.Tell(new ControllerDetached());
+        base.PreRestart(reason, message);
+    }
+
+    protected override void PostStop() => _replicaPeers.Publish(null, ImmutableDictionary<int, IActorRef>.Empty);
+
+    /// <summary>The outbound link is given as the sender, so that a reply reaches the other node.</summary>
+    private void OnDelivery(PeerDelivery delivery)
+    {
+        var link = LinkTo(delivery.From);
+        foreach (var encoded in delivery.Letters)
+        {
+            try
+            {
+                var message = _settings.Serializer.FromBinary(encoded.Body, encoded.Kind);
+                (message is INodeLetter ? Context.Parent : _controller)?.Tell(message, link);
+            }
+            catch (SerializationException cause)
+            {
+                _log.Warning("Node {0} sent what this one cannot read: {1}", delivery.From, cause.Message);
+            }
+        }
+    }
+
+    private void OnTellNode(TellNode command)
+    {
+        if (AddressOf(command.Node.Value) is not null)
+        {
+            LinkTo(command.Node.Value).Tell(command.Letter);
+        }
+    }
+
+    /// <summary>Partitions send here only while their peer has no link.</summary>
+    private void OnRaftMessage(ReplicaMail mail)
+    {
+        if (mail.Message.To.Node == Identity.Node)
+        {
+            mail.Records?.Dispose();
+        }
+        else
+        {
+            LinkTo(mail.Message.To.Node).Tell(mail);
+        }
+    }
+
+    private void OnMembers(MembersSeen members)
+    {
+        _members = members;
+        _peers.Follow(members);
+        _remote.KeepOnly(_peers.Others);
+        Preconnect();
+        UpdateController();
+    }
+
+    private void OnAttach(AttachController command)
+    {
+        (_controller, _registered) = (Sender, command.Nodes);
+        Preconnect();
+        UpdateController();
+        foreach (var node in _awaitingTicket)
+        {
+            IssueTicket(node);
+        }
+
+        _awaitingTicket.Clear();
+    }
+
+    /// <summary>Connects before a link is needed, so that a failover does not wait for the handshake.</summary>
+    private void Preconnect()
+    {
+        foreach (var (id, node) in _registered)
+        {
+            if (node.IsOnline && AddressOf(id.Value) is not null && _preconnected.Add(id.Value))
+            {
+                LinkTo(id.Value).Tell(new PeerHeartbeat(id.Value, PeerSession.None));
+            }
+        }
+    }
+
+    private void UpdateController()
+    {
+        var links = ImmutableDictionary.CreateBuilder<int, PeerLink>();
+        foreach (var node in _members.Members.Select(member => member.Node.Value))
+        {
+            if (AddressOf(node) is { } address)
+            {
+                var ticket = _tickets.GetValueOrDefault(node);
+                links[node] = new PeerLink(LinkTo(node), address, ticket?.Events, ticket is { KeepsReceipts: true });
+            }
+        }
+
+        _controller?.Tell(new PeersChanged(_members, links.ToImmutable()));
+    }
+
+    private void OnTicketWanted(TicketWanted wanted)
+    {
+        if (AddressOf(wanted.Node) is { } address)
+        {
+            _remote.At(address).Tell(new AskPeerTicket(Identity.Node));
+        }
+    }
+
+    /// <summary>The ticket goes to the member's known address, never to the sender of the request.</summary>
+    private void IssueTicket(int node)
+    {
+        if (AddressOf(node) is not { } address)
+        {
+            return;
+        }
+
+        if (_controller is null)
+        {
+            _awaitingTicket.Add(node);    // only the registered addresses tell a node from another member that claims its ID
+            return;
+        }
+
+        _remote.At(address).Tell(
+            new PeerTicket(Identity.Node, Identity.Places, Identity.Key.TicketFor(node), MetadataState.EventsVersion, KeepsReceipts: true));
+    }
+
+    private void OnTicket(PeerTicket ticket)
+    {
+        if (!ticket.Places.IsDefaultOrEmpty && Sender.Path.Address.Equals(AddressOf(ticket.Node)))
+        {
+            _tickets[ticket.Node] = ticket;
+            UpdateController();
+            LinkTo(ticket.Node).Tell(ticket);
+        }
+    }
+
+    /// <summary>Warns once about a node that Akka.Cluster reaches and its link does not, which suggests a wrong listener address.</summary>
+    private void OnUnreachable(NodeUnheard failure)
+    {
+        if (AddressOf(failure.Node) is { } address && _peers.IsReachable(address.ToString()) && _warnedOf.Add(failure.Node))
+        {
+            _log.Warning(
+                "Node {0} cannot be reached at {1}: {2}. Nodes talk to each other at their Kafka listeners, see broker.kafka.listeners",
+                failure.Node, failure.Places, failure.Reason);
+        }
+    }
+
+    /// <returns>Null for this node, and for one that is no member.</returns>
+    private Address? AddressOf(int node)
+    {
+        var id = new NodeId(node);
+        return node == Identity.Node || id == NodeId.None ? null : _peers.Find(id, _registered.GetValueOrDefault(id)?.AkkaAddress ?? "");
+    }
+
+    private IActorRef LinkTo(int node)
+    {
+        if (!_links.TryGetValue(node, out var link))
+        {
+            // Props.Create compiles its expression unless all arguments are locals of one block.
+            var (identity, peer, serializer, clock) = (Identity, node, _settings.Serializer, _settings.Clock);
+            link = Context.ActorOf(Akka.Actor.Props.Create(() => new PeerLinkActor(identity, peer, serializer, clock)), $"node-{node}");
+            _links = _links.Add(node, link);
+            _replicaPeers.Publish(Self, _links);
+        }
+
+        return link;
+    }
+}

@@ -1,0 +1,103 @@
+using ActorBroker.Client;
+using ActorBroker.Kafka.Messages;
+using ActorBroker.Log;
+using ActorBroker.Messages;
+using ActorBroker.Simulation.World;
+
+namespace ActorBroker.Simulation.Workload;
+
+/// <summary>One node's metadata log fails, which stops its controller. The node must still replicate and write transaction markers,
+/// and no partition may depend on its stale metadata.</summary>
+internal sealed class ControllerFailure(int seed, int nodeCount, Trace trace) : ClusterScenario(seed, nodeCount, trace)
+{
+    private const string Replicated = "replicated";
+    private const string Unreplicated = "unreplicated";
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(20);
+    private int _commits;
+
+    protected override string Summary => $"{_commits} transactions";
+
+    protected override async Task RunAsync()
+    {
+        await Client.Admin.CreateTopicAsync(new NewTopic(Replicated, Nodes.Length, 3));
+        await Client.Admin.CreateTopicAsync(new NewTopic(Unreplicated, Nodes.Length, 1));
+        var producer = Client.CreateProducer(new ProducerOptions<string, string> { TransactionalId = $"producer-{World.Random.Next()}" });
+        await CommitAsync(producer, Unreplicated, "before the failure");
+
+        var failed = AnyNode;
+        var healthy = Array.FindAll(Nodes, node => node != failed);
+        failed.Disk.Flushing = FailMetadataLog;
+        await CreateTopicAsync(healthy[0], "during");
+        await RequireAsync("the controller stops", () => failed.Metadata.Substitute is not null);
+        await RequireHealthyLeadersAsync(healthy, "during");
+        await RequireHealthyLeadersAsync(healthy, Replicated);
+        await CreateTopicAsync(healthy[0], "after");
+        await RequireHealthyLeadersAsync(healthy, "after");
+        await CommitAsync(producer, Unreplicated, "with markers for the failed node");
+
+        await World.Pause(TimeSpan.FromSeconds(35));    // leadership returns to the preferred replicas
+        await RequireHealthyLeadersAsync(healthy, Replicated);
+
+        healthy[0].Kill();    // its next process needs a new ticket from the failed node, and issues a new one
+        healthy[0].Start();
+        await healthy[0].ReadyAsync();
+        await CommitAsync(producer, Replicated, "after a peer's restart");
+        healthy[1].Kill();
+        await CommitAsync(producer, Replicated, "with the failed node in the majority");
+
+        failed.Disk.Flushing = _ => { };
+        failed.Kill();
+        Array.ForEach(Nodes, node => node.Start());
+        await SettleAsync();
+        await RequireAsync("the metadata shows all leaders and full ISRs", () => !LeaderInvariant.Violations(Nodes).Any());
+    }
+
+    private static void FailMetadataLog(string path)
+    {
+        if (!path.StartsWith(Node.PartitionsFolder, StringComparison.Ordinal) && Path.GetExtension(path) == ".log")
+        {
+            throw new LogIOException("Input/output error", path);
+        }
+    }
+
+    private async Task CreateTopicAsync(Node through, string name)
+    {
+        using var connection = await Calls.TryConnectAsync(through.Id.Value);
+        await connection!.AskAsync<CreateTopicsResponse>(new CreateTopicsRequest
+        {
+            Topics = [new() { Name = name, NumPartitions = Nodes.Length, ReplicationFactor = 3 }],
+            TimeoutMs = (int)Limit.TotalMilliseconds,
+        });
+    }
+
+    private Task RequireHealthyLeadersAsync(Node[] healthy, string name) => RequireAsync($"healthy nodes lead all of '{name}'", () =>
+        healthy[0].Metadata.Current.Topic(name) is { } topic && topic.Partitions.All(partition => healthy.Any(node =>
+            node.Id == partition.Leader && node.Directory.FindLeader(new TopicPartition(name, partition.Number)) is not null)));
+
+    /// <summary>Commits twice, because the second transaction starts only when all markers of the first are written.</summary>
+    private async Task CommitAsync(Producer<string, string> producer, string topic, string when)
+    {
+        var commits = TwiceAsync();
+        await RequireAsync($"transactions commit {when}", () => commits.IsCompleted);
+        await commits;
+
+        async Task TwiceAsync()
+        {
+            for (var end = _commits + 2; _commits < end; _commits++)
+            {
+                await using var transaction = await producer.BeginTransactionAsync();
+                await Task.WhenAll(Enumerable.Range(0, Nodes.Length).Select(partition =>
+                    producer.SendAsync(new ProducerRecord<string, string>(topic, null, when) { Partition = partition })));
+                await transaction.CommitAsync();
+            }
+        }
+    }
+
+    private async Task RequireAsync(string what, Func<bool> condition)
+    {
+        if (!await WithinAsync(Limit, condition))
+        {
+            throw new TimeoutException($"expected within {Limit.TotalSeconds} s: {what}");
+        }
+    }
+}

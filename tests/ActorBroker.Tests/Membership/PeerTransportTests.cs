@@ -1,0 +1,119 @@
+using ActorBroker.Cluster;
+using ActorBroker.Controller;
+using ActorBroker.Membership;
+using ActorBroker.Messages;
+using ActorBroker.Partitions;
+using ActorBroker.Replication;
+using ActorBroker.Tests.Controller;
+using ActorBroker.Tests.Support;
+using Akka.Actor;
+using Akka.Cluster;
+using Akka.TestKit;
+using Akka.TestKit.TestActors;
+using Akka.TestKit.Xunit2;
+
+namespace ActorBroker.Tests.Membership;
+
+/// <summary>The peer has this system's address, so a probe receives its Akka messages.</summary>
+public sealed class PeerTransportTests : TestKit
+{
+    private const int Peer = LinkedNodes.Receiver;
+    private const string Settings = """
+        akka { loglevel = OFF, scheduler.implementation = "Akka.TestKit.TestScheduler, Akka.TestKit" }
+        """;
+
+    private readonly ControllerSerializer _serializer = new(null!) { IsForLinks = true };
+    private readonly ReplicaPeers _replicas = new();
+    private readonly TestProbe _broker;
+    private readonly TestProbe _controller;
+    private readonly TestProbe _peer;
+    private readonly IActorRef _transport;
+
+    public PeerTransportTests()
+        : base(Settings)
+    {
+        (_broker, _controller, _peer) = (CreateTestProbe(), CreateTestProbe(), CreateTestProbe());
+        var identity = new PeerIdentity(LinkedNodes.Sender, new PeerKey(new byte[PeerKey.Bytes]), [], null!);
+        var settings = new PeerTransportSettings(identity, Address.AllSystems, BlackHoleActor.Props, _serializer, TimeProvider.System);
+        var transport = Props.Create(() => new PeerTransportActor(settings, _replicas));
+        Sys.ActorOf(Props.Create(() => new Parent(transport, _broker, _peer)), "broker");
+        _transport = _broker.ExpectMsg<IActorRef>();
+        _transport.Tell(new MembersSeen([new ClusterMember(_peer.Ref.Path.Address, new NodeId(Peer), MemberStatus.Up, IsReachable: true)]));
+    }
+
+    [Fact]
+    public void Only_controller_messages_reach_the_controller_and_an_unreadable_one_is_skipped()
+    {
+        var link = Attach(ClusterImage.Empty).Links[Peer].Actor;
+        IPeerMessage[] data = [new TransactionCheckAnswered(1, 0), new DeadLettersPassed(default, null), new WrittenForNode("t", 0, 1, 2)];
+        var control = new LeaveNode(Peer, IsGone: false);
+
+        _transport.Tell(new PeerDelivery(Peer, [new PeerLetter("unknown", []), .. data.Append(control).Select(Encode)]));
+
+        Assert.All(data, message => _broker.ExpectMsgFrom(link, message));
+        _controller.ExpectMsgFrom(link, control);
+
+        PeerLetter Encode(IPeerMessage message) => new(_serializer.Manifest(message), _serializer.ToBinary(message));
+    }
+
+    [Fact]
+    public void A_raft_message_opens_its_link()
+    {
+        Attach(ClusterImage.Empty);
+
+        _replicas.Send(LinkedNodes.Append(0, [1]));
+
+        _peer.ExpectMsg(new AskPeerTicket(LinkedNodes.Sender));
+    }
+
+    [Fact]
+    public void A_link_opens_as_soon_as_its_node_is_online()
+    {
+        Attach(Images.Of(Images.Node(Peer, status: NodeStatus.Offline)));
+        _transport.Tell(new AskPeerTicket(Peer));
+        _peer.ExpectMsg<PeerTicket>();
+
+        Attach(Images.Of(Images.Node(Peer)));
+        _peer.ExpectMsg(new AskPeerTicket(LinkedNodes.Sender));
+    }
+
+    [Fact]
+    public void A_ticket_goes_only_to_a_member_and_only_when_the_registered_nodes_are_known()
+    {
+        _transport.Tell(new AskPeerTicket(9), TestActor);
+        _transport.Tell(new AskPeerTicket(Peer), TestActor);
+        _transport.Tell(new TicketWanted(Peer));
+        _peer.ExpectMsg<AskPeerTicket>();    // a ticket would have come first
+
+        Attach(ClusterImage.Empty);
+
+        Assert.Equal(new PeerKey(new byte[PeerKey.Bytes]).TicketFor(Peer), _peer.ExpectMsg<PeerTicket>().Ticket);
+        Assert.False(_peer.HasMessages || HasMessages);
+    }
+
+    [Fact]
+    public void A_restarted_controller_gets_the_links_and_versions_of_its_predecessor()
+    {
+        _transport.Tell(new PeerTicket(Peer, [new PeerPlace("peer", 1)], [1], Events: 7, KeepsReceipts: true), _peer);
+        var link = Attach(ClusterImage.Empty).Links[Peer];
+
+        Assert.True(link is { EventsVersion: 7, KeepsReceipts: true });
+        Assert.Equal(link, Attach(ClusterImage.Empty).Links[Peer]);
+    }
+
+    private PeersChanged Attach(ClusterImage image)
+    {
+        _transport.Tell(new AttachController(image.Nodes), _controller);
+        return _controller.ExpectMsg<PeersChanged>();
+    }
+
+    private sealed class Parent : ReceiveActor
+    {
+        public Parent(Props transport, IActorRef broker, IActorRef peer)
+        {
+            Context.ActorOf(ForwardActor.Props(peer), RemoteControllers.ActorName);
+            broker.Tell(Context.ActorOf(transport, "transport"));
+            ReceiveAny(broker.Forward);
+        }
+    }
+}
