@@ -7,7 +7,8 @@ namespace ActorBroker.Membership;
 
 /// <summary>Tells people which nodes this one waits for, cannot reach, or reaches again. Where none of them is a member of anything, it begins, so that the others can join.</summary>
 /// <remarks>Akka lets only the first of the seeds begin a cluster: without that node all others would wait for each other, after they were all started again. Those that were
-/// part of this cluster begin it in turns. Two that begin at the same time, or cannot reach each other yet, find together by <see cref="Isolation"/>; and what is committed is decided by
+/// part of this cluster begin it in turns. Two that begin at the same time, or cannot reach each other yet,
+/// are reunited by the controller's isolation detector; and what is committed is decided by
 /// majorities in any case.</remarks>
 internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
 {

@@ -55,8 +55,8 @@ internal sealed class MetadataLog : IReplicatedLogHost
     private MetadataSnapshot? _fetched;
 
     public MetadataLog(
-        ReplicaId self, RaftOptions options, HardState stored, MetadataStore store, IMetadataLogHost host, TimeProvider clock, Random random,
-        int recordsPerSnapshot)
+        ReplicaId self, RaftOptions options, HardState stored, MetadataStore store, IMetadataLogHost host, TimeProvider clock,
+        Random random, int recordsPerSnapshot)
     {
         (_store, _host, _clock, _recordsPerSnapshot) = (store, host, clock, recordsPerSnapshot);
         _replica = new ReplicatedLog(self, options, stored, store.Log, store.Epochs(), this, clock, random);

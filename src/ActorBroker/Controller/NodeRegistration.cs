@@ -1,0 +1,130 @@
+using ActorBroker.Cluster;
+using ActorBroker.Membership;
+using ActorBroker.Raft;
+using Akka.Actor;
+using Akka.Event;
+
+namespace ActorBroker.Controller;
+
+/// <summary>Registers this node with its cluster or bootstraps a new one, and responds to the registrations of other nodes.</summary>
+/// <param name="onComplete">Called once, with the first image that is recent enough to serve.</param>
+internal sealed class NodeRegistration(
+    ControllerContext context, MetadataReplica replica, LeaderTracker leader, Action<ClusterImage> onComplete)
+{
+    private readonly NodeAdmission _admission = new(context.Peers, () => context.Now);
+
+    public bool IsComplete { get; private set; }
+
+    public void Advance()
+    {
+        if (IsComplete)
+        {
+            return;
+        }
+
+        if (_admission.IsDue())
+        {
+            foreach (var other in context.Peers.Others)
+            {
+                context.Links.At(other).Tell(Request(), context.Self);
+            }
+
+            leader.Local?.Register(Request(), context.Self);
+        }
+
+        if (_admission.IsReminderDue())
+        {
+            context.Log.Warning(
+                "No metadata leader has responded yet. A majority of the voters must be running, with their data: start them. "
+                + "If they or their data are lost for good, see `actorbroker-node go-on-without --help`");
+        }
+
+        if (replica.Log is null && _admission.MayFound)
+        {
+            Bootstrap();
+        }
+
+        CompleteIfCaughtUp();
+    }
+
+    public void OnLeaderChanged()
+    {
+        if (!IsComplete)
+        {
+            var target = leader.Local is not null ? context.Self : leader.Remote is { } link ? context.Links.At(link.Address) : null;
+            target?.Tell(Request(), context.Self);
+        }
+    }
+
+    public void OnRequest(RegisterNode request, IActorRef sender)
+    {
+        if (leader.Local is { } local)
+        {
+            local.Register(request, sender);
+        }
+        else if (IsComplete && request.ClusterId != Guid.Empty && request.ClusterId != replica.ClusterId)
+        {
+            sender.Tell(new NodeRejected(NodeRegistry.OtherCluster(request.ClusterId, context.Node.Published.Current)), context.Self);
+        }
+        else
+        {
+            sender.Tell(new AskElsewhere(replica.Log is not null), context.Self);
+        }
+    }
+
+    public void OnNotLeader(AskElsewhere response, Address from) => _admission.Answered(from, response.HasMetadata);
+
+    public void OnAccepted(NodeAccepted accepted, Address from)
+    {
+        if (replica.Log is not null && (accepted.ClusterId != replica.ClusterId || accepted.Incarnation != replica.Incarnation))
+        {
+            Fail($"its data folder holds metadata of cluster {replica.ClusterId}, incarnation {replica.Incarnation}, and the cluster "
+                + $"expects {accepted.ClusterId}, incarnation {accepted.Incarnation}: start it with an empty data folder");
+            return;
+        }
+
+        _admission.Accepted(from.HasLocalScope ? context.Peers.Self : from, accepted.Version);
+        if (replica.Log is null)
+        {
+            context.Log.Info("Node {0} follows the metadata of cluster {1}", context.Id, ClusterImage.TextOf(accepted.ClusterId));
+            replica.Join(accepted.ClusterId, accepted.Incarnation, HardState.New(accepted.Membership.ToMembership().Membership));
+        }
+
+        CompleteIfCaughtUp();
+    }
+
+    public void Fail(string reason) => context.Node.Broker.Tell(new NodeRejected(reason));
+
+    public void CompleteIfCaughtUp()
+    {
+        var image = replica.Image;
+        if (!IsComplete && _admission.MayServe && image.Version >= _admission.Version && image.Nodes.ContainsKey(context.Id))
+        {
+            IsComplete = true;
+            onComplete(image);
+        }
+    }
+
+    private void Bootstrap()
+    {
+        var storage = context.Node.Storage;
+        if (storage.Files.ListFolders(storage.PartitionsFolder) is { Count: > 0 and var count })
+        {
+            // In a new cluster they would belong to no topic.
+            Fail($"its data folder has {count} partitions and no metadata, and no other node knows of a cluster: restore "
+                + $"{storage.MetadataFolder}, start the other nodes, or move {storage.PartitionsFolder} away to start empty");
+            return;
+        }
+
+        context.Log.Info("No existing cluster found: node {0} bootstraps a new one", context.Id);
+        replica.Join(context.Settings.NewId(), 0, HardState.New(new Raft.Membership([new ReplicaId(context.Id.Value)])));
+    }
+
+    private RegisterNode Request()
+    {
+        var node = context.Settings.Node;
+        return new RegisterNode(
+            node.Id.Value, node.FolderId, replica.ClusterId, replica.Incarnation, node.Host, node.Port, node.Rack, node.AkkaAddress,
+            node.Listeners);
+    }
+}
