@@ -1,8 +1,5 @@
-using System.Runtime.CompilerServices;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Frames;
-using ActorBroker.Kafka.Messages;
-using ActorBroker.Kafka.Wire;
 using ActorBroker.Limits;
 using ActorBroker.Log;
 using ActorBroker.Replication;
@@ -13,36 +10,27 @@ using Akka.Event;
 
 namespace ActorBroker.Sessions;
 
-/// <summary>One Kafka client's connection. Produce path 1/7: reads frames, hands them to their handler, keeps the order of answers.</summary>
-/// <remarks>Receives nothing more while too many requests, or too many bytes of requests or answers, are under way: the client
-/// is slowed down by its own socket. Bytes that are not the protocol end the connection with one line in the log.</remarks>
+/// <summary>One Kafka connection. Produce path 1/7: decides when to read, dispatch and respond, and when the connection ends.</summary>
+/// <remarks>It stops reading while too many requests or bytes are in flight, so the client's own socket slows it down.</remarks>
 internal sealed class ClientSessionActor : ReceiveActor, IWithTimers
 {
-    /// <summary>A client of which so much comes at a time has probably sent more meanwhile: it is not waited for, but looked at.</summary>
-    private const int BulkBytes = 4 * ByteSizes.KiB;
-
     private readonly IClientConnection _connection;
-    private readonly RequestTable _table;
     private readonly ClientLog _log;
     private readonly ReplyQueue _requests = new();
     private readonly SessionClock _clock;
     private readonly ReceiveBuffer _received;
     private readonly AnswerSender _sender;
-    private readonly Action _onReadable;
-    private SharedLimit _memory;
-    private LimitTurn _turn;
-    private ValueTaskAwaiter _waits;
-    private bool _isWaiting;
-    private bool _mayHoldMore;
+    private readonly ConnectionReader _reader;
+    private readonly RequestMemory _memory;
+    private readonly RequestDispatcher _dispatcher;
+    private readonly RequestDeadlines _deadlines;
     private bool _isClosed;
-    private long _nextTick = long.MaxValue;
     private bool _isStarting;
 
     /// <param name="clock">Of this session; who keeps it tells <see cref="SessionCheck"/> when its time has come.</param>
     public ClientSessionActor(IClientConnection connection, NodeServices node, RequestTable table, SessionClock clock)
     {
         _connection = connection;
-        _table = table;
         Node = node;
         Reference = Self;
         Replies = new LimitShare(node.Limits.Replies);
@@ -50,14 +38,16 @@ internal sealed class ClientSessionActor : ReceiveActor, IWithTimers
         _clock = clock;
         Login = new SessionLogin(node, connection);
         _log = new ClientLog(Context.GetLogger(), connection, node, Login);
-        Quotas = new SessionQuotas(node, connection.Address, pause => Timers.StartSingleTimer(nameof(PauseOver), new PauseOver(), pause), _log);
+        Quotas = new SessionQuotas(
+            node, connection.Address, pause => Timers.StartSingleTimer(nameof(PauseOver), new PauseOver(), pause), _log);
         _isStarting = node.IsStarting;
-        _memory = node.Limits.Requests;
-        _turn = new LimitTurn(_memory, Self);
-        _received = new ReceiveBuffer(RequestBytesMax, _memory, _turn);
+        _memory = new RequestMemory(node.Limits.Requests, Self);
+        _received = new ReceiveBuffer(RequestBytesMax, _memory.Limit, _memory.Turn);
         var self = Self;
-        _onReadable = () => self.Tell(Readable.Instance, self);
-        _sender = new AnswerSender(connection, _requests, () => self.Tell(Sent.Instance, self), bytes => _memory.Give(bytes));
+        _reader = new ConnectionReader(connection, () => self.Tell(Readable.Instance, self));
+        _dispatcher = new RequestDispatcher(this, table, _requests, _memory, _log);
+        _deadlines = new RequestDeadlines(_requests, delay => Timers.StartSingleTimer(nameof(DeadlineTick), new DeadlineTick(), delay));
+        _sender = new AnswerSender(connection, _requests, () => self.Tell(Sent.Instance, self), bytes => _memory.Limit.Give(bytes));
         Receive<Readable>(_ => OnReadable());
         Receive<Sent>(_ => OnSent());
         Receive<IReply>(OnReply);
@@ -93,11 +83,10 @@ internal sealed class ClientSessionActor : ReceiveActor, IWithTimers
 
     public ProducerSequences Sequences { get; } = new();
 
-    /// <summary>Whether this node can take more records from others: what they have sent beside the present request, and no partition has written yet, is
-    /// within the limit.</summary>
+    /// <summary>Whether the peers' unwritten records, apart from this connection's requests, are within the budget.</summary>
     public bool HasRoomForRecords => Node.Limits.Peers.Used - CountedBytes - _received.Size < Node.Settings.InFlightBytesTotalMax;
 
-    /// <summary>Reading of the node's clock when the last bytes came: requests that come together share it, which is cheaper than one each.</summary>
+    /// <summary>Timestamp of the last read. Requests that arrive together share it, which saves clock readings.</summary>
     public long ArrivedAt { get; private set; }
 
     /// <summary>What this connection holds of the node's memory for answers.</summary>
@@ -131,21 +120,11 @@ internal sealed class ClientSessionActor : ReceiveActor, IWithTimers
         || _requests.Length >= Node.Settings.InFlightRequestsMax
         || _requests.RequestBytes >= Node.Settings.InFlightBytesMax
         || _sender.Bytes + _requests.AnswerBytes >= Node.Settings.ReplyBytesMax
-        || (_requests.Length + _sender.Count > 0 && _memory.IsFull)
+        || (_requests.Length + _sender.Count > 0 && _memory.Limit.IsFull)
         || (Replies.Held > 0 && Replies.Limit.IsFull);
 
     /// <summary>A clock reading that far in the future, for <see cref="PendingRequest.Deadline"/>.</summary>
-    public long DeadlineIn(TimeSpan timeout)
-    {
-        var deadline = Now() + (long)Math.Max(1, Math.Ceiling(timeout.TotalMilliseconds));
-        if (deadline < _nextTick)
-        {
-            _nextTick = deadline;
-            Timers.StartSingleTimer(nameof(DeadlineTick), new DeadlineTick(), timeout > TimeSpan.Zero ? timeout : TimeSpan.FromMilliseconds(1));
-        }
-
-        return deadline;
-    }
+    public long DeadlineIn(TimeSpan timeout) => _deadlines.Add(Now(), timeout);
 
     /// <summary>A batch of the request that is being handled, without copying it when that pays.</summary>
     public BatchLease Lease(ReadOnlyMemory<byte> batch) => _received.Lease(batch);
@@ -153,16 +132,11 @@ internal sealed class ClientSessionActor : ReceiveActor, IWithTimers
     /// <summary>Another node is at the other end: its records must not wait for clients, whose records may wait for them.</summary>
     public void ServeNode()
     {
-        var held = CountedBytes;
-        _memory.Give(held);
-        _memory = Node.Limits.Peers;
-        _memory.Take(held);
-        _turn.End();
-        _turn = new LimitTurn(_memory, Self);
-        _received.Use(Math.Max(Node.Settings.RequestBytesMax, PeerHandshake.FrameBytesMax), _memory, _turn);
+        _memory.MoveTo(Node.Limits.Peers, CountedBytes);
+        _received.Use(Math.Max(Node.Settings.RequestBytesMax, PeerHandshake.FrameBytesMax), _memory.Limit, _memory.Turn);
     }
 
-    public void LoggedIn() => _received.Use(RequestBytesMax, _memory, _turn);
+    public void LoggedIn() => _received.Use(RequestBytesMax, _memory.Limit, _memory.Turn);
 
     /// <summary>Ends the connection after telling why in one line.</summary>
     public void Close(string why)
@@ -204,7 +178,7 @@ internal sealed class ClientSessionActor : ReceiveActor, IWithTimers
         Standing.Close();
 
         // What is being sent is not given back to the pool: the system may still read it.
-        _memory.Give(CountedBytes);
+        _memory.Limit.Give(CountedBytes);
         Replies.Close();
         if (Gate?.Peer is { } peer)
         {
@@ -212,54 +186,25 @@ internal sealed class ClientSessionActor : ReceiveActor, IWithTimers
         }
     }
 
-    /// <summary>Waits without a part of the buffer that the system writes into: a connection that falls quiet gives it back just so.</summary>
     private void ReceiveMore()
     {
-        if (_isWaiting || _isClosed)
+        if (_reader.IsWaiting || _isClosed)
         {
             return;
         }
 
         if (IsBusy)
         {
-            _turn.End();    // others need not wait for what this session waits for
+            _memory.Turn.End();    // others need not wait for what this session waits for
             return;
         }
 
-        _isWaiting = true;
-        if (_mayHoldMore)
-        {
-            _onReadable();    // behind what others have told this session meanwhile
-            return;
-        }
-
-        TellWhenReadable(_connection.WaitAsync());
-    }
-
-    private void TellWhenReadable(ValueTask wait)
-    {
-        _waits = wait.GetAwaiter();
-        if (_waits.IsCompleted)
-        {
-            _onReadable();
-        }
-        else
-        {
-            _waits.UnsafeOnCompleted(_onReadable);
-        }
+        _reader.BeginWait();
     }
 
     private void OnReadable()
     {
-        _isWaiting = false;
-        if (!_mayHoldMore)
-        {
-#pragma warning disable RS0030 // the operation has completed: nothing blocks
-            _waits.GetResult();
-#pragma warning restore RS0030
-        }
-
-        _mayHoldMore = true;
+        _reader.EndWait();
         if (IsResting)
         {
             _received.Release();    // until OnPauseOver
@@ -273,14 +218,13 @@ internal sealed class ClientSessionActor : ReceiveActor, IWithTimers
         }
 
         var room = Quotas.IsPaused ? _received.FreeForFrame : _received.Free;
-        var count = _connection.Receive(room.Span);
+        var count = _reader.Read(room.Span);
         if (count == ReceiveOutcome.End)
         {
             OnConnectionEnded();
             return;
         }
 
-        _mayHoldMore = count >= Math.Min(room.Length, BulkBytes);
         if (count > 0)
         {
             ArrivedAt = Node.Clock.GetTimestamp();
@@ -298,11 +242,12 @@ internal sealed class ClientSessionActor : ReceiveActor, IWithTimers
     {
         if (Gate?.Peer is null && Login.IsStranger())
         {
-            Close($"it is unauthenticated or has no permissions, and there is no room for its request of {_received.ClaimedLength} bytes now (broker.kafka.in-flight-bytes-total-max)");
+            Close($"it is unauthenticated or has no permissions, and there is no room for its request of "
+                + $"{_received.ClaimedLength} bytes now (broker.kafka.in-flight-bytes-total-max)");
             return;
         }
 
-        _turn.Queue();
+        _memory.Turn.Queue();
     }
 
     private void ServeReceived()
@@ -312,18 +257,20 @@ internal sealed class ClientSessionActor : ReceiveActor, IWithTimers
             var outcome = _received.TryTake(out var frame);
             if (outcome == FrameOutcome.Frame)
             {
-                Serve(frame);
+                _clock.Requested();
+                _dispatcher.Dispatch(frame);
                 continue;
             }
 
             if (outcome == FrameOutcome.Incomplete)
             {
-                RefuseTooLarge(ClaimedKey, _received.ClaimedLength);
+                _dispatcher.RefuseTooLarge(ClaimedKey, _received.ClaimedLength);
             }
             else
             {
+                var origin = Login.IsWanted ? "before authentication" : "broker.kafka.request-bytes-max";
                 Close(OtherProtocol.Explain(_received.ClaimedLength)
-                    ?? $"a request of {_received.ClaimedLength} bytes; the limit is {RequestBytesMax} ({(Login.IsWanted ? "before authentication" : "broker.kafka.request-bytes-max")})");
+                    ?? $"a request of {_received.ClaimedLength} bytes; the limit is {RequestBytesMax} ({origin})");
             }
 
             break;
@@ -335,108 +282,6 @@ internal sealed class ClientSessionActor : ReceiveActor, IWithTimers
         }
 
         SendDone();
-    }
-
-    /// <summary>Ends the connection when a request is too large for its kind or its client, if possible before all of it is there.</summary>
-    private bool RefuseTooLarge(ApiKey? key, int bytes)
-    {
-        if (Gate?.Peer is null && Login.WhyTooLarge(key, bytes) is { } why)
-        {
-            Close(why);
-            return true;
-        }
-
-        return false;
-    }
-
-    private void Serve(ReadOnlyMemory<byte> frame)
-    {
-        _clock.Requested();
-        if (Login.ExpectsToken)
-        {
-            ServeToken(frame);
-            return;
-        }
-
-        var reader = new WireReader(frame);
-        if (!RequestHeader.TryRead(ref reader, out var header, _log.ClientId))
-        {
-            Close($"a request header that cannot be read ({frame.Length} bytes)");
-            return;
-        }
-
-        _log.ClientId = header.ClientId;
-        if (RefuseTooLarge(header.Key, frame.Length))
-        {
-            return;
-        }
-
-        if (Login.Admit(header.Key, header.ClientId) is { } refusal)
-        {
-            Close(refusal);
-            return;
-        }
-
-        var request = new PendingRequest(this, header, _requests.NextCall, frame.Length);
-        if (_table.Find(header.Key) is not { } handler)
-        {
-            Close($"request {(short)header.Key} ({header.Key}) v{header.Version} is not served here");
-            return;
-        }
-
-        if (header.Version < handler.Min || header.Version > handler.Max)
-        {
-            ServeUnknownVersion(request, handler);
-            return;
-        }
-
-        var body = RequestDecoder.Decode(header, ref reader);
-        if (body is null || reader.Error != WireError.None)
-        {
-            Close($"a {header.Key} v{header.Version} request that cannot be read: {reader.Error}");
-            return;
-        }
-
-        if (!RequestTable.IsForPeers(header.Key))
-        {
-            Quotas.Meet(header.ClientId, Login.Rights.User);
-        }
-
-        Add(request);
-        request.Admit(handler, body, reader.LongestString);
-        Quotas.Pause(header.Key);    // before the answer: what follows would come meanwhile
-        _requests.Count(request);
-    }
-
-    /// <summary>A message of a login, without a request around it.</summary>
-    private void ServeToken(ReadOnlyMemory<byte> frame)
-    {
-        var header = new RequestHeader(ApiKey.SaslAuthenticate, 0, 0, _log.ClientId);
-        var request = new PendingRequest(this, header, _requests.NextCall, frame.Length) { IsToken = true };
-        Add(request);
-        _table.Find(header.Key)!.Handle(request, new SaslAuthenticateRequest { AuthBytes = frame });
-        _requests.Count(request);
-    }
-
-    private void ServeUnknownVersion(PendingRequest request, RequestHandler handler)
-    {
-        var header = request.Header;
-        if (header.Key == ApiKey.ApiVersions)
-        {
-            Add(request);
-            request.ReplyUnsupportedApiVersions(_table);
-            _requests.Count(request);
-        }
-        else
-        {
-            Close($"{header.Key} v{header.Version}: versions {handler.Min} to {handler.Max} are served");
-        }
-    }
-
-    private void Add(PendingRequest request)
-    {
-        _requests.Add(request);
-        _memory.Take(ReplyQueue.CountedBytesOf(request));
     }
 
     private void OnReply(IReply reply)
@@ -456,25 +301,7 @@ internal sealed class ClientSessionActor : ReceiveActor, IWithTimers
 
     private void OnDeadlineTick()
     {
-        var now = Now();
-        _nextTick = long.MaxValue;
-        var next = long.MaxValue;
-        _requests.ForEach(request =>
-        {
-            if (request.Deadline <= now)
-            {
-                request.Target?.OnTimeout();
-                _requests.Count(request);
-            }
-
-            next = Math.Min(next, request.Deadline);
-        });
-        if (next < _nextTick)
-        {
-            _nextTick = next;
-            Timers.StartSingleTimer(nameof(DeadlineTick), new DeadlineTick(), TimeSpan.FromMilliseconds(Math.Max(1, next - now)));
-        }
-
+        _deadlines.Expire(Now());
         Continue();
     }
 
@@ -507,8 +334,8 @@ internal sealed class ClientSessionActor : ReceiveActor, IWithTimers
             Now(),
             isServing: _requests.Length > 0,
             taken: _sender.Count > 0 ? _connection.BytesTaken : null,
-            isUnfinished: _isWaiting && _received.HasBytes,
-            holdsBuffer: _isWaiting && (_received.HoldsMemory || Standing.IsIdle),
+            isUnfinished: _reader.IsWaiting && _received.HasBytes,
+            holdsBuffer: _reader.IsWaiting && (_received.HoldsMemory || Standing.IsIdle),
             owesLogin: Login.IsWanted && Gate?.Peer is null);
         switch (verdict)
         {

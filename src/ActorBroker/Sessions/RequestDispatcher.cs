@@ -1,0 +1,112 @@
+using ActorBroker.Kafka;
+using ActorBroker.Kafka.Frames;
+using ActorBroker.Kafka.Messages;
+using ActorBroker.Kafka.Wire;
+
+namespace ActorBroker.Sessions;
+
+/// <summary>Decodes one connection's frames and passes the requests to their handlers. An invalid frame closes the connection.</summary>
+internal sealed class RequestDispatcher(
+    ClientSessionActor session, RequestTable table, ReplyQueue requests, RequestMemory memory, ClientLog log)
+{
+    /// <summary>Closes the connection if a request is too large for its API or client. The request need not have arrived.</summary>
+    public bool RefuseTooLarge(ApiKey? key, int bytes)
+    {
+        if (session.Gate?.Peer is null && session.Login.WhyTooLarge(key, bytes) is { } why)
+        {
+            session.Close(why);
+            return true;
+        }
+
+        return false;
+    }
+
+    public void Dispatch(ReadOnlyMemory<byte> frame)
+    {
+        if (session.Login.ExpectsToken)
+        {
+            ServeToken(frame);
+            return;
+        }
+
+        var reader = new WireReader(frame);
+        if (!RequestHeader.TryRead(ref reader, out var header, log.ClientId))
+        {
+            session.Close($"a request header that cannot be read ({frame.Length} bytes)");
+            return;
+        }
+
+        log.ClientId = header.ClientId;
+        if (RefuseTooLarge(header.Key, frame.Length))
+        {
+            return;
+        }
+
+        if (session.Login.Admit(header.Key, header.ClientId) is { } refusal)
+        {
+            session.Close(refusal);
+            return;
+        }
+
+        var request = new PendingRequest(session, header, requests.NextCall, frame.Length);
+        if (table.Find(header.Key) is not { } handler)
+        {
+            session.Close($"request {(short)header.Key} ({header.Key}) v{header.Version} is not served here");
+            return;
+        }
+
+        if (header.Version < handler.Min || header.Version > handler.Max)
+        {
+            ServeUnknownVersion(request, handler);
+            return;
+        }
+
+        var body = RequestDecoder.Decode(header, ref reader);
+        if (body is null || reader.Error != WireError.None)
+        {
+            session.Close($"a {header.Key} v{header.Version} request that cannot be read: {reader.Error}");
+            return;
+        }
+
+        if (!RequestTable.IsForPeers(header.Key))
+        {
+            session.Quotas.Meet(header.ClientId, session.Login.Rights.User);
+        }
+
+        Add(request);
+        request.Admit(handler, body, reader.LongestString);
+        session.Quotas.Pause(header.Key);    // before the answer: what follows would come meanwhile
+        requests.Count(request);
+    }
+
+    /// <summary>A SASL token without a request header.</summary>
+    private void ServeToken(ReadOnlyMemory<byte> frame)
+    {
+        var header = new RequestHeader(ApiKey.SaslAuthenticate, 0, 0, log.ClientId);
+        var request = new PendingRequest(session, header, requests.NextCall, frame.Length) { IsToken = true };
+        Add(request);
+        table.Find(header.Key)!.Handle(request, new SaslAuthenticateRequest { AuthBytes = frame });
+        requests.Count(request);
+    }
+
+    private void ServeUnknownVersion(PendingRequest request, RequestHandler handler)
+    {
+        var header = request.Header;
+        if (header.Key == ApiKey.ApiVersions)
+        {
+            Add(request);
+            request.ReplyUnsupportedApiVersions(table);
+            requests.Count(request);
+        }
+        else
+        {
+            session.Close($"{header.Key} v{header.Version}: versions {handler.Min} to {handler.Max} are served");
+        }
+    }
+
+    private void Add(PendingRequest request)
+    {
+        requests.Add(request);
+        memory.Limit.Take(ReplyQueue.CountedBytesOf(request));
+    }
+}
