@@ -76,11 +76,12 @@ internal sealed class Cluster : IAsyncDisposable
     }
 
     /// <summary>Starts nodes, all when none is named, at the same time, and waits until they serve clients.</summary>
-    public Task StartAsync(params int[] ids)
+    public async Task StartAsync(params int[] ids)
     {
         var starting = (ids.Length == 0 ? Nodes : ids.Select(id => this[id])).ToList();
+        await Task.WhenAll(starting.Select(node => Conductor.DisconnectedAsync(node.Role)));
         starting.ForEach(node => node.Launch());
-        return Task.WhenAll(starting.Select(node => node.ReadyAsync(Patience)));
+        await Task.WhenAll(starting.Select(node => node.ReadyAsync(Patience)));
     }
 
     public Task Kill9Async(int id) => this[id].Process.KillAsync();
@@ -176,6 +177,19 @@ internal sealed class Cluster : IAsyncDisposable
         {
             throw new MultiNodeException($"{cause.Message}\n{string.Join('\n', seen.Select(pair => $"node {pair.Key} sees {JsonSerializer.Serialize(pair.Value)}"))}", cause);
         }
+    }
+
+    /// <summary>Waits until all nodes that are up name the same metadata leader.</summary>
+    public async Task<int> MetadataLeaderAsync()
+    {
+        var leader = 0;
+        await AwaitAllAsync(async _ =>
+        {
+            var images = await Task.WhenAll(Nodes.Where(node => node.IsUp).Select(node => node.ImageAsync()));
+            leader = images[0].MetadataLeader;
+            return leader > 0 && images.All(image => image.MetadataLeader == leader);
+        }, "all name the same metadata leader");
+        return leader;
     }
 
     /// <summary>Waits until all nodes that are up see the same cluster.</summary>

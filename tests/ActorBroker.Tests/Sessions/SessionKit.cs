@@ -6,6 +6,7 @@ using ActorBroker.Messages;
 using ActorBroker.Partitions;
 using ActorBroker.Sessions;
 using ActorBroker.Storage;
+using ActorBroker.Tests.Support;
 using Akka.Actor;
 using Akka.TestKit;
 using Akka.TestKit.Xunit2;
@@ -20,7 +21,7 @@ public abstract class SessionKit : TestKit
     private readonly FixedMetadata _metadata;
 
     protected SessionKit()
-        : base("""akka { loglevel = OFF, scheduler.implementation = "Akka.TestKit.TestScheduler, Akka.TestKit" }""")
+        : base(TestKitConfig.VirtualTime)
     {
         Client = CreateTestProbe();
         Controller = CreateTestProbe();
@@ -110,7 +111,8 @@ public abstract class SessionKit : TestKit
     /// <summary>Starts an actor on the test's thread; the client watches it.</summary>
     protected IActorRef Start(Props props)
     {
-        var session = Sys.ActorOf(props.WithDispatcher(CallingThreadDispatcher.Id));
+        // ActorOf would start it later, on the guardian's thread, which would also process its first messages.
+        var session = new TestActorRef<ActorBase>(Sys, props.WithDispatcher(CallingThreadDispatcher.Id)).Ref;
         Client.Watch(session);
         return session;
     }

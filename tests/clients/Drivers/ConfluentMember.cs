@@ -30,6 +30,7 @@ internal sealed class ConfluentMember : IAsyncDisposable
             GroupId = group,
             GroupProtocol = classic is null ? GroupProtocol.Consumer : GroupProtocol.Classic,
             PartitionAssignmentStrategy = classic,
+            HeartbeatIntervalMs = classic is null ? null : 500,    // each step of a rebalance waits for a heartbeat
             GroupInstanceId = instance,
             AutoOffsetReset = AutoOffsetReset.Earliest,
             TopicMetadataRefreshIntervalMs = 500,
@@ -41,7 +42,7 @@ internal sealed class ConfluentMember : IAsyncDisposable
             .SetPartitionsLostHandler((_, partitions) => partitions.ForEach(partition => Lose(partition.TopicPartition)))
             .Build();
         _consumer.Subscribe(topic);
-        _reading = Task.Run(Read);
+        _reading = Task.Factory.StartNew(Read, TaskCreationOptions.LongRunning);
     }
 
     public ConcurrentQueue<KafkaRecord> Records { get; } = new();
