@@ -136,8 +136,8 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
 
     private void ReceiveCommands()
     {
-        Command<IControllerCommand>(command => _router.Send(command, Sender, _context.Now));
-        Command<RetriedCommand>(retried => _router.Send(retried.Command, Sender, _context.Now, retried.Timeout));
+        Command<IControllerCommand>(command => Route(command, timeout: null));
+        Command<RetriedCommand>(retried => Route(retried.Command, retried.Timeout));
         Command<ForwardedCommand>(OnForwarded);
         Command<CommandAnswered>(_router.Answered);
         Command<TopicDropped>(dropped => _hosting.Dropped(dropped.TopicId));
@@ -209,6 +209,12 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
         _registration.Advance();
         _shutdown?.Advance();
         _isolation.OnTick();
+    }
+
+    private void Route(IControllerCommand command, TimeSpan? timeout)
+    {
+        Context.Parent.Tell(new CommandTaken());
+        _router.Send(command, Sender, _context.Now, timeout);
     }
 
     private void OnForwarded(ForwardedCommand forwarded)

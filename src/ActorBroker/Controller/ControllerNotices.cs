@@ -17,5 +17,8 @@ internal sealed record SendReports;
 /// <summary>Event: the controller is about to stop, because its own state could not be read or written.</summary>
 internal sealed record ControllerFailed(string Reason);
 
+/// <summary>Event to the supervisor: the controller has taken the next command, and will answer it even if it stops.</summary>
+internal sealed record CommandTaken;
+
 /// <summary>Event: the controller has stopped until the node restarts.</summary>
 internal sealed record ControllerStopped(string Reason);

@@ -12,6 +12,9 @@ internal sealed class ControllerSupervisorActor : ReceiveActor
     private const string Dispatcher = "broker.control-dispatcher";
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
+
+    /// <summary>The commands in the controller's mailbox, which Akka discards if the controller stops.</summary>
+    private readonly Queue<Envelope> _queued = [];
     private IActorRef _controller;
     private string _failure = "see the log above";
 
@@ -24,7 +27,16 @@ internal sealed class ControllerSupervisorActor : ReceiveActor
         Receive<PeerTicket>(node.Transport.Forward);
         Receive<ControllerFailed>(failed => _failure = failed.Reason);
         Receive<Terminated>(_ => Replace(settings, node, $"the node's metadata cannot be read or written: {_failure}"));
-        ReceiveAny(message => _controller.Forward(message));
+        Receive<CommandTaken>(taken => { _queued.TryDequeue(out _); });
+        ReceiveAny(message =>
+        {
+            if (message is IControllerCommand or RetriedCommand && node.Published.Substitute is null)
+            {
+                _queued.Enqueue(new Envelope(message, Sender));
+            }
+
+            _controller.Forward(message);
+        });
     }
 
     public static Props Props(ControllerSettings settings, LocalNode node) =>
@@ -43,5 +55,9 @@ internal sealed class ControllerSupervisorActor : ReceiveActor
         _controller = Context.ActorOf(Akka.Actor.Props.Create(() => new StoppedControllerActor(settings, node, reason)), "stopped");
         node.Published.Substitute = _controller;
         node.Broker.Tell(new ControllerStopped(reason));
+        while (_queued.TryDequeue(out var command))
+        {
+            _controller.Tell(command.Message, command.Sender);
+        }
     }
 }

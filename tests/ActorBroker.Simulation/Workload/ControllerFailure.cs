@@ -1,8 +1,10 @@
 using ActorBroker.Client;
+using ActorBroker.Controller;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Simulation.World;
+using Akka.Actor;
 
 namespace ActorBroker.Simulation.Workload;
 
@@ -26,9 +28,20 @@ internal sealed class ControllerFailure(int seed, int nodeCount, Trace trace) : 
 
         var failed = AnyNode;
         var healthy = Array.FindAll(Nodes, node => node != failed);
-        failed.Disk.Flushing = FailMetadataLog;
+        var controller = (await failed.ReadyAsync()).Metadata.Controller;
+        var command = new ConfigureTopic(default, Replicated, [], IsWhole: false, ValidateOnly: true);
+        Task? reply = null;
+        failed.Disk.Flushing = path =>
+        {
+            if (!path.StartsWith(Node.PartitionsFolder, StringComparison.Ordinal) && Path.GetExtension(path) == ".log")
+            {
+                reply ??= controller.Ask<IReply>(command, Timeout.InfiniteTimeSpan);
+                throw new LogIOException("Input/output error", path);
+            }
+        };
         await CreateTopicAsync(healthy[0], "during");
         await RequireAsync("the controller stops", () => failed.Metadata.Substitute is not null);
+        await RequireAsync("a command queued behind the failure is answered", () => reply is { IsCompletedSuccessfully: true });
         await RequireHealthyLeadersAsync(healthy, "during");
         await RequireHealthyLeadersAsync(healthy, Replicated);
         await CreateTopicAsync(healthy[0], "after");
@@ -50,14 +63,6 @@ internal sealed class ControllerFailure(int seed, int nodeCount, Trace trace) : 
         Array.ForEach(Nodes, node => node.Start());
         await SettleAsync();
         await RequireAsync("the metadata shows all leaders and full ISRs", () => !LeaderInvariant.Violations(Nodes).Any());
-    }
-
-    private static void FailMetadataLog(string path)
-    {
-        if (!path.StartsWith(Node.PartitionsFolder, StringComparison.Ordinal) && Path.GetExtension(path) == ".log")
-        {
-            throw new LogIOException("Input/output error", path);
-        }
     }
 
     private async Task CreateTopicAsync(Node through, string name)

@@ -18,9 +18,6 @@ namespace ActorBroker.Tests.Membership;
 public sealed class PeerTransportTests : TestKit
 {
     private const int Peer = LinkedNodes.Receiver;
-    private const string Settings = """
-        akka { loglevel = OFF, scheduler.implementation = "Akka.TestKit.TestScheduler, Akka.TestKit" }
-        """;
 
     private readonly ControllerSerializer _serializer = new(null!) { IsForLinks = true };
     private readonly ReplicaPeers _replicas = new();
@@ -30,7 +27,7 @@ public sealed class PeerTransportTests : TestKit
     private readonly IActorRef _transport;
 
     public PeerTransportTests()
-        : base(Settings)
+        : base(TestKitConfig.VirtualTime)
     {
         (_broker, _controller, _peer) = (CreateTestProbe(), CreateTestProbe(), CreateTestProbe());
         var identity = new PeerIdentity(LinkedNodes.Sender, new PeerKey(new byte[PeerKey.Bytes]), [], null!);
