@@ -136,6 +136,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         (_reconciler, _leaderless) = (new LeadershipReconciler(self, directory), new LeaderlessPartitions(_log));
         _kafka = Context.ActorOf(Props.Create(() => new KafkaListenerActor(doors, services, table)), "kafka");
         _services = services;
+        Context.WatchWith(transport, new TransportStopped());
         Serve(deadLetters);
     }
 
@@ -156,6 +157,8 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         Receive<ImagePublished>(published => OnImage(published.Image));
         Receive<NodeRejected>(OnRejected);
         Receive<ControllerStopped>(stopped => OnControllerStopped(stopped.Reason));
+        Receive<TransportStopped>(_ => _log.Error(
+            "The peer transport stopped, see the log above. This node no longer replicates or receives metadata updates: restart it"));
         Receive<LeaderElected>(OnLeaderElected);
         Receive<FollowersLag>(lag =>
         {
@@ -476,6 +479,8 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         _refusal ??= reason;
         RefuseIfHopeless();
     }
+
+    private sealed record TransportStopped;
 
     private sealed record LeadersLate;
 

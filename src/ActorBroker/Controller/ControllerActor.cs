@@ -26,6 +26,7 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
     private readonly CommandRouter _router;
     private readonly PreferredElections _elections;
     private ControlledShutdown? _shutdown;
+    private bool _knowsMembers;
     private bool _hasFailed;
 
     public ControllerActor(ControllerSettings settings, LocalNode node)
@@ -183,6 +184,7 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
 
     private void OnPeersChanged(PeersChanged changed)
     {
+        _knowsMembers = true;
         _context.Links.Update(changed);
         _node.Published.Versions = _context.Peers.Versions;
         _registration.Advance();
@@ -205,7 +207,11 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
         _leader.ForgetSilentLeader();
         _replica.OnTick();
         _reporter.OnTick();
-        _leader.Local?.OnTick();
+        if (_knowsMembers)
+        {
+            _leader.Local?.OnTick();    // it would otherwise mark every other node offline
+        }
+
         _registration.Advance();
         _shutdown?.Advance();
         _isolation.OnTick();

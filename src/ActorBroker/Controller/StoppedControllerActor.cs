@@ -18,9 +18,7 @@ internal sealed class StoppedControllerActor : ReceiveActor, IWithTimers
     private readonly ControllerSettings _settings;
     private readonly LocalNode _node;
     private readonly PeerLinks _links;
-
-    /// <summary>Since the last check. Two nodes without a controller would otherwise pass a partition back and forth nonstop.</summary>
-    private readonly HashSet<TopicPartition> _transferred = [];
+    private readonly TransferBackoff _backoff = new();
     private (IActorRef Link, long HeardAt)? _metadataLeader;
 
     public StoppedControllerActor(ControllerSettings settings, LocalNode node, string reason)
@@ -34,7 +32,7 @@ internal sealed class StoppedControllerActor : ReceiveActor, IWithTimers
         Receive<ControllerDetached>(_ => _links.Reattach());
         Receive<RegisterNode>(_ => Sender.Tell(new AskElsewhere(HasMetadata: true)));
         Receive<RaftEnvelope>(OnRaft);
-        Receive<LeaderElected>(elected => TransferLeadership(elected.Partition, elected.TopicId));
+        Receive<LeaderElected>(TransferLeadership);
         Receive<CheckLeaderships>(_ => OnCheck());
 
         // This node can be appointed the first leader of a partition that it never learns of. The other replicas wait for it, quiesced,
@@ -73,7 +71,6 @@ internal sealed class StoppedControllerActor : ReceiveActor, IWithTimers
     /// <summary>A partition that no other replica takes over is reported, so that clients find its leader.</summary>
     private void OnCheck()
     {
-        _transferred.Clear();
         var reports = new LeaderReports(_settings.Node.Id);
         foreach (var topic in Image.Topics.Values)
         {
@@ -81,8 +78,9 @@ internal sealed class StoppedControllerActor : ReceiveActor, IWithTimers
             {
                 if (_node.Directory.FindLeader(name) is { Fenced: null } route)
                 {
-                    reports.Add(new LeaderElected(name, topic.Id, _settings.Node.Id, route.Epoch), Image);
-                    TransferLeadership(name, topic.Id);
+                    var led = new LeaderElected(name, topic.Id, _settings.Node.Id, route.Epoch);
+                    reports.Add(led, Image);
+                    TransferLeadership(led);
                 }
             }
         }
@@ -94,10 +92,11 @@ internal sealed class StoppedControllerActor : ReceiveActor, IWithTimers
     }
 
     /// <summary>A leader here would miss changes of topic settings, ACLs and reassignments.</summary>
-    private void TransferLeadership(TopicPartition name, Guid topicId)
+    private void TransferLeadership(LeaderElected led)
     {
+        var (name, topicId) = (led.Partition, led.TopicId);
         var others = Image.Partition(name)?.Replicas.Where(replica => _links.IsReachable(replica.Value)).ToArray() ?? [];
-        if (others.Length > 0 && MetadataLeader is not null && _transferred.Add(name))
+        if (others.Length > 0 && MetadataLeader is not null && _backoff.TryAttempt(name, led.Epoch, _node.Storage.Clock.GetElapsedTime(0)))
         {
             // At random, so that a retry can choose another replica than one that lags or has failed.
             _node.Partitions.Tell(new HandOverPartition(topicId, name.Partition, others[_settings.Random.Next(others.Length)]));

@@ -31,7 +31,7 @@ internal sealed class PeerTransportActor : ReceiveActor
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private ImmutableDictionary<int, IActorRef> _links = ImmutableDictionary<int, IActorRef>.Empty;
     private ImmutableDictionary<NodeId, NodeImage> _registered = ClusterImage.Empty.Nodes;
-    private MembersSeen _members = new([]);
+    private MembersSeen? _members;
     private IActorRef? _controller;
 
     public PeerTransportActor(PeerTransportSettings settings, ReplicaPeers replicaPeers)
@@ -53,6 +53,9 @@ internal sealed class PeerTransportActor : ReceiveActor
     }
 
     private PeerIdentity Identity => _settings.Identity;
+
+    /// <summary>Tickets wait for this: only its registered address tells a node from another member that claims its ID.</summary>
+    private bool KnowsRegisteredNodes => _controller is not null;
 
     public static Props Props(PeerTransportSettings settings, ReplicaPeers replicaPeers) =>
         Akka.Actor.Props.Create(() => new PeerTransportActor(settings, replicaPeers)).WithDispatcher("broker.control-dispatcher");
@@ -140,6 +143,11 @@ internal sealed class PeerTransportActor : ReceiveActor
 
     private void UpdateController()
     {
+        if (_members is null)
+        {
+            return;
+        }
+
         var links = ImmutableDictionary.CreateBuilder<int, PeerLink>();
         foreach (var node in _members.Members.Select(member => member.Node.Value))
         {
@@ -155,7 +163,7 @@ internal sealed class PeerTransportActor : ReceiveActor
 
     private void OnTicketWanted(TicketWanted wanted)
     {
-        if (AddressOf(wanted.Node) is { } address)
+        if (KnowsRegisteredNodes && AddressOf(wanted.Node) is { } address)
         {
             _remote.At(address).Tell(new AskPeerTicket(Identity.Node));
         }
@@ -169,9 +177,9 @@ internal sealed class PeerTransportActor : ReceiveActor
             return;
         }
 
-        if (_controller is null)
+        if (!KnowsRegisteredNodes)
         {
-            _awaitingTicket.Add(node);    // only the registered addresses tell a node from another member that claims its ID
+            _awaitingTicket.Add(node);
             return;
         }
 
@@ -181,7 +189,7 @@ internal sealed class PeerTransportActor : ReceiveActor
 
     private void OnTicket(PeerTicket ticket)
     {
-        if (!ticket.Places.IsDefaultOrEmpty && Sender.Path.Address.Equals(AddressOf(ticket.Node)))
+        if (KnowsRegisteredNodes && !ticket.Places.IsDefaultOrEmpty && Sender.Path.Address.Equals(AddressOf(ticket.Node)))
         {
             _tickets[ticket.Node] = ticket;
             UpdateController();

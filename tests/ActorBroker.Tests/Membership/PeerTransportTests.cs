@@ -80,9 +80,13 @@ public sealed class PeerTransportTests : TestKit
         _transport.Tell(new AskPeerTicket(9), TestActor);
         _transport.Tell(new AskPeerTicket(Peer), TestActor);
         _transport.Tell(new TicketWanted(Peer));
-        _peer.ExpectMsg<AskPeerTicket>();    // a ticket would have come first
+        _transport.Tell(new PeerTicket(Peer, [new PeerPlace("peer", 1)], [1]), _peer);
+        _transport.Tell(new Identify(0), TestActor);
+        ExpectMsg<ActorIdentity>();
+        Sys.ActorSelection("/user/broker/controller").Tell("nothing was sent before this");
+        _peer.ExpectMsg<string>();
 
-        Attach(ClusterImage.Empty);
+        Assert.Null(Attach(ClusterImage.Empty).Links[Peer].EventsVersion);
 
         Assert.Equal(new PeerKey(new byte[PeerKey.Bytes]).TicketFor(Peer), _peer.ExpectMsg<PeerTicket>().Ticket);
         Assert.False(_peer.HasMessages || HasMessages);
@@ -91,8 +95,9 @@ public sealed class PeerTransportTests : TestKit
     [Fact]
     public void A_restarted_controller_gets_the_links_and_versions_of_its_predecessor()
     {
+        Attach(ClusterImage.Empty);
         _transport.Tell(new PeerTicket(Peer, [new PeerPlace("peer", 1)], [1], Events: 7, KeepsReceipts: true), _peer);
-        var link = Attach(ClusterImage.Empty).Links[Peer];
+        var link = _controller.ExpectMsg<PeersChanged>().Links[Peer];
 
         Assert.True(link is { EventsVersion: 7, KeepsReceipts: true });
         Assert.Equal(link, Attach(ClusterImage.Empty).Links[Peer]);
