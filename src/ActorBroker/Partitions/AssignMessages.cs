@@ -31,7 +31,7 @@ internal sealed record Assign(LeaderEpoch EpochMin, PartitionMove? Move, bool Is
     /// <summary>They are those that the partition began with.</summary>
     public bool HasFirstReplicas { get; init; }
 
-    /// <summary>See <see cref="PartitionImage.IsGroup"/>.</summary>
+    /// <summary>See <see cref="PartitionImage.IsGroup"/>. The actor is sent <see cref="HostedPartition.IsGroup"/>.</summary>
     public bool IsGroup { get; init; }
 
     /// <summary>See <see cref="PartitionImage.IsLeftAlone"/>.</summary>

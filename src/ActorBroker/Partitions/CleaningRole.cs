@@ -23,6 +23,20 @@ internal sealed class CleaningRole(PartitionLog log, PartitionIdentity identity,
     /// <summary>The log may have something to compact now or later, even if nothing is written to it.</summary>
     public bool IsNeeded => IsActive || log.HasCleaningAhead;
 
+    /// <summary>Releases the cleaner when there is no log to compact.</summary>
+    /// <returns>Whether the message was the cleaner's.</returns>
+    public static bool Decline(object message, IActorRef cleaner)
+    {
+        if (message is not (BeginCleaning or CleanedStep or CleaningFailed))
+        {
+            return false;
+        }
+
+        ((message as CleanedStep)?.Step ?? (message as CleaningFailed)?.Step)?.Dispose();
+        cleaner.Tell(EndCleaning.Instance);
+        return true;
+    }
+
     /// <summary>Asks for a turn if that is worth it.</summary>
     /// <param name="isTime">Look closely: time alone may have made the difference.</param>
     public void Consider(TopicSettings topic, Offset tombstonesMax, bool isTime)
@@ -52,7 +66,14 @@ internal sealed class CleaningRole(PartitionLog log, PartitionIdentity identity,
 
     public void OnCleaned(CleaningStep step)
     {
-        log.CompleteStep(_cleaning!, step);
+        if (_cleaning is null)
+        {
+            step.Dispose();    // it began before the log was reopened
+            End();
+            return;
+        }
+
+        log.CompleteStep(_cleaning, step);
         GoOn();
     }
 

@@ -23,8 +23,8 @@ internal sealed class HostedPartition(TopicPartition name, Guid topicId, TopicSe
     /// <summary>Null: it sleeps, or its folder is being deleted.</summary>
     public IActorRef? Actor { get; private set; }
 
-    /// <summary>Its actor is a <see cref="ReplicaActor"/>.</summary>
-    public bool IsGroup { get; private set; }
+    /// <summary>Its actor exchanges Raft messages and gets ticks. This stays so after a reassignment has removed the last peer.</summary>
+    public bool IsGroup { get; set; }
 
     /// <summary>Its group is quiet, and its actor needs no ticks.</summary>
     public bool IsResting { get; set; }
@@ -38,9 +38,6 @@ internal sealed class HostedPartition(TopicPartition name, Guid topicId, TopicSe
     /// <summary>Its next message will wake it, if one does not wait already: the actor closes the log.</summary>
     public bool IsFallingAsleep { get; set; }
 
-    /// <summary>Its next message waits for an actor of the other kind: the present one closes the log.</summary>
-    public bool IsChanging { get; set; }
-
     /// <summary>Its data is deleted, or is about to be.</summary>
     public bool IsLeaving { get; set; }
 
@@ -49,7 +46,10 @@ internal sealed class HostedPartition(TopicPartition name, Guid topicId, TopicSe
 
     public bool IsAsleep => Actor is null && !IsLeaving;
 
-    public bool MaySleep => IsLeading && !IsLeaving && !IsGroup && !IsFallingAsleep && Closed is null && !Assigned.IsGroup && !TopicNames.IsInternal(name.Topic);
+    /// <summary>It leads, and its actor is not about to stop.</summary>
+    public bool IsServing => IsLeading && !IsLeaving && !IsFallingAsleep && Closed is null;
+
+    public bool MaySleep => IsServing && !IsGroup && !Assigned.IsGroup && !TopicNames.IsInternal(name.Topic);
 
     /// <summary>It is here because of this move.</summary>
     public bool Comes(PartitionMove move) => Assigned.Move == move;
@@ -58,8 +58,10 @@ internal sealed class HostedPartition(TopicPartition name, Guid topicId, TopicSe
     public void Begin(IActorRef actor)
     {
         (Actor, Assigned, Closed) = (actor, Assigned with { Asleep = Closed }, null);
-        (IsLeading, IsChanging, IsGroup) = (false, false, Assigned.IsGroup);
+        (IsLeading, IsGroup) = (false, Assigned.IsGroup);
     }
+
+    public void SendAssignment() => Actor.Tell(Assigned with { IsGroup = IsGroup });
 
     /// <summary>Wakes it only if there may be something to delete.</summary>
     public void Apply(ApplyRetention command, long nowMs, IActorRef host)

@@ -9,7 +9,7 @@ using Akka.Actor;
 namespace ActorBroker.Partitions;
 
 /// <summary>What a replica does while it leads: takes appends, serves fetches, answers producers when what they sent is as safe as they asked for.</summary>
-/// <remarks>Owner and only caller: its <see cref="PartitionActor"/>, which fences on <see cref="LogIOException"/>.</remarks>
+/// <remarks>Owner: <see cref="LeaderState"/>. A <see cref="LogIOException"/> takes the replica offline.</remarks>
 /// <param name="replica">Leads. Of the same log.</param>
 internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushSchedule flushes, PartitionIdentity identity, TopicSettings topic, IActorRef self)
 {
@@ -37,12 +37,6 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
 
     /// <summary>A DeleteRecords request waits for followers, so the group must not quiesce.</summary>
     public bool HasPendingDeletions => _deletions is { Count: > 0 };
-
-    /// <summary>No append is taken, and none that was taken waits for the disk.</summary>
-    public bool IsSettled => _isStopped && !replica.IsFlushing && _collected.Count == 0 && log.Offsets.Flushed == log.Offsets.End;
-
-    /// <summary>The disk took no more records; those that are committed can be read.</summary>
-    public bool HasFailedToAppend => log.HasFailedToAppend;
 
     /// <summary>Nobody waits for anything, and no disk is at work.</summary>
     public bool IsIdle => !_isStopped && !replica.IsFlushing && _collected.Count == 0 && AcksCount == 0 && (_readers?.Count ?? 0) + _doubted.Count == 0
@@ -309,53 +303,27 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
 
     public void OnReconfigure(TopicSettings settings)
     {
-        WriteCollected();
         _topic = settings;
-        log.Settings = settings.ToLogSettings();
-        replica.CountsOnlyFlushed = settings.FlushPolicy == FlushPolicy.BeforeAck;
         Advance();
     }
 
-    public void OnFlushed(FlushTicket ticket)
-    {
-        replica.Flushed(ticket);
-        Advance();
-        if (_isStopped)
-        {
-            flushes.Flush();
-        }
-        else
-        {
-            flushes.AfterWrite(_topic);    // a segment may have been closed during that flush
-        }
-    }
-
-    /// <summary>Takes no more appends, nor anything else that changes the log, and makes all that it took
-    /// durable. Readers are served as before.</summary>
+    /// <summary>Refuses all further changes to the log, and flushes it. Reads are still served.</summary>
     public void StopAppends()
     {
         _isStopped = true;
         WriteCollected();
-        flushes.Flush();
+        replica.FlushAtOnce();
+        Advance();
     }
 
     /// <summary>Writes what waits, flushes and marks the log as clean. Producers that wait are answered.</summary>
     public SleepingLog Close()
     {
-        WriteCollected();
-        replica.FlushAtOnce();
-        Advance();
+        StopAppends();
         _readers?.AnswerAll();
         var closed = SleepingLog.Of(log, Epoch);
         log.Close();
         return closed;
-    }
-
-    /// <summary>Leaves the log as a crash would and tells all who wait that they wait in vain.</summary>
-    public void Abandon(AppendError appendError, FetchError fetchError)
-    {
-        StepDown(appendError, fetchError);
-        log.Dispose();
     }
 
     /// <summary>Tells all who wait that they wait in vain. What was written stays in the log.</summary>

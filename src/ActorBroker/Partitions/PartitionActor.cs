@@ -1,5 +1,8 @@
+using ActorBroker.Limits;
 using ActorBroker.Log;
+using ActorBroker.Messages;
 using ActorBroker.Replication;
+using ActorBroker.Storage;
 using ActorBroker.Topics;
 using Akka.Actor;
 using Akka.Event;
@@ -7,219 +10,241 @@ using Akka.Persistence;
 
 namespace ActorBroker.Partitions;
 
-/// <summary>The one replica of a topic-partition that has no other; sole owner of its <see cref="PartitionLog"/>. Produce path 3/7.</summary>
-/// <remarks>Recovers its term and is told by its parent what the cluster knows (<see cref="Assign"/>); then it opens the log, starts a new term and leads it,
-/// since this node's vote is the majority (<see cref="LeaderRole"/>). When others are to have the partition as well, or instead, a
-/// <see cref="ReplicaActor"/> takes its place.</remarks>
-internal sealed class PartitionActor : LogOwnerActor
+/// <summary>One replica of a topic-partition, and the only owner of its <see cref="PartitionLog"/>. Produce path 3/7.</summary>
+/// <remarks>The actor persists the Raft hard state and passes each message to its current <see cref="IPartitionState"/>. Its public members
+/// are for those states. A storage error leads to <see cref="FailedState"/>. Any other exception is a bug: the supervisor restarts the
+/// actor, which recovers as after a crash.</remarks>
+internal sealed class PartitionActor : UntypedPersistentActor
 {
-    private Assign? _assigned;
-    private IActorRef? _idleFor;
-    private int _term;
-
     public PartitionActor(PartitionIdentity identity)
-        : base(identity)
     {
+        (Identity, Topic) = (identity, identity.Topic);
+        State = new RecoveringState(this, stored: null);
     }
+
+    public override string PersistenceId => NodeStorage.PersistenceIdOf(Identity.Name, Identity.TopicId);
+
+    public PartitionIdentity Identity { get; }
+
+    public IActorContext ActorContext { get; } = Context;
+
+    public ILoggingAdapter Logger => Log;
+
+    public IPartitionState State { get; private set; }
+
+    /// <summary>The topic's current settings.</summary>
+    public TopicSettings Topic { get; set; }
+
+    public PeersSeen Peers { get; set; } = PeersSeen.Nobody;
+
+    /// <summary>Whether the replica exchanges Raft messages and gets ticks. Otherwise it is a group of one, which needs neither.</summary>
+    public bool HasPeers { get; set; }
+
+    /// <summary>The highest term that is on the disk.</summary>
+    public int DurableTerm { get; private set; }
 
     public static Props Props(PartitionIdentity identity) => new(PartitionMailbox.Deployment, typeof(PartitionActor), identity);
 
-    protected override Offset TombstonesMax => new(long.MaxValue);
-
-    protected override void OnRecover(object message)
+    public T Enter<T>(T state)
+        where T : IPartitionState
     {
-        switch (message)
-        {
-            case TermStarted started:
-                _term = Math.Max(_term, started.Term);
-                break;
-            case ReplicaState state:
-                _term = Math.Max(_term, state.Epoch);    // it had others until lately
-                break;
-            case RecoveryCompleted:
-                Context.Parent.Tell(new PartitionRecovered());
-                break;
-        }
+        State = state;
+        return state;
     }
 
-    protected override bool IsLate(object message) => message is Assign or BeginTerm;
+    public void TellHost(object message) => Context.Parent.Tell(message, Self);
 
-    protected override bool Opening(object message)
+    /// <summary>Makes hard state durable and then continues. Messages are stashed meanwhile.</summary>
+    public void PersistThen(IWholeState stored, Action next) => Persist(stored, _ =>
     {
-        switch (message)
+        DurableTerm = Math.Max(DurableTerm, Decode(stored).Epoch);
+        try
         {
-            case Assign assign:
-                OnFirstAssign(assign);
-                return true;
-            default:
-                return RefuseWithoutLog(message, AppendError.NotLeader, FetchError.NotLeader);
+            if (State is not FailedState)
+            {
+                next();
+            }
         }
-    }
-
-    private bool Leading(object message)
-    {
-        switch (message)
+        catch (LogIOException cause)
         {
-            case FlushTick:
-                Flushes!.OnTick();
-                return true;
-            case Flushed flushed:
-                OnFlushed(flushed);
-                return true;
-            case FlushFailed failed:
-                Fence(failed.Cause);
-                return true;
-            case Reconfigure reconfigure:
-                OnReconfigure(reconfigure);
-                return true;
-            case FallAsleep:
-                OnFallAsleep();
-                return true;
-            case EndTerm:
-                OnEndTerm();
-                return true;
-            case BeginTerm:
-                OnBeginTerm();
-                return true;
-            case ClosePartition:
-                CloseLog();
-                return true;
-            default:
-                return ServeProducersAndConsumers(message);
+            Fail(cause);
         }
-    }
-
-    private void OnFirstAssign(Assign assign)
-    {
-        _assigned = assign;
-        if (OpenLog() is not { } log)
-        {
-            return;
-        }
-
-        if (MayResume(log))
-        {
-            LeadIn(new LeaderEpoch(_term), log);
-        }
-        else
-        {
-            StartTerm(log);
-        }
-    }
-
-    /// <summary>A term goes on where it was left with a log that is as it was left: nothing that was seen in it is missing.</summary>
-    private bool MayResume(PartitionLog log)
-    {
-        if (_assigned!.Asleep is not { IsNew: false } asleep)
-        {
-            return false;
-        }
-
-        var isSame = asleep.Epoch.Value == _term && log.Recovery.WasClean && asleep.End == log.Offsets.End;
-        if (!isSame)
-        {
-            Log.Warning("{0}: was passivated in term {1} with log end {2}, but reopened in term {3} with log end {4}: starting a new term", Identity.Name, asleep.Epoch, asleep.End, _term, log.Offsets.End);
-        }
-
-        return isSame;
-    }
-
-    /// <summary>Starts the next term. The vote is on the disk before the first batch carries its epoch.</summary>
-    private void StartTerm(PartitionLog log) => Persist(new TermStarted(NextTerm(log.LastEpoch), Identity.Node.Value), started =>
-    {
-        _term = started.Term;
-        LeadIn(new LeaderEpoch(_term), log);
     });
 
-    private int NextTerm(LeaderEpoch logEpoch)
-    {
-        // The first one was told to the cluster before anybody used the partition.
-        if (_assigned!.Asleep is { IsNew: true, Epoch.Value: var told } && told > _term && told >= _assigned.EpochMin.Value && logEpoch == LeaderEpoch.None)
-        {
-            return told;
-        }
+    public void Fail(LogIOException cause) => Enter(FailedState.After(cause, this));
 
-        return checked(Math.Max(Math.Max(_term, logEpoch.Value), _assigned.EpochMin.Value) + 1);
+    /// <summary>Leaves the current state and recovers in a new term. Requests are stashed until that is durable.</summary>
+    /// <param name="stored">Needed only if the replica will have peers.</param>
+    public void Reopen(Assign assignment, ReplicaState? stored = null)
+    {
+        Abandon();
+        Enter(new RecoveringState(this, stored) { CampaignsAtOnce = true }).Start(assignment with { Asleep = null });
     }
 
-    /// <summary>Leads in a term that is on the disk.</summary>
-    private void LeadIn(LeaderEpoch epoch, PartitionLog log)
-    {
-        Store = log;
-        Take(Leading);
-        Guarded(() =>
-        {
-            var replica = SoleReplica.Lead(Identity, log, epoch, Topic.FlushPolicy == FlushPolicy.BeforeAck, Self);
-            Flushes = new FlushSchedule(replica, log, Context);
-            Leader = new LeaderRole(replica, log, Flushes, Identity, Topic, Self);
-            Log.Debug("{0}: leader of epoch {1}, log {2}..{3}", Identity.Name, epoch, log.Offsets.Start, log.Offsets.End);
-            Context.Parent.Tell(new LeaderElected(Identity.Name, Identity.TopicId, Identity.Node, epoch));
-        });
-    }
-
-    private void OnFlushed(Flushed flushed)
-    {
-        Leader!.OnFlushed(flushed.Ticket);
-        AnswerWhenIdle();
-    }
-
-    private void OnReconfigure(Reconfigure command)
-    {
-        Topic = command.Settings;
-        Leader!.OnReconfigure(command.Settings);
-    }
-
-    private void OnEndTerm()
-    {
-        _idleFor = Sender;
-        Leader!.StopAppends();
-        AnswerWhenIdle();
-    }
-
-    private void AnswerWhenIdle()
-    {
-        if (_idleFor is { } client && Leader!.IsSettled)
-        {
-            client.Tell(new TermEnded());
-            _idleFor = null;
-        }
-    }
-
-    private void OnBeginTerm()
-    {
-        Leader!.Readers.AnswerAll();
-        StartTerm(Store!);
-    }
-
-    private void OnFallAsleep()
-    {
-        if (Leader!.IsIdle && !IsCleaningNeeded)
-        {
-            OnClosed(Leader.Close());
-        }
-        else
-        {
-            Sender.Tell(new StaysAwake());
-        }
-    }
-
-    private void CloseLog()
+    /// <summary>A log that cannot be closed cleanly is only abandoned, because recovery repairs it.</summary>
+    public void TryClose(Action close)
     {
         try
         {
-            OnClosed(Leader!.Close());
+            close();
         }
         catch (LogIOException cause)
         {
             Log.Warning("{0}: not closed cleanly, the next start runs log recovery: {1}", Identity.Name, cause.Message);
             Abandon(AppendError.DiskFailed, FetchError.DiskFailed);
-            End();
         }
     }
 
-    private void OnClosed(SleepingLog closed)
+    public void Stop()
     {
-        Context.Parent.Tell(new LogClosed(closed));
-        End();
+        Abandon();
+        Context.Stop(Self);
+    }
+
+    protected override void OnRecover(object message)
+    {
+        if (message is ReplicaState or TermStarted)
+        {
+            var stored = Decode(message);
+            DurableTerm = Math.Max(DurableTerm, stored.Epoch);
+            Enter(new RecoveringState(this, stored));
+        }
+        else if (message is RecoveryCompleted)
+        {
+            TellHost(new PartitionRecovered());
+        }
+    }
+
+    protected override void OnCommand(object message)
+    {
+        try
+        {
+            if (message is Assign { IsGroup: false } assignment && HasPeers && State is not StoppedState)
+            {
+                OnUncleanElection(assignment);
+            }
+            else if (!State.Handle(message, Sender))
+            {
+                HandleByDefault(message);
+            }
+
+            State.AfterMessage(message);
+        }
+        catch (LogIOException cause)
+        {
+            if (UnansweredRequest(message) is { } id)
+            {
+                Sender.Tell(new FetchRefused(id, FetchError.DiskFailed, Offset.None, Offset.None));
+            }
+
+            Fail(cause);
+            State.AfterMessage(message);
+        }
+    }
+
+    protected override void PostStop()
+    {
+        Abandon();
+        base.PostStop();
+    }
+
+    protected override void PreRestart(Exception reason, object message)
+    {
+        Abandon();
+        base.PreRestart(reason, message);
+    }
+
+    protected override void OnPersistFailure(Exception cause, object @event, long sequenceNr) =>
+        Log.Error("{0}: hard state was not written: {1}", Identity.Name, cause.Message);
+
+    protected override void OnRecoveryFailure(Exception reason, object? message = null) =>
+        Log.Error("{0}: hard state cannot be read: {1}", Identity.Name, reason.Message);
+
+    /// <summary>Requests that a storage error interrupts before they are queued anywhere.</summary>
+    private static RequestId? UnansweredRequest(object message) => message switch
+    {
+        Fetch fetch => fetch.Id,
+        CompleteFetch complete => complete.Id,
+        FindOffset find => find.Id,
+        FindEpochEnd find => find.Id,
+        DeleteRecords delete => delete.Id,
+        _ => null,
+    };
+
+    /// <summary>Messages that need no response, and may arrive after the state that they were meant for.</summary>
+    private static bool IsIgnorable(object message) =>
+        message is TransactionChecked or CompleteFetch or AbandonFetch or RoomFree or DrainTick or FlushTick or Flushed or FlushFailed
+            or ApplyRetention or CleaningTick or DeliveryTick or DeadLettersWritten or Assign or ReplicaTick or HandOverLeadership
+            or BeginTerm;
+
+    /// <summary>A group of one stores only its term, because the journal keeps the state of every passivated partition in memory.</summary>
+    private ReplicaState Decode(object stored) =>
+        stored is TermStarted term ? ReplicaStart.OfSole(Identity.TopicId, Identity.Node, term) : (ReplicaState)stored;
+
+    private void HandleByDefault(object message)
+    {
+        switch (message)
+        {
+            case Reconfigure reconfigure:
+                Topic = reconfigure.Settings;
+                break;
+            case PeersSeen seen:
+                Peers = seen;
+                break;
+            case FallAsleep:
+                Sender.Tell(new StaysAwake());
+                break;
+            case ClosePartition:
+                Stop();
+                break;
+            case DeletePartition:
+                Delete();
+                break;
+            default:
+                if (!Refusals.Refuse(message, Sender, Self, AppendError.NotLeader, FetchError.NotLeader)
+                    && !CleaningRole.Decline(message, Sender) && !IsIgnorable(message))
+                {
+                    Unhandled(message);
+                }
+
+                break;
+        }
+    }
+
+    /// <summary>The operator has dropped the other replicas: this one leads with whatever its log holds.</summary>
+    private void OnUncleanElection(Assign assignment)
+    {
+        if (State is IActiveState active)
+        {
+            TryClose(() =>
+            {
+                active.BeforeRaftInput();
+                active.Replica.Log.Close();
+            });
+        }
+
+        Reopen(assignment);
+    }
+
+    /// <summary>The journal drops the hard state at its next compaction.</summary>
+    private void Delete()
+    {
+        Abandon();
+        try
+        {
+            LogFolders.Delete(Identity.Storage.Files, Identity.Folder);
+        }
+        catch (LogIOException cause)
+        {
+            Log.Error("{0}: its data cannot be deleted, delete the folder by hand: {1}", Identity.Name, cause.Message);
+        }
+
+        Self.Tell(PoisonPill.Instance);    // requests in the mailbox are refused first
+    }
+
+    private void Abandon(AppendError append = AppendError.NotLeader, FetchError fetch = FetchError.NotLeader)
+    {
+        State.Abandon(append, fetch);
+        Enter(StoppedState.Instance);
     }
 }

@@ -250,7 +250,7 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
         {
             Figures = partition.Route.Figures,
         };
-        var actor = Context.ActorOf(partition.Assigned.IsGroup ? ReplicaActor.Props(identity) : PartitionActor.Props(identity), partition.Name.ToString());
+        var actor = Context.ActorOf(PartitionActor.Props(identity), partition.Name.ToString());
         Context.Watch(actor);
         _turns.Begin(actor);
         partition.Begin(actor);
@@ -270,13 +270,13 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
             _routing.Has(partition, settings);
         }
 
-        if (partition.Actor is { } actor)
+        if (partition.Actor is not null)
         {
             if (before.Move != wanted.Move || before.PreferredLeader != wanted.PreferredLeader || before.IsDrained != wanted.IsDrained
                 || !before.Replicas.AsSpan().SequenceEqual(wanted.Replicas.AsSpan()))
             {
                 _replicas.OnAssigned(partition);
-                actor.Tell(partition.Assigned);
+                partition.SendAssignment();
             }
         }
         else if (wanted.Move is not null)
@@ -349,7 +349,8 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
         }
 
         _replicas.OnRecovered(partition);
-        Sender.Tell(partition.Assigned);
+        Sender.Tell(new Reconfigure(partition.Settings));    // a restarted actor has the settings of its first start
+        partition.SendAssignment();
     }
 
     private void OnLeaderElected(HostedPartition partition, LeaderElected elected)
@@ -516,10 +517,6 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
         else if (partition.Closed is { } log)
         {
             OnLogClosed(partition, log);
-        }
-        else if (partition is { IsChanging: true, Assigned.IsLeftAlone: true } && _closedClient is null)
-        {
-            Wake(partition);
         }
         else
         {

@@ -35,27 +35,22 @@ internal sealed class ReplicaGroups(NodeId self, IReadOnlyDictionary<IActorRef, 
     {
         foreach (var (actor, partition) in awake)
         {
-            if (partition is { IsGroup: true, IsChanging: false, Assigned.IsLeftAlone: true })
+            if (partition is { IsGroup: true, IsLeaving: false, Assigned.IsLeftAlone: true })
             {
-                // The others are given up: it needs nobody's vote any more.
-                if (!partition.Route.IsOpen || partition.Route.TryClose())
-                {
-                    partition.IsChanging = true;
-                    actor.Tell(new ClosePartition());
-                }
+                // An unclean election has dropped the other replicas.
+                (partition.IsGroup, partition.IsLeading) = (false, false);
+                partition.SendAssignment();
             }
-            else if (partition.IsGroup)
+            else if (partition is { IsGroup: true, IsResting: false })
             {
-                if (!partition.IsResting)
-                {
-                    actor.Tell(ReplicaTick.Instance);
-                }
+                actor.Tell(ReplicaTick.Instance);
             }
-            else if (partition is { Assigned.IsGroup: true, IsLeading: true, IsLeaving: false, IsFallingAsleep: false, IsChanging: false, Closed: null } && partition.Route.TryClose())
+            else if (partition is { IsGroup: false, Assigned.IsGroup: true, IsServing: true })
             {
-                // Its replica gets others beside it: what comes from now on waits for the actor that can talk to them.
-                partition.IsChanging = true;
-                actor.Tell(new ClosePartition());
+                // Only a replica that leads has stored that it is the only voter, which is the membership that the group grows from.
+                partition.IsGroup = true;
+                OnRecovered(partition);
+                partition.SendAssignment();
             }
         }
 

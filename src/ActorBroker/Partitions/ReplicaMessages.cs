@@ -3,36 +3,36 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Partitions;
 
-/// <summary>Tick for a <see cref="ReplicaActor"/>: a tenth of a second has passed.</summary>
+/// <summary>Tick for a <see cref="PartitionActor"/>: a tenth of a second has passed.</summary>
 internal sealed record ReplicaTick
 {
     public static readonly ReplicaTick Instance = new();
 }
 
-/// <summary>Event from a <see cref="ReplicaActor"/> to its parent: nothing happens, and it needs no <see cref="ReplicaTick"/> until <see cref="ReplicaWoke"/>.</summary>
+/// <summary>Event from a <see cref="PartitionActor"/> to its parent: nothing happens, and it needs no <see cref="ReplicaTick"/> until <see cref="ReplicaWoke"/>.</summary>
 internal sealed record ReplicaRested
 {
     public static readonly ReplicaRested Instance = new();
 }
 
-/// <summary>Event from a <see cref="ReplicaActor"/> to its parent: it needs ticks again.</summary>
+/// <summary>Event from a <see cref="PartitionActor"/> to its parent: it needs ticks again.</summary>
 internal sealed record ReplicaWoke
 {
     public static readonly ReplicaWoke Instance = new();
 }
 
-/// <summary>Command to a <see cref="ReplicaActor"/>: if you lead, let another lead. Not answered; see <see cref="FollowerBegun"/>.</summary>
+/// <summary>Command to a <see cref="PartitionActor"/>: if you lead, let another lead. Not answered; see <see cref="FollowerBegun"/>.</summary>
 /// <param name="To">That one, and no other.</param>
 internal sealed record HandOverLeadership(NodeId? To = null);
 
 /// <summary>Command to <see cref="PartitionHostActor"/>: if this node leads the partition, let that node lead it.</summary>
 internal sealed record HandOverPartition(Guid TopicId, int Partition, NodeId To);
 
-/// <summary>Event from a <see cref="ReplicaActor"/> to its parent: it takes part in this epoch, and does not lead.</summary>
+/// <summary>Event from a <see cref="PartitionActor"/> to its parent: it takes part in this epoch, and does not lead.</summary>
 /// <param name="Leader">Who does; <see cref="NodeId.None"/> while that is open.</param>
 internal sealed record FollowerBegun(LeaderEpoch Epoch, NodeId Leader);
 
-/// <summary>Event from a <see cref="ReplicaActor"/> to its parent: its partition is fenced here, and has this leader in this epoch.</summary>
+/// <summary>Event from a <see cref="PartitionActor"/> to its parent: its partition is fenced here, and has this leader in this epoch.</summary>
 /// <param name="Leader"><see cref="NodeId.None"/>: this node hears of none, and may be cut off.</param>
 internal sealed record FencedReplaced(LeaderEpoch Epoch, NodeId Leader);
 

@@ -83,8 +83,8 @@ internal sealed class ReplicatedLog
     /// <summary>See <see cref="RaftCore.MarkLeadership"/>.</summary>
     public long MarkLeadership()
     {
-        long mark = 0;
-        Act(core => mark = core.MarkLeadership());
+        var mark = _core.MarkLeadership();    // has no effects, so it also works after a failed append has left some behind
+        CarryOut();
         return mark;
     }
 

@@ -36,7 +36,7 @@ public static class BannedCalls
             new Allowance(Broker + "Replication/ReplicatedLog.cs", "dates records of the group's own"),
             new Allowance(Broker + "Partitions/LeaderRole.cs", "dates records where the topic wants it"),
             new Allowance(Broker + "Partitions/DeliveryRole.cs", "compares with the times at which records are due, which outlive the node"),
-            new Allowance(Broker + "Partitions/ReplicaActor.cs", "has to be later than in a life of which nothing is left"),
+            new Allowance(Broker + "Partitions/RecoveringState.cs", "has to be later than in a life of which nothing is left"),
             new Allowance(Broker + "Partitions/PartitionHostActor.cs", "compares with the dates of records: retention"),
             new Allowance(Broker + "Coordination/", "dates what is stored, and compares with such dates"),
             new Allowance(Broker + "Testing/MovedClock.cs", "passes on what the clock of a test says"),
