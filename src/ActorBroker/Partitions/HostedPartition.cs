@@ -44,7 +44,7 @@ internal sealed class HostedPartition(TopicPartition name, Guid topicId, TopicSe
     /// <summary>The topic that has a partition of this name when this one is gone; null: none.</summary>
     public TopicImage? Next { get; set; }
 
-    public bool IsAsleep => Actor is null && !IsLeaving;
+    public bool IsPassivated => Actor is null && !IsLeaving;
 
     /// <summary>It leads, and its actor is not about to stop.</summary>
     public bool IsServing => IsLeading && !IsLeaving && !IsFallingAsleep && Closed is null;
