@@ -1,17 +1,19 @@
 using ActorBroker.Limits;
 using ActorBroker.Log;
+using ActorBroker.Replication;
 using Akka.Actor;
 
 namespace ActorBroker.Partitions;
 
 /// <summary>What a replica does for consumers of its rack while it follows a leader (KIP-392): shows them what it knows to be committed.</summary>
 /// <remarks>Owner: the partition's actor; one for each leader. Questions about offsets are the leader's.</remarks>
-internal sealed class FollowerRole(PartitionLog log, LeaderEpoch epoch, PartitionIdentity identity, IActorRef self)
+internal sealed class FollowerRole(ReplicatedLog raft, PartitionLog log, LeaderEpoch epoch, PartitionIdentity identity, IActorRef self)
 {
     private ReaderRole? _readers;
 
     /// <summary>Made when the first consumer comes: most followers never have one.</summary>
-    private ReaderRole Readers => _readers ??= new(log, identity, static () => { }, self) { BeyondEnd = FetchError.OffsetNotAvailable };
+    private ReaderRole Readers =>
+        _readers ??= new(raft, log, identity, static () => { }, self) { BeyondEnd = FetchError.OffsetNotAvailable };
 
     /// <returns>False: the message is no consumer's.</returns>
     public bool Serve(object message, IActorRef consumer)

@@ -102,7 +102,7 @@ internal sealed class FollowerState(PartitionActor actor, Replica replica, NodeI
         if (leader != NodeId.None)
         {
             _lastLeader = leader;
-            _reads = new FollowerRole(replica.Log, epoch, Identity, actor.ActorContext.Self);
+            _reads = new FollowerRole(Raft, replica.Log, epoch, Identity, actor.ActorContext.Self);
         }
 
         actor.TellHost(new FollowerBegun(epoch, leader));

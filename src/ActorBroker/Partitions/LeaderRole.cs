@@ -16,7 +16,7 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
     private readonly List<BatchLease> _collected = [];
     private readonly PendingAcks _written = new();
     private readonly PendingAcks _committed = new();
-    private readonly DoubtedQuestions _doubted = new(replica);
+    private readonly Queue<(IActorRef Client, FindOffset Request, long Mark)> _unconfirmedOffsets = [];
     private readonly UnknownProducers _unknown = new(log);
     private readonly PartitionSettings _settings = identity.Settings;
     private TransactionStarts? _starts;
@@ -39,14 +39,14 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
     public bool HasPendingDeletions => _deletions is { Count: > 0 };
 
     /// <summary>Nobody waits for anything, and no disk is at work.</summary>
-    public bool IsIdle => !_isStopped && !replica.IsFlushing && _collected.Count == 0 && AcksCount == 0 && (_readers?.Count ?? 0) + _doubted.Count == 0
-        && log.FirstOpenTransaction == Offset.None && log.Waiting is null;
+    public bool IsIdle => !_isStopped && !replica.IsFlushing && _collected.Count == 0 && AcksCount == 0
+        && (_readers?.Count ?? 0) + _unconfirmedOffsets.Count == 0 && log.FirstOpenTransaction == Offset.None && log.Waiting is null;
 
     /// <summary>What it is given now will be written.</summary>
     public bool TakesReleases => !_isStopped && replica.TakesProposals && !replica.IsBusy;
 
     /// <summary>Serves consumers. Made when the first comes.</summary>
-    public ReaderRole Readers => _readers ??= new ReaderRole(log, identity, WriteCollected, self);
+    public ReaderRole Readers => _readers ??= new ReaderRole(replica, log, identity, WriteCollected, self);
 
     private int Voters => replica.Membership.Voters.Length;
 
@@ -192,16 +192,10 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
         _deletions?.ReleaseReplicated();
         _readers?.Wake();
         TellReadersElsewhere();
-        while (_doubted.TryTake(out var client, out var question))
+        while (_unconfirmedOffsets.TryPeek(out var next) && replica.HasLedSince(next.Mark))
         {
-            if (question is Fetch fetch)
-            {
-                Readers.Serve(fetch, client);
-            }
-            else
-            {
-                Answer((FindOffset)question, client);
-            }
+            _unconfirmedOffsets.Dequeue();
+            Answer(next.Request, next.Client);
         }
     }
 
@@ -222,7 +216,9 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
         }
         else
         {
-            Doubt(command.Id, command, consumer);
+            // A consumer resets its offset on OFFSET_OUT_OF_RANGE, although a newer leader may have that offset. Clients that
+            // send their epoch (KIP-320) detect this themselves.
+            Readers.ServeWhenConfirmed(command, consumer);
         }
     }
 
@@ -234,7 +230,7 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
         }
         else if (command is { ConfirmsLeader: true, Question: OffsetQuestion.Latest })
         {
-            Doubt(command.Id, command, client);
+            AnswerWhenConfirmed(command, client);
         }
         else
         {
@@ -331,9 +327,9 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
     {
         RefuseAppends(appendError);
         _deletions?.RefuseAll(fetchError);
-        foreach (var (client, id) in _doubted.TakeAll())
+        while (_unconfirmedOffsets.TryDequeue(out var next))
         {
-            Readers.Refuse(id, fetchError, client);
+            Readers.Refuse(next.Request.Id, fetchError, next.Client);
         }
 
         _readers?.RefuseAll(fetchError);
@@ -359,17 +355,18 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
         _committed.RefuseAll(error, self);
     }
 
-    private void Doubt(RequestId id, IPartitionMessage question, IActorRef client)
+    /// <summary>Waits until a majority confirms that this replica still leads (Raft's read index, dissertation section 6.4).</summary>
+    private void AnswerWhenConfirmed(FindOffset request, IActorRef client)
     {
-        if (_doubted.Count >= _settings.ParkedFetchesMax)
+        if (_unconfirmedOffsets.Count >= _settings.ParkedFetchesMax)
         {
-            Readers.Refuse(id, FetchError.Overloaded, client);
+            Readers.Refuse(request.Id, FetchError.Overloaded, client);
             return;
         }
 
         WriteCollected();
-        _doubted.Add(client, id, question);
-        Advance();    // one that has nobody beside it leads
+        _unconfirmedOffsets.Enqueue((client, request, replica.MarkLeadership()));
+        Advance();    // a group of one is confirmed at once
     }
 
     private void Answer(FindOffset question, IActorRef client)

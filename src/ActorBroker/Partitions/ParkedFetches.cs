@@ -4,7 +4,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Partitions;
 
-/// <summary>Fetches that wait for data.</summary>
+/// <summary>The one place where a fetch waits in an active partition: for records, for memory or for leader confirmation.</summary>
 /// <remarks>Owner: the partition's actor. The consumer that parked a fetch takes it back when its time is over.</remarks>
 internal sealed class ParkedFetches
 {
@@ -15,10 +15,9 @@ internal sealed class ParkedFetches
 
     public ParkedFetch Add(IActorRef consumer, Fetch fetch) => _parked[(consumer, fetch.Id)] = new ParkedFetch(consumer, fetch);
 
-    public Fetch? Find(IActorRef consumer, RequestId id) => _parked.GetValueOrDefault((consumer, id))?.Fetch;
+    public ParkedFetch? Find(IActorRef consumer, RequestId id) => _parked.GetValueOrDefault((consumer, id));
 
-    /// <summary>Takes back one fetch; null when it was answered before.</summary>
-    public Fetch? Remove(IActorRef consumer, RequestId id) => _parked.Remove((consumer, id), out var parked) ? parked.Fetch : null;
+    public void Remove(IActorRef consumer, RequestId id) => _parked.Remove((consumer, id));
 
     /// <summary>The fetches as they are now; the list is valid until the next call, the collection may change meanwhile.</summary>
     public List<ParkedFetch> All()
@@ -42,6 +41,9 @@ internal sealed class ParkedFetch(IActorRef consumer, Fetch fetch)
     public IActorRef Consumer => consumer;
 
     public Fetch Fetch { get; set; } = fetch;
+
+    /// <summary>The leadership mark that a majority must confirm before the fetch may be answered; null if there is none.</summary>
+    public long? UnconfirmedSince { get; set; }
 
     /// <summary>Whether the consumer would learn something from <see cref="Tell"/>. Once there is enough for it, more is nothing new.</summary>
     public bool IsNews(long available, PartitionLog log) =>

@@ -1,16 +1,17 @@
 using ActorBroker.Log;
 using ActorBroker.Messages;
+using ActorBroker.Replication;
 using Akka.Actor;
 
 namespace ActorBroker.Partitions;
 
-/// <summary>What a replica does for consumers: reads what is committed, and keeps fetches that find nothing until there is something.</summary>
+/// <summary>Serves fetches from the committed log, and parks those that cannot be answered yet.</summary>
 /// <remarks>Owner and only caller: its partition's actor, or the <see cref="LeaderRole"/> of that.</remarks>
 /// <param name="beforeRead">Called before anything is read from the log.</param>
-internal sealed class ReaderRole(PartitionLog log, PartitionIdentity identity, Action beforeRead, IActorRef self)
+internal sealed class ReaderRole(ReplicatedLog raft, PartitionLog log, PartitionIdentity identity, Action beforeRead, IActorRef self)
 {
     private readonly ParkedFetches _parked = new();
-    private readonly HungryFetches _hungry = new(self);
+    private readonly FetchMemoryQueue _memoryQueue = new(self);
 
     /// <summary>What a consumer hears that asks for an offset behind the log's end.</summary>
     public FetchError BeyondEnd { get; init; } = FetchError.OffsetOutOfRange;
@@ -37,10 +38,26 @@ internal sealed class ReaderRole(PartitionLog log, PartitionIdentity identity, A
         }
     }
 
+    /// <summary>Serves the fetch once a majority has confirmed that this replica still leads.</summary>
+    public void ServeWhenConfirmed(Fetch command, IActorRef consumer)
+    {
+        beforeRead();
+        var mark = raft.MarkLeadership();
+        if (raft.HasLedSince(mark))
+        {
+            Serve(command, consumer);
+        }
+        else if (TryPark(command, consumer) is { } parked)
+        {
+            parked.UnconfirmedSince = mark;
+        }
+    }
+
     public void OnCompleteFetch(CompleteFetch command, IActorRef consumer)
     {
-        if (_parked.Remove(consumer, command.Id) is { } fetch)
+        if (_parked.Find(consumer, command.Id) is { UnconfirmedSince: null, Fetch: var fetch })
         {
+            _parked.Remove(consumer, command.Id);
             Answer(fetch with { BytesMax = Math.Min(command.BytesMax, fetch.BytesMax), IsLimitHard = command.IsLimitHard }, consumer);
         }
     }
@@ -50,16 +67,20 @@ internal sealed class ReaderRole(PartitionLog log, PartitionIdentity identity, A
     /// <summary>There is memory again for fetches that wait for it.</summary>
     public void OnRoomFree()
     {
-        while (_hungry.TryPeek(out var consumer, out var id))
+        while (_memoryQueue.TryPeek(out var consumer, out var id))
         {
-            if (_parked.Find(consumer, id) is { } fetch && !TryAnswer(fetch, consumer, isFirst: true))
+            if (_parked.Find(consumer, id) is { UnconfirmedSince: null, Fetch: var fetch })
             {
-                _hungry.WaitAgain();
-                return;
+                if (!TryAnswer(fetch, consumer, isFirst: true))
+                {
+                    _memoryQueue.WaitAgain();
+                    return;
+                }
+
+                _parked.Remove(consumer, id);
             }
 
-            _parked.Remove(consumer, id);
-            _hungry.Dequeue();
+            _memoryQueue.Dequeue();
         }
     }
 
@@ -74,9 +95,19 @@ internal sealed class ReaderRole(PartitionLog log, PartitionIdentity identity, A
         beforeRead();    // it may come back here, which it must not while they are looked at
         foreach (var parked in _parked.All())
         {
+            if (parked.UnconfirmedSince is { } mark)
+            {
+                if (raft.HasLedSince(mark))
+                {
+                    Serve(parked.Fetch, parked.Consumer);    // removes the entry, or replaces it
+                }
+
+                continue;
+            }
+
             parked.Fetch = PastEmpty(parked.Fetch);
             var (consumer, fetch) = (parked.Consumer, parked.Fetch);
-            if (_hungry.Contains(consumer, fetch.Id))
+            if (_memoryQueue.Contains(consumer, fetch.Id))
             {
                 continue;
             }
@@ -125,7 +156,7 @@ internal sealed class ReaderRole(PartitionLog log, PartitionIdentity identity, A
     private void Clear()
     {
         _parked.Clear();
-        _hungry.Clear();
+        _memoryQueue.Clear();
     }
 
     /// <summary>Bytes that could be read now, as far as the fetch wants to know: most are content with any.</summary>
@@ -170,7 +201,7 @@ internal sealed class ReaderRole(PartitionLog log, PartitionIdentity identity, A
         else if (TryPark(fetch, consumer) is not null)
         {
             consumer.Tell(new FetchParked(fetch.Id, 0, log.Offsets.HighWatermark, log.Offsets.Start, IsShortOfMemory: true) { LastStable = log.LastStable }, self);
-            _hungry.Add(fetch.Memory!.Limit, consumer, fetch.Id);
+            _memoryQueue.Add(fetch.Memory!.Limit, consumer, fetch.Id);
         }
     }
 
@@ -188,7 +219,7 @@ internal sealed class ReaderRole(PartitionLog log, PartitionIdentity identity, A
         var bytesMax = fetch.From < EndFor(fetch) ? fetch.BytesMax : 0;
         if (bytesMax > 0 && fetch.Memory is { } memory)
         {
-            bytesMax = _hungry.Take(memory, bytesMax, isFirst);
+            bytesMax = _memoryQueue.Take(memory, bytesMax, isFirst);
             if (bytesMax == 0)
             {
                 return false;

@@ -108,6 +108,26 @@ public sealed class PartitionLifecycleTests
         Assert.Equal(new ReplicaLost(ReplicaTrio.Name, trio.Topic.Id), await trio[3].NextAsync<ReplicaLost>());
     }
 
+    [Fact]
+    public async Task An_isolated_leader_holds_a_fetch_beyond_its_end_past_the_wait_time_until_it_steps_down()
+    {
+        await using var trio = await ReplicaTrio.StartAsync();
+        await trio.StoreAsync(1, "a");
+        trio.CutOff(1);
+        var route = trio[1].Directory.Find(ReplicaTrio.Name)!.Actor;
+
+        var response = await route.Ask<FetchRefused>(
+            consumer =>
+            {
+                route.Tell(new Fetch(default, new Offset(5), 100, 1, LeaderEpoch.None), consumer);
+                return new CompleteFetch(default);
+            },
+            TimeSpan.FromSeconds(30),
+            CancellationToken.None);
+
+        Assert.Equal(FetchError.NotLeader, response.Error);
+    }
+
     private static Task<IActorRef> ActorAsync(ReplicaTrio trio) =>
         trio[1].System.ActorSelection("/user/broker/partitions/t-0").ResolveOne(TimeSpan.FromSeconds(30));
 }

@@ -4,9 +4,9 @@ using Akka.Actor;
 
 namespace ActorBroker.Partitions;
 
-/// <summary>Parked fetches that wait for memory, in the order in which they began to. One turn at the node's limit serves them all.</summary>
-/// <remarks>Owner: the partition's actor, which is told <see cref="RoomFree"/>. Fetches that were taken back meanwhile are still among them.</remarks>
-internal sealed class HungryFetches(IActorRef partition)
+/// <summary>The order in which <see cref="ParkedFetches"/> get response memory. They share one place in the node's queue.</summary>
+/// <remarks>The partition's actor receives <see cref="RoomFree"/>. The queue holds only ids, including those of abandoned fetches.</remarks>
+internal sealed class FetchMemoryQueue(IActorRef partition)
 {
     /// <summary>A fetch that wants less is read when there is room for all of it; a larger one when there is room for so much.</summary>
     private const int ReadMin = 64 * ByteSizes.KiB;
