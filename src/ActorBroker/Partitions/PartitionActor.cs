@@ -1,6 +1,11 @@
 using ActorBroker.Limits;
 using ActorBroker.Log;
 using ActorBroker.Messages;
+using ActorBroker.Partitions.Hosting;
+using ActorBroker.Partitions.Passivation;
+using ActorBroker.Partitions.Replicas;
+using ActorBroker.Partitions.States;
+using ActorBroker.Partitions.Upkeep;
 using ActorBroker.Replication;
 using ActorBroker.Storage;
 using ActorBroker.Topics;
@@ -78,7 +83,7 @@ internal sealed class PartitionActor : UntypedPersistentActor
     public void Reopen(Assign assignment, ReplicaState? stored = null)
     {
         Abandon();
-        Enter(new RecoveringState(this, stored) { CampaignsAtOnce = true }).Start(assignment with { Asleep = null });
+        Enter(new RecoveringState(this, stored) { CampaignsAtOnce = true }).Start(assignment with { Passivated = null });
     }
 
     /// <summary>A log that cannot be closed cleanly is only abandoned, because recovery repairs it.</summary>
@@ -191,8 +196,8 @@ internal sealed class PartitionActor : UntypedPersistentActor
             case PeersSeen seen:
                 Peers = seen;
                 break;
-            case FallAsleep:
-                Sender.Tell(new StaysAwake());
+            case Passivate:
+                Sender.Tell(new PassivationDeclined());
                 break;
             case ClosePartition:
                 Stop();

@@ -1,5 +1,9 @@
 using ActorBroker.Cluster;
 using ActorBroker.Messages;
+using ActorBroker.Partitions.Disk;
+using ActorBroker.Partitions.Hosting;
+using ActorBroker.Partitions.Passivation;
+using ActorBroker.Partitions.Replicas;
 using ActorBroker.Replication;
 using ActorBroker.Storage;
 using ActorBroker.Topics;
@@ -16,7 +20,7 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
 {
     private readonly HostedNode _node;
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly RouteBoard _routes;
+    private readonly RoutePublisher _routes;
     private readonly KnownLogs _known;
     private readonly PartitionActivator _activator;
     private readonly IdlePartitions _idle;
@@ -32,7 +36,7 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
     {
         var workers = new DiskWorkers(Context, flushThreads, storage, cleaning);
         _node = new HostedNode(node, defaults, settings, storage, directory, workers);
-        _routes = new RouteBoard(directory);
+        _routes = new RoutePublisher(directory);
         _known = new KnownLogs(storage, settings);
         _activator = new PartitionActivator(Context, _node, new CatchUpPace(storage.Clock, throttleOf), peers);
         _idle = new IdlePartitions(settings, _activator.Active);
@@ -51,7 +55,7 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
         Receive<PeersSeen>(_groups.OnPeersSeen);
         Receive<HandOverLeaderships>(_ => _groups.HandOver(Sender));
         Receive<HandOverPartition>(OnTransferLeadership);
-        Receive<WakePartition>(OnActivate);
+        Receive<ActivatePartition>(OnActivate);
         Receive<FolderDeleted>(OnFolderDeleted);
         Receive<MeasureDisk>(workers.Measure);
         Receive<Terminated>(OnTerminated);
@@ -86,8 +90,8 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
         OnRole<LeaderElected>(OnLeaderElected);
         OnRole<FollowerBegun>(OnFollowerBegun);
         OnRole<PartitionFenced>(OnOffline);
-        From<ReplicaRested>((partition, _) => partition.IsResting = true);
-        From<ReplicaWoke>((partition, _) => partition.IsResting = false);
+        From<ReplicaQuiesced>((partition, _) => partition.IsQuiesced = true);
+        From<ReplicaUnquiesced>((partition, _) => partition.IsQuiesced = false);
         From<FollowersLag>((_, lag) => Context.Parent.Tell(lag));
         From<ReplicaLost>((_, lost) =>
         {
@@ -95,8 +99,8 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
             _registry.ReleaseDiskTurn(Sender);
         });
         From<GroupChanged>((_, changed) => Context.Parent.Tell(changed));
-        From<FencedReplaced>(_routes.IsReplaced);
-        From<StaysAwake>((partition, _) => _idle.OnStaysAwake(partition));
+        From<ClientsRedirected>(_routes.IsReplaced);
+        From<PassivationDeclined>((partition, _) => _idle.OnPassivationDeclined(partition));
         From<LogClosed>((partition, closed) => partition.Closed = closed.Log);
 
         void From<T>(Action<HostedPartition, T> handle) => Receive<T>(message =>
@@ -133,8 +137,8 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
 
     private void OnLeaderElected(HostedPartition partition, LeaderElected elected)
     {
-        var isNewTerm = partition.Assigned.Asleep?.Epoch != elected.Epoch;    // a resumed term is already published
-        partition.Assigned = partition.Assigned with { Asleep = null };
+        var isNewTerm = partition.Assigned.Passivated?.Epoch != elected.Epoch;    // a resumed term is already published
+        partition.Assigned = partition.Assigned with { Passivated = null };
         partition.IsLeading = true;
         if (isNewTerm)
         {
@@ -149,14 +153,14 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
     {
         partition.IsLeading = false;
         _routes.Follows(partition, follower.Epoch, follower.Leader);
-        _idle.StayAwake(partition);
+        _idle.KeepActive(partition);
         _groups.OnFollowerBegun();
     }
 
     private void OnOffline(HostedPartition partition, PartitionFenced failure)
     {
         partition.IsLeading = false;
-        _idle.StayAwake(partition);
+        _idle.KeepActive(partition);
         Publish(partition, failure);
     }
 
@@ -167,7 +171,7 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
         Context.Parent.Tell(failure);
     }
 
-    private void OnActivate(WakePartition command)
+    private void OnActivate(ActivatePartition command)
     {
         if (_registry.Find(command.Route.Name) is { IsPassivated: true } partition && partition.Route == command.Route)
         {
@@ -254,7 +258,7 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
         {
             if (_node.Settings.IdleTimeout is not null)
             {
-                SleepBook.Write(_node.Storage, _registry.All, _log);
+                PassivatedLogsFile.Write(_node.Storage, _registry.All, _log);
             }
 
             _closeRequester.Tell(new PartitionsClosed());

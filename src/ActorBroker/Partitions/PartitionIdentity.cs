@@ -1,5 +1,8 @@
 using ActorBroker.Messages;
 using ActorBroker.Observability;
+using ActorBroker.Partitions.Reads;
+using ActorBroker.Partitions.Replicas;
+using ActorBroker.Partitions.Upkeep;
 using ActorBroker.Replication;
 using ActorBroker.Storage;
 using ActorBroker.Topics;

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ActorBroker.Messages;
 using ActorBroker.Observability;
+using ActorBroker.Partitions.Passivation;
 using Akka.Actor;
 using Akka.Dispatch.SysMsg;
 
@@ -39,7 +40,7 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
     public override IActorRefProvider Provider => ((IInternalActorRef)owner).Provider;
 
     /// <summary>The partition has no actor, and nobody waits for it.</summary>
-    public bool IsAsleep => Volatile.Read(ref _way) is Waiting { Asleep: not null };
+    public bool IsAsleep => Volatile.Read(ref _way) is Waiting { Passivated: not null };
 
     /// <summary>Messages go to an actor.</summary>
     public bool IsOpen => Volatile.Read(ref _way) is Awake;
@@ -92,7 +93,7 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
     }
 
     /// <summary>The partition sleeps: the next message that the log's outline cannot answer wakes it. False: one waits already.</summary>
-    public bool TryFallAsleep(SleepingLog log)
+    public bool TryPassivate(PassivatedLog log)
     {
         Figures.Show(log.End, log.End, log.Bytes);    // all of it is committed
         var way = Volatile.Read(ref _way);
@@ -179,7 +180,7 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
                 return;
             }
 
-            if (waiting.Asleep is { } log && log.Answer(message) is { } answer)
+            if (waiting.Passivated is { } log && log.Answer(message) is { } answer)
             {
                 sender?.Tell(answer, this);
                 return;
@@ -193,9 +194,9 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
 
             if (Interlocked.CompareExchange(ref _way, new Waiting(null, waiting, message, sender), waiting) == waiting)
             {
-                if (waiting.Asleep is not null)
+                if (waiting.Passivated is not null)
                 {
-                    owner.Tell(new WakePartition(this), ActorRefs.NoSender);
+                    owner.Tell(new ActivatePartition(this), ActorRefs.NoSender);
                 }
 
                 return;
@@ -228,9 +229,9 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
     /// <summary>A message that waits, and through it all before it.</summary>
     /// <param name="asleep">The log while the partition sleeps and nothing waits; null while it falls asleep, wakes, or something waits.</param>
     /// <param name="before">Null with <paramref name="message"/>: nothing waits.</param>
-    private sealed class Waiting(SleepingLog? asleep, Waiting? before, object? message, IActorRef? sender) : Way
+    private sealed class Waiting(PassivatedLog? asleep, Waiting? before, object? message, IActorRef? sender) : Way
     {
-        public SleepingLog? Asleep => asleep;
+        public PassivatedLog? Passivated => asleep;
 
         public int Count { get; } = before is null ? 0 : before.Count + 1;
 

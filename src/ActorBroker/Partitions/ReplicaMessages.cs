@@ -9,19 +9,19 @@ internal sealed record ReplicaTick
     public static readonly ReplicaTick Instance = new();
 }
 
-/// <summary>Event from a <see cref="PartitionActor"/> to its parent: nothing happens, and it needs no <see cref="ReplicaTick"/> until <see cref="ReplicaWoke"/>.</summary>
-internal sealed record ReplicaRested
+/// <summary>Event from a <see cref="PartitionActor"/>: it needs no ticks until <see cref="ReplicaUnquiesced"/>.</summary>
+internal sealed record ReplicaQuiesced
 {
-    public static readonly ReplicaRested Instance = new();
+    public static readonly ReplicaQuiesced Instance = new();
 }
 
 /// <summary>Event from a <see cref="PartitionActor"/> to its parent: it needs ticks again.</summary>
-internal sealed record ReplicaWoke
+internal sealed record ReplicaUnquiesced
 {
-    public static readonly ReplicaWoke Instance = new();
+    public static readonly ReplicaUnquiesced Instance = new();
 }
 
-/// <summary>Command to a <see cref="PartitionActor"/>: if you lead, let another lead. Not answered; see <see cref="FollowerBegun"/>.</summary>
+/// <summary>Command to a <see cref="PartitionActor"/>: transfer leadership, if it leads. Not answered.</summary>
 /// <param name="To">That one, and no other.</param>
 internal sealed record HandOverLeadership(NodeId? To = null);
 
@@ -32,9 +32,9 @@ internal sealed record HandOverPartition(Guid TopicId, int Partition, NodeId To)
 /// <param name="Leader">Who does; <see cref="NodeId.None"/> while that is open.</param>
 internal sealed record FollowerBegun(LeaderEpoch Epoch, NodeId Leader);
 
-/// <summary>Event from a <see cref="PartitionActor"/> to its parent: its partition is fenced here, and has this leader in this epoch.</summary>
+/// <summary>Event from a <see cref="PartitionActor"/> that is offline: clients should use this leader.</summary>
 /// <param name="Leader"><see cref="NodeId.None"/>: this node hears of none, and may be cut off.</param>
-internal sealed record FencedReplaced(LeaderEpoch Epoch, NodeId Leader);
+internal sealed record ClientsRedirected(LeaderEpoch Epoch, NodeId Leader);
 
 /// <summary>Event from the leader of a partition's group: it has the members that the move wants. Repeated until the metadata says so.</summary>
 internal sealed record GroupChanged(long Move, Guid TopicId, int Partition, int Epoch);

@@ -3,7 +3,7 @@ using ActorBroker.Cluster;
 using ActorBroker.Log;
 using ActorBroker.Log.Files;
 using ActorBroker.Messages;
-using ActorBroker.Partitions;
+using ActorBroker.Partitions.Disk;
 using ActorBroker.Replication;
 using ActorBroker.Storage;
 using ActorBroker.Tests.Support;

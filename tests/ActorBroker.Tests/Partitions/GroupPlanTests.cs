@@ -1,6 +1,6 @@
 using ActorBroker.Cluster;
 using ActorBroker.Messages;
-using ActorBroker.Partitions;
+using ActorBroker.Partitions.Replicas;
 using ActorBroker.Raft;
 
 namespace ActorBroker.Tests.Partitions;

@@ -1,6 +1,7 @@
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Partitions;
+using ActorBroker.Partitions.Passivation;
 using Akka.Actor;
 using Akka.TestKit;
 using Akka.TestKit.Xunit2;
@@ -10,7 +11,7 @@ namespace ActorBroker.Tests.Partitions;
 public sealed class PartitionRefTests : TestKit
 {
     private static readonly TopicPartition Name = new("t", 0);
-    private static readonly SleepingLog Left = SleepingLog.New(new LeaderEpoch(3));
+    private static readonly PassivatedLog Left = PassivatedLog.New(new LeaderEpoch(3));
     private readonly TestProbe _owner;
     private readonly TestProbe _partition;
     private readonly PartitionRef _route;
@@ -42,11 +43,11 @@ public sealed class PartitionRefTests : TestKit
     [Fact]
     public void Asleep_its_owner_is_told_once_that_somebody_waits()
     {
-        Assert.True(_route.TryFallAsleep(Left));
+        Assert.True(_route.TryPassivate(Left));
         _route.Tell("one", TestActor);
         _route.Tell("two", TestActor);
 
-        Assert.Same(_route, _owner.ExpectMsg<WakePartition>().Route);
+        Assert.Same(_route, _owner.ExpectMsg<ActivatePartition>().Route);
         _owner.ExpectNoMsg(TimeSpan.Zero);
     }
 
@@ -57,7 +58,7 @@ public sealed class PartitionRefTests : TestKit
         Assert.True(_route.TryClose());
         _route.Tell("one", TestActor);
 
-        Assert.False(_route.TryFallAsleep(Left));
+        Assert.False(_route.TryPassivate(Left));
         _route.Open(_partition);
         _partition.ExpectMsg("one");
     }

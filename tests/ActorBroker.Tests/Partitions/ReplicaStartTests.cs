@@ -1,7 +1,8 @@
 using ActorBroker.Cluster;
 using ActorBroker.Log;
 using ActorBroker.Messages;
-using ActorBroker.Partitions;
+using ActorBroker.Partitions.Hosting;
+using ActorBroker.Partitions.Replicas;
 using ActorBroker.Raft;
 using ActorBroker.Replication;
 

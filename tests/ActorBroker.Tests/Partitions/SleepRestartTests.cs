@@ -1,5 +1,6 @@
 using ActorBroker.Log;
 using ActorBroker.Partitions;
+using ActorBroker.Partitions.Passivation;
 
 namespace ActorBroker.Tests.Partitions;
 
@@ -89,8 +90,8 @@ public sealed class SleepRestartTests
         {
             var damaged = whole.ToArray();
             damaged[at] ^= 0x10;
-            Assert.False(SleepBook.TryDecode(damaged, out _), $"byte {at}");
-            Assert.False(SleepBook.TryDecode(whole.AsSpan(0, at), out _), $"{at} bytes");
+            Assert.False(PassivatedLogsFile.TryDecode(damaged, out _), $"byte {at}");
+            Assert.False(PassivatedLogsFile.TryDecode(whole.AsSpan(0, at), out _), $"{at} bytes");
         }
 
         whole[20] ^= 1;

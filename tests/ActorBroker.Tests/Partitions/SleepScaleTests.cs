@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
-using ActorBroker.Partitions;
+using ActorBroker.Partitions.Passivation;
 using ActorBroker.Tests.Support;
 using Akka.Actor;
 using Xunit.Abstractions;

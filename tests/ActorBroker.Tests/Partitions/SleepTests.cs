@@ -3,6 +3,7 @@ using ActorBroker.Cluster;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Partitions;
+using ActorBroker.Partitions.Passivation;
 using ActorBroker.Tests.Support;
 using Akka.Actor;
 

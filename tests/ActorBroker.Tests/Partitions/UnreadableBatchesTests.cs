@@ -1,6 +1,6 @@
 using ActorBroker.Log;
 using ActorBroker.Messages;
-using ActorBroker.Partitions;
+using ActorBroker.Partitions.Reads;
 using Akka.Event;
 using Akka.TestKit;
 using Akka.TestKit.Xunit2;

@@ -1,0 +1,50 @@
+using ActorBroker.Log;
+using ActorBroker.Messages;
+using Akka.Actor;
+
+namespace ActorBroker.Partitions.Appends;
+
+/// <summary>Produce path 7/7. Producers that wait until their batch is written, and where asked for on the disk.</summary>
+/// <remarks>Owner: the partition's actor. Offsets rise from the oldest to the newest.</remarks>
+internal sealed class PendingAcks
+{
+    private readonly Queue<Waiting> _waiting = new();
+
+    private Offset _newestEnd = Offset.Zero;
+
+    public int Count => _waiting.Count;
+
+    /// <summary>Remembers a producer whose batch ends before <paramref name="end"/>.</summary>
+    /// <remarks>The end of a batch that was sent twice lies behind that of others; it is answered after them, in order.</remarks>
+    public void Add(IActorRef producer, RequestId id, Offset baseOffset, Offset end, long logAppendTime, bool isDuplicate = false)
+    {
+        if (_waiting.Count == 0 || end > _newestEnd)
+        {
+            _newestEnd = end;
+        }
+
+        _waiting.Enqueue(new Waiting(producer, id, baseOffset, _newestEnd, logAppendTime, isDuplicate));
+    }
+
+    /// <summary>Answers all whose batch lies wholly before <paramref name="upTo"/>.</summary>
+    public void Release(Offset upTo, Offset logStart, IActorRef self)
+    {
+        while (_waiting.TryPeek(out var first) && first.End <= upTo)
+        {
+            _waiting.Dequeue();
+            var reply = new Appended(first.Id, first.BaseOffset, first.LogAppendTime, logStart) { IsDuplicate = first.IsDuplicate };
+            first.Producer.Tell(reply, self);
+        }
+    }
+
+    /// <summary>Tells all that wait that they will never be acknowledged.</summary>
+    public void RefuseAll(AppendError error, IActorRef self, bool isUnderReplicated = false)
+    {
+        while (_waiting.TryDequeue(out var first))
+        {
+            first.Producer.Tell(new AppendRefused(first.Id, error, Offset.None) { IsUnderReplicated = isUnderReplicated }, self);
+        }
+    }
+
+    private readonly record struct Waiting(IActorRef Producer, RequestId Id, Offset BaseOffset, Offset End, long LogAppendTime, bool IsDuplicate);
+}

@@ -1,0 +1,92 @@
+using ActorBroker.Log;
+using ActorBroker.Partitions.States;
+using Akka.Actor;
+
+namespace ActorBroker.Partitions.Appends;
+
+/// <summary>Appends of producers that have no open transaction here: they wait until its coordinator has said that there is one, and that this partition belongs to
+/// it (KIP-890). A batch that comes late, when its transaction is over, would begin one that nobody ends.</summary>
+/// <remarks>Owner: a partition's <see cref="LeaderRole"/>.</remarks>
+/// <param name="self">Gets the answers.</param>
+internal sealed class TransactionStarts(PartitionLog log, PartitionIdentity identity, IActorRef self)
+{
+    private readonly Dictionary<(long ProducerId, short Epoch), Start> _starts = [];
+
+    /// <summary>Appends that wait.</summary>
+    public int Count { get; private set; }
+
+    /// <summary>Takes an append that has to wait.</summary>
+    /// <returns>False: it need not.</returns>
+    public bool TryHold(Append command, IActorRef producer)
+    {
+        if (command.Transaction is not { } transaction)
+        {
+            return false;
+        }
+
+        var key = (transaction.ProducerId, transaction.ProducerEpoch);
+        if (!_starts.TryGetValue(key, out var start))
+        {
+            if (log.HasOpenTransaction(transaction.ProducerId, transaction.ProducerEpoch))
+            {
+                return false;
+            }
+
+            _starts.Add(key, start = new Start(transaction));
+            Ask(start);
+        }
+
+        start.Waiting.Add((command, producer));
+        Count++;
+        return true;
+    }
+
+    /// <summary>A transaction of the producer has ended here: what its coordinator said before that, or is about to say, may be about that one.</summary>
+    public void Ended(long producerId)
+    {
+        foreach (var start in _starts.Values)
+        {
+            start.IsStale |= start.Transaction.ProducerId == producerId;
+        }
+    }
+
+    /// <returns>Those that waited for it, in their order.</returns>
+    public IReadOnlyList<(Append Command, IActorRef Producer)> TakeChecked(TransactionChecked answer)
+    {
+        var key = (answer.ProducerId, answer.ProducerEpoch);
+        if (!_starts.TryGetValue(key, out var start))
+        {
+            return [];
+        }
+
+        if (start.IsStale)
+        {
+            start.IsStale = false;
+            Ask(start);
+            return [];
+        }
+
+        _starts.Remove(key);
+        Count -= start.Waiting.Count;
+        return start.Waiting;
+    }
+
+    public IReadOnlyList<(Append Command, IActorRef Producer)> TakeAll()
+    {
+        var all = _starts.Values.SelectMany(start => start.Waiting).ToArray();
+        _starts.Clear();
+        Count = 0;
+        return all;
+    }
+
+    private void Ask(Start start) => identity.Coordinators.Tell(new CheckTransaction(identity.Name, start.Transaction), self);
+
+    private sealed class Start(BatchTransaction transaction)
+    {
+        public BatchTransaction Transaction { get; } = transaction;
+
+        public List<(Append Command, IActorRef Producer)> Waiting { get; } = [];
+
+        public bool IsStale { get; set; }
+    }
+}

@@ -1,0 +1,87 @@
+using ActorBroker.Cluster;
+using ActorBroker.Log;
+using ActorBroker.Log.Files;
+using ActorBroker.Messages;
+using ActorBroker.Replication;
+using ActorBroker.Storage;
+using Akka.Event;
+
+namespace ActorBroker.Partitions.Disk;
+
+/// <summary>Clears the data folder of partitions that are not this node's any more.</summary>
+internal static class FolderSweep
+{
+    /// <summary>Deletes what a node that died was about to delete.</summary>
+    public static void DeleteLeftovers(ILogFiles files, string partitionsFolder, ILoggingAdapter log)
+    {
+        try
+        {
+            LogFolders.DeleteLeftovers(files, partitionsFolder);
+        }
+        catch (LogIOException cause)
+        {
+            log.Warning("Data of deleted topics is still there: {0}", cause.Message);
+        }
+    }
+
+    /// <summary>Deletes data of partitions that an up-to-date image has on other nodes, or not at all though this node had them in this cluster: their topics were
+    /// deleted. Other data that no topic has is left alone and named: it came from elsewhere, or the metadata was lost.</summary>
+    public static void Run(NodeStorage storage, ClusterImage image, NodeId node, ILoggingAdapter log)
+    {
+        var own = image.Topics.Values
+            .SelectMany(topic => topic.Partitions.Where(partition => partition.IsWith(node)), (topic, partition) => (Name: new TopicPartition(topic.Name, partition.Number), topic.Id))
+            .ToDictionary(each => PartitionFolder.NameOf(each.Name), each => each.Id);
+        var before = HardStates.TopicsOfFolders(storage);
+        foreach (var name in storage.Files.ListFolders(storage.PartitionsFolder))
+        {
+            var hadTopic = before.GetValueOrDefault(name);
+            if (PartitionFolder.NumberOf(name) is not (>= 0 and var number) || (own.TryGetValue(name, out var topic) && (hadTopic == topic || hadTopic == default)))
+            {
+                continue;
+            }
+
+            try
+            {
+                Look(storage.Files, Path.Combine(storage.PartitionsFolder, name), number, topic, hadTopic, image, log);
+            }
+            catch (LogIOException cause)
+            {
+                log.Warning("{0}: the folder cannot be read or deleted: {1}", name, cause.Message);
+            }
+        }
+    }
+
+    private static void Look(ILogFiles files, string folder, int number, Guid wanted, Guid had, ClusterImage image, ILoggingAdapter log)
+    {
+        var id = FolderIdentity.Read(files, folder);
+        if (id is null && !HasRecords(files, folder))
+        {
+            log.Info("{0}: deleted, it was being created when the node crashed or its disk was full", folder);
+            LogFolders.Delete(files, folder);
+        }
+        else if (id is null || (id != had && image.Topic(id.Value)?.Partition(number) is null))
+        {
+            log.Warning("No topic has the data in {0}: it is left there, delete it by hand when it is not needed", folder);
+        }
+        else if (id != wanted)
+        {
+            log.Info("{0}: deleted, its partition is {1}", folder, image.Topic(id.Value)?.Partition(number) is { } partition
+                ? $"on node {string.Join(", ", partition.Replicas)} now" : "one of a deleted topic");
+            LogFolders.Delete(files, folder);
+        }
+    }
+
+    private static bool HasRecords(ILogFiles files, string folder)
+    {
+        foreach (var name in files.ListFiles(folder).Where(name => name.EndsWith(".log", StringComparison.Ordinal)))
+        {
+            using var file = files.Open(Path.Combine(folder, name));
+            if (file.Length > 0)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+}

@@ -1,0 +1,82 @@
+using ActorBroker.Cluster;
+using ActorBroker.Messages;
+using ActorBroker.Partitions.Passivation;
+using ActorBroker.Topics;
+using Akka.Actor;
+
+namespace ActorBroker.Partitions.Hosting;
+
+/// <summary>The host's view of one partition, active or passivated, from its assignment until its data is deleted.</summary>
+/// <remarks>Owner: <see cref="PartitionHostActor"/>.</remarks>
+/// <param name="route">Where others reach it.</param>
+internal sealed class HostedPartition(TopicPartition name, Guid topicId, TopicSettings settings, Assign assigned, PartitionRef route)
+{
+    public TopicPartition Name => name;
+
+    public Guid TopicId => topicId;
+
+    public PartitionRef Route => route;
+
+    public TopicSettings Settings { get; set; } = settings;
+
+    public Assign Assigned { get; set; } = assigned;
+
+    /// <summary>Null: it is passivated, or its folder is being deleted.</summary>
+    public IActorRef? Actor { get; private set; }
+
+    /// <summary>Its actor exchanges Raft messages and gets ticks. This stays so after a reassignment has removed the last peer.</summary>
+    public bool IsGroup { get; set; }
+
+    /// <summary>Its group is quiesced, and its actor needs no ticks.</summary>
+    public bool IsQuiesced { get; set; }
+
+    /// <summary>The log as it was closed. With an actor: that is about to end.</summary>
+    public PassivatedLog? Closed { get; set; }
+
+    /// <summary>It takes messages.</summary>
+    public bool IsLeading { get; set; }
+
+    /// <summary>Its route is closed, and its actor has been asked to passivate.</summary>
+    public bool IsPassivating { get; set; }
+
+    /// <summary>Its data is deleted, or is about to be.</summary>
+    public bool IsLeaving { get; set; }
+
+    /// <summary>The topic that has a partition of this name when this one is gone; null: none.</summary>
+    public TopicImage? Next { get; set; }
+
+    public bool IsPassivated => Actor is null && !IsLeaving;
+
+    /// <summary>It leads, and its actor is not about to stop.</summary>
+    public bool IsServing => IsLeading && !IsLeaving && !IsPassivating && Closed is null;
+
+    public bool MayPassivate => IsServing && !IsGroup && !Assigned.IsGroup && !TopicNames.IsInternal(name.Topic);
+
+    /// <summary>It is here because of this move.</summary>
+    public bool Comes(PartitionMove move) => Assigned.Move == move;
+
+    /// <summary>An actor has started, and takes over the passivated log.</summary>
+    public void Begin(IActorRef actor)
+    {
+        (Actor, Assigned, Closed) = (actor, Assigned with { Passivated = Closed }, null);
+        (IsLeading, IsGroup) = (false, Assigned.IsGroup);
+    }
+
+    public void SendAssignment() => Actor.Tell(Assigned with { IsGroup = IsGroup });
+
+    /// <summary>Activates it only if there may be something to delete.</summary>
+    public void Apply(ApplyRetention command, long nowMs, IActorRef host)
+    {
+        if (Actor is { } actor)
+        {
+            actor.Tell(command);
+        }
+        else if (!IsLeaving && Closed is { } log && log.IsRetentionDue(Settings, nowMs))
+        {
+            Route.Tell(command, host);
+        }
+    }
+
+    /// <summary>Its actor has ended.</summary>
+    public void End() => (Actor, IsLeading) = (null, false);
+}

@@ -1,0 +1,89 @@
+using ActorBroker.Partitions.Disk;
+using ActorBroker.Partitions.Passivation;
+using ActorBroker.Partitions.Reads;
+using ActorBroker.Partitions.Replicas;
+using ActorBroker.Replication;
+using Akka.Actor;
+using Akka.Event;
+
+namespace ActorBroker.Partitions.Hosting;
+
+/// <summary>Starts and stops partition actors. A passivated partition has no actor and no open file, only its route.</summary>
+/// <remarks>Owner: <see cref="PartitionHostActor"/>.</remarks>
+internal sealed class PartitionActivator(IActorContext host, HostedNode node, CatchUpPace pace, IReplicaPeers peers)
+{
+    private readonly Dictionary<IActorRef, HostedPartition> _active = [];
+    private readonly UnreadableBatches _unreadable = new(host.GetLogger(), node.Storage.Clock);
+
+    public IReadOnlyDictionary<IActorRef, HostedPartition> Active => _active;
+
+    public DiskTurns Turns { get; } = new(node.Settings.OpeningMax);
+
+    /// <summary>The node is shutting down, and activates nothing.</summary>
+    public bool IsClosing { get; private set; }
+
+    /// <summary>Starts the actor, or queues the partition if too many are opening. Its requests wait in its route.</summary>
+    public void Activate(HostedPartition partition)
+    {
+        if (IsClosing)
+        {
+            return;
+        }
+
+        if (!Turns.HasRoom)
+        {
+            Turns.Wait(partition.TopicId, partition.Name.Partition);
+            return;
+        }
+
+        var identity = new PartitionIdentity(
+            partition.Name, partition.TopicId, node.Id, partition.Settings, node.Settings, node.Storage,
+            node.Workers.FlusherOf(partition.Name), node.Workers.Cleaner, pace, _unreadable, peers, host.Parent)
+        {
+            Figures = partition.Route.Figures,
+        };
+        var actor = host.ActorOf(PartitionActor.Props(identity), partition.Name.ToString());
+        host.Watch(actor);
+        Turns.Begin(actor);
+        partition.Begin(actor);
+        _active.Add(actor, partition);
+    }
+
+    /// <returns>The actor's partition, or null if it had none.</returns>
+    public HostedPartition? OnTerminated(IActorRef actor)
+    {
+        _active.Remove(actor, out var partition);
+        partition?.End();
+        return partition;
+    }
+
+    /// <summary>The actor has closed its log and stopped. A request or reassignment that came meanwhile activates it again.</summary>
+    public void CompletePassivation(HostedPartition partition, PassivatedLog log)
+    {
+        if (IsClosing)
+        {
+            partition.Route.End();
+        }
+        else if (!partition.Route.TryPassivate(log) || partition.Assigned.Move is not null)
+        {
+            Activate(partition);
+        }
+    }
+
+    public void Close(IEnumerable<HostedPartition> partitions)
+    {
+        IsClosing = true;
+        Turns.DeleteAll();
+        foreach (var partition in partitions)
+        {
+            if (partition.Actor is { } actor)
+            {
+                actor.Tell(new ClosePartition());
+            }
+            else
+            {
+                partition.Route.End();
+            }
+        }
+    }
+}

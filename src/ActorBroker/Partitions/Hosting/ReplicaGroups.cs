@@ -1,0 +1,150 @@
+using System.Collections.Immutable;
+using ActorBroker.Messages;
+using ActorBroker.Replication;
+using Akka.Actor;
+
+namespace ActorBroker.Partitions.Hosting;
+
+/// <summary>The partitions of this node that have replicas on other nodes: gives them their time, tells them which nodes are lost, and has other nodes lead them
+/// before this one ends. Those without traffic cost nothing.</summary>
+/// <remarks>Owner: <see cref="PartitionHostActor"/>.</remarks>
+/// <param name="self">This node.</param>
+/// <param name="watch">The node's <see cref="PeerWatchActor"/>.</param>
+internal sealed class ReplicaGroups(NodeId self, IReadOnlyDictionary<IActorRef, HostedPartition> awake, TimeProvider clock, IActorRef watch)
+{
+    /// <summary>Time between two <see cref="ReplicaTick"/>.</summary>
+    public static readonly TimeSpan Tick = RaftTiming.Tick;
+
+    /// <summary>For other nodes to take over: an election among those that are there takes milliseconds.</summary>
+    private static readonly TimeSpan HandOverWithin = TimeSpan.FromSeconds(2);
+
+    /// <summary>Ticks after which nodes are forgotten that share nothing with this one any more.</summary>
+    private const int ForgetAfterTicks = 100;
+
+    /// <summary>Ticks until all nodes know of a session, also busy ones.</summary>
+    private const int FreshTicks = 30;
+
+    private ImmutableHashSet<int> _peers = [];
+    private PeersSeen _seen = PeersSeen.Nobody;
+    private int _seenAt;
+    private int _ticks;
+    private IActorRef? _client;
+    private long _since;
+
+    public void OnTick()
+    {
+        foreach (var (actor, partition) in awake)
+        {
+            if (partition is { IsGroup: true, IsLeaving: false, Assigned.IsLeftAlone: true })
+            {
+                // An unclean election has dropped the other replicas.
+                (partition.IsGroup, partition.IsLeading) = (false, false);
+                partition.SendAssignment();
+            }
+            else if (partition is { IsGroup: true, IsQuiesced: false })
+            {
+                actor.Tell(ReplicaTick.Instance);
+            }
+            else if (partition is { IsGroup: false, Assigned.IsGroup: true, IsServing: true })
+            {
+                // Only a replica that leads has stored that it is the only voter, which is the membership that the group grows from.
+                partition.IsGroup = true;
+                OnRecovered(partition);
+                partition.SendAssignment();
+            }
+        }
+
+        if (++_ticks % ForgetAfterTicks == 0)
+        {
+            Watch([.. awake.Values.SelectMany(PeersOf)]);
+        }
+
+        if (_client is not null && clock.GetElapsedTime(_since) > HandOverWithin)
+        {
+            Answer();
+        }
+    }
+
+    /// <summary>A replica begins, or goes on after a failure.</summary>
+    public void OnRecovered(HostedPartition partition)
+    {
+        partition.IsQuiesced = false;
+        if (partition.IsGroup)
+        {
+            partition.Actor.Tell(_seen with { IsFresh = _ticks - _seenAt < FreshTicks });
+            OnAssigned(partition);
+        }
+    }
+
+    /// <summary>The partition is told what the metadata says of it.</summary>
+    public void OnAssigned(HostedPartition partition) => Watch(_peers.Union(PeersOf(partition)));
+
+    public void OnPeersSeen(PeersSeen seen)
+    {
+        (_seen, _seenAt) = (seen, _ticks);
+        foreach (var (actor, partition) in awake)
+        {
+            if (partition.IsGroup)
+            {
+                actor.Tell(seen);
+            }
+        }
+    }
+
+    /// <summary>A replica has ended for good while its node lives.</summary>
+    public void OnFenced(HostedPartition partition)
+    {
+        partition.IsQuiesced = true;
+        if (partition.IsGroup)
+        {
+            watch.Tell(new EndSessions());
+        }
+    }
+
+    public void HandOver(IActorRef client)
+    {
+        (_client, _since) = (client, clock.GetTimestamp());
+        foreach (var (actor, partition) in awake)
+        {
+            if (IsLed(partition))
+            {
+                actor.Tell(new HandOverLeadership());
+            }
+        }
+
+        OnFollowerBegun();
+    }
+
+    public void OnFollowerBegun()
+    {
+        if (_client is not null && !awake.Values.Any(IsLed))
+        {
+            Answer();
+        }
+    }
+
+    /// <summary>The other nodes that have a replica of the partition, or are to have one.</summary>
+    private IEnumerable<int> PeersOf(HostedPartition partition)
+    {
+        var (replicas, move) = (partition.Assigned.Replicas, partition.Assigned.Move);
+        var nodes = !partition.IsGroup ? [] : move is null ? replicas : replicas.Add(move.From).Add(move.To);
+        return nodes.Where(node => node != self && node != NodeId.None).Select(node => node.Value);
+    }
+
+    private void Watch(ImmutableHashSet<int> peers)
+    {
+        if (!peers.SetEquals(_peers))
+        {
+            _peers = peers;
+            watch.Tell(new WatchPeers(peers));
+        }
+    }
+
+    private static bool IsLed(HostedPartition partition) => partition is { IsLeading: true, IsGroup: true };
+
+    private void Answer()
+    {
+        _client.Tell(new LeadershipHandedOver());
+        _client = null;
+    }
+}

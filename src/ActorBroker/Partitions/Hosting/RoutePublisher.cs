@@ -1,0 +1,44 @@
+using ActorBroker.Log;
+using ActorBroker.Messages;
+using ActorBroker.Topics;
+
+namespace ActorBroker.Partitions.Hosting;
+
+/// <summary>Keeps the <see cref="PartitionDirectory"/> for <see cref="PartitionHostActor"/>, its only writer.</summary>
+internal sealed class RoutePublisher(PartitionDirectory directory)
+{
+    public void Leads(HostedPartition partition, LeaderEpoch epoch)
+    {
+        Set(partition, PartitionRole.Leader, epoch, NodeId.None);
+        if (partition.IsGroup && epoch > partition.Assigned.EpochMin)
+        {
+            directory.CountElection();    // the first leader of a new partition is appointed
+        }
+    }
+
+    public void Follows(HostedPartition partition, LeaderEpoch epoch, NodeId leader) => Set(partition, PartitionRole.Follower, epoch, leader);
+
+    /// <summary>Clients are sent here all the same, so that they get the storage error and not «unknown».</summary>
+    public void IsFenced(HostedPartition partition, PartitionFenced fenced) => directory.Set(partition.Name, new PartitionRoute(
+        partition.Route, PartitionRole.Leader, LeaderEpoch.None, partition.TopicId, partition.Settings, fenced.Reason, fenced.IsReadable));
+
+    /// <summary>Still fenced; clients are sent to who leads.</summary>
+    public void IsReplaced(HostedPartition partition, ClientsRedirected by)
+    {
+        if (directory.Find(partition.Name) is { } route)
+        {
+            directory.Set(partition.Name, route with { Role = PartitionRole.Follower, Epoch = by.Epoch, Followed = by.Leader });
+        }
+    }
+
+    public void Has(HostedPartition partition, TopicSettings settings)
+    {
+        if (directory.Find(partition.Name) is { } route)
+        {
+            directory.Set(partition.Name, route with { Settings = settings });
+        }
+    }
+
+    private void Set(HostedPartition partition, PartitionRole role, LeaderEpoch epoch, NodeId followed) =>
+        directory.Set(partition.Name, new PartitionRoute(partition.Route, role, epoch, partition.TopicId, partition.Settings, null) { Followed = followed });
+}

@@ -1,0 +1,87 @@
+using ActorBroker.Partitions.Hosting;
+using Akka.Actor;
+
+namespace ActorBroker.Partitions.Passivation;
+
+/// <summary>Passivates partitions that have had no request for the idle timeout, or sooner if too many are active.</summary>
+/// <remarks>Owner: <see cref="PartitionHostActor"/>.</remarks>
+internal sealed class IdlePartitions(PartitionSettings settings, IReadOnlyDictionary<IActorRef, HostedPartition> awake)
+{
+    /// <summary>A partition is passivated after between this many and one more ticks without a message.</summary>
+    public const int TicksPerTimeout = 4;
+
+    /// <summary>How many close their logs at a time, as a part of those that may open theirs: nobody waits for the former.</summary>
+    private const int OpeningsPerClosing = 4;
+
+    private readonly Queue<HostedPartition> _candidates = new();
+    private int _passivating;
+
+    private bool IsCrowded => awake.Count > settings.AwakeMax;
+
+    public void OnTick()
+    {
+        var ticksMin = IsCrowded ? 1 : TicksPerTimeout;
+        _candidates.Clear();
+        foreach (var partition in awake.Values)
+        {
+            if (partition.MayPassivate && partition.Route.CountQuietTicks() >= ticksMin)
+            {
+                _candidates.Enqueue(partition);
+            }
+        }
+
+        GoOn();
+    }
+
+    /// <summary>A partition leads from now on.</summary>
+    public void OnOpened(HostedPartition partition)
+    {
+        KeepActive(partition);
+        if (IsCrowded && settings.IdleTimeout is not null && !partition.Route.IsUsed)
+        {
+            // It was opened because nobody knew its state, and not because somebody needs it.
+            _candidates.Enqueue(partition);
+            GoOn();
+        }
+    }
+
+    public void OnPassivationDeclined(HostedPartition partition)
+    {
+        if (partition.IsPassivating)
+        {
+            KeepActive(partition);
+            GoOn();
+        }
+    }
+
+    /// <summary>What waited for a partition goes to it.</summary>
+    public void KeepActive(HostedPartition partition)
+    {
+        partition.Route.Open(partition.Actor!);
+        OnDecided(partition);
+    }
+
+    /// <summary>A partition's actor has ended, or goes on: the next one can be passivated.</summary>
+    public void OnDecided(HostedPartition partition)
+    {
+        if (partition.IsPassivating)
+        {
+            partition.IsPassivating = false;
+            _passivating--;
+        }
+    }
+
+    public void GoOn()
+    {
+        var closingMax = IsCrowded ? settings.OpeningMax : Math.Max(1, settings.OpeningMax / OpeningsPerClosing);
+        while (_passivating < closingMax && _candidates.TryDequeue(out var partition))
+        {
+            if (partition.MayPassivate && !partition.Route.IsUsed && partition.Route.TryClose())
+            {
+                partition.IsPassivating = true;
+                _passivating++;
+                partition.Actor!.Tell(new Passivate());
+            }
+        }
+    }
+}

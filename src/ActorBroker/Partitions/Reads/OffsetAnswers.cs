@@ -1,0 +1,40 @@
+using ActorBroker.Log;
+
+namespace ActorBroker.Partitions.Reads;
+
+/// <summary>Answers questions about a leader's offsets from its log.</summary>
+/// <remarks>Called by the log's owner, with nothing staged where a time is looked for.</remarks>
+internal static class OffsetAnswers
+{
+    /// <param name="unreadable">Not null: the answer is what the header of this batch tells.</param>
+    public static OffsetFound Find(FindOffset command, PartitionLog log, LeaderEpoch epoch, out UnreadableBatch? unreadable)
+    {
+        var end = command.IsCommittedOnly ? log.LastStable : log.Offsets.HighWatermark;
+        unreadable = null;
+        return command.Question switch
+        {
+            OffsetQuestion.Latest => new OffsetFound(command.Id, end, -1, epoch),
+            OffsetQuestion.Earliest => new OffsetFound(command.Id, log.Offsets.Start, -1, log.EpochAt(log.Offsets.Start)),
+            OffsetQuestion.AtTimestamp => Hit(command, log.FindByTimestamp(command.Timestamp, end), out unreadable),
+            OffsetQuestion.MaxTimestamp => Hit(command, log.FindMaxTimestamp(end), out unreadable),
+        };
+    }
+
+    /// <summary>The present epoch begins at the log's end, even before its first batch: so those between the log's last one and it end there.</summary>
+    public static EpochEndFound Find(FindEpochEnd command, PartitionLog log, LeaderEpoch epoch)
+    {
+        var (wanted, last) = (command.Epoch, log.LastEpoch);
+        return new EpochEndFound(
+            command.Id,
+            wanted <= last || wanted > epoch ? log.EndOfEpoch(wanted)
+            : new EpochEnd(wanted == epoch || last == LeaderEpoch.None ? wanted : last, log.Offsets.End));
+    }
+
+    private static OffsetFound Hit(FindOffset command, TimestampHit? hit, out UnreadableBatch? unreadable)
+    {
+        unreadable = hit?.Unreadable;
+        return hit is { } found
+            ? new OffsetFound(command.Id, found.Offset, found.Timestamp, found.Epoch)
+            : new OffsetFound(command.Id, Offset.None, -1, LeaderEpoch.None);
+    }
+}

@@ -1,0 +1,59 @@
+using ActorBroker.Log;
+using ActorBroker.Messages;
+using Akka.Actor;
+
+namespace ActorBroker.Partitions.Reads;
+
+/// <summary>The one place where a fetch waits in an active partition: for records, for memory or for leader confirmation.</summary>
+/// <remarks>Owner: the partition's actor. The consumer that parked a fetch takes it back when its time is over.</remarks>
+internal sealed class ParkedFetches
+{
+    private readonly Dictionary<(IActorRef Consumer, RequestId Id), ParkedFetch> _parked = [];
+    private readonly List<ParkedFetch> _snapshot = [];
+
+    public int Count => _parked.Count;
+
+    public ParkedFetch Add(IActorRef consumer, Fetch fetch) => _parked[(consumer, fetch.Id)] = new ParkedFetch(consumer, fetch);
+
+    public ParkedFetch? Find(IActorRef consumer, RequestId id) => _parked.GetValueOrDefault((consumer, id));
+
+    public void Remove(IActorRef consumer, RequestId id) => _parked.Remove((consumer, id));
+
+    /// <summary>The fetches as they are now; the list is valid until the next call, the collection may change meanwhile.</summary>
+    public List<ParkedFetch> All()
+    {
+        _snapshot.Clear();
+        _snapshot.AddRange(_parked.Values);
+        return _snapshot;
+    }
+
+    public void Clear() => _parked.Clear();
+}
+
+/// <summary>A fetch that waits, and what its consumer was told last.</summary>
+internal sealed class ParkedFetch(IActorRef consumer, Fetch fetch)
+{
+    private long _available;
+    private Offset _highWatermark;
+    private Offset _logStart;
+    private Offset _lastStable;
+
+    public IActorRef Consumer => consumer;
+
+    public Fetch Fetch { get; set; } = fetch;
+
+    /// <summary>The leadership mark that a majority must confirm before the fetch may be answered; null if there is none.</summary>
+    public long? UnconfirmedSince { get; set; }
+
+    /// <summary>Whether the consumer would learn something from <see cref="Tell"/>. Once there is enough for it, more is nothing new.</summary>
+    public bool IsNews(long available, PartitionLog log) =>
+        (available > _available && _available < Fetch.BytesMin)
+        || (available == 0 && (log.Offsets.HighWatermark != _highWatermark || log.LastStable != _lastStable))
+        || log.Offsets.Start != _logStart;
+
+    public void Tell(long available, PartitionLog log, IActorRef self)
+    {
+        (_available, _highWatermark, _logStart, _lastStable) = (available, log.Offsets.HighWatermark, log.Offsets.Start, log.LastStable);
+        consumer.Tell(new FetchParked(Fetch.Id, available, _highWatermark, _logStart) { LastStable = _lastStable }, self);
+    }
+}

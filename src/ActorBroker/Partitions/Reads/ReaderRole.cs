@@ -1,0 +1,257 @@
+using ActorBroker.Log;
+using ActorBroker.Messages;
+using ActorBroker.Partitions.States;
+using ActorBroker.Replication;
+using Akka.Actor;
+
+namespace ActorBroker.Partitions.Reads;
+
+/// <summary>Serves fetches from the committed log, and parks those that cannot be answered yet.</summary>
+/// <remarks>Owner and only caller: its partition's actor, or the <see cref="LeaderRole"/> of that.</remarks>
+/// <param name="beforeRead">Called before anything is read from the log.</param>
+internal sealed class ReaderRole(ReplicatedLog raft, PartitionLog log, PartitionIdentity identity, Action beforeRead, IActorRef self)
+{
+    private readonly ParkedFetches _parked = new();
+    private readonly FetchMemoryQueue _memoryQueue = new(self);
+
+    /// <summary>What a consumer hears that asks for an offset behind the log's end.</summary>
+    public FetchError BeyondEnd { get; init; } = FetchError.OffsetOutOfRange;
+
+    /// <summary>Fetches that wait.</summary>
+    public int Count => _parked.Count;
+
+    public void Serve(Fetch command, IActorRef consumer)
+    {
+        if (command.NeedsRecords)
+        {
+            beforeRead();
+            command = PastEmpty(command);
+        }
+
+        var available = Available(command);
+        if (command.BytesMax == 0 || IsEnough(command, available))
+        {
+            Answer(command, consumer);
+        }
+        else if (TryPark(command, consumer) is { } parked)
+        {
+            parked.Tell(available, log, self);
+        }
+    }
+
+    /// <summary>Serves the fetch once a majority has confirmed that this replica still leads.</summary>
+    public void ServeWhenConfirmed(Fetch command, IActorRef consumer)
+    {
+        beforeRead();
+        var mark = raft.MarkLeadership();
+        if (raft.HasLedSince(mark))
+        {
+            Serve(command, consumer);
+        }
+        else if (TryPark(command, consumer) is { } parked)
+        {
+            parked.UnconfirmedSince = mark;
+        }
+    }
+
+    public void OnCompleteFetch(CompleteFetch command, IActorRef consumer)
+    {
+        if (_parked.Find(consumer, command.Id) is { UnconfirmedSince: null, Fetch: var fetch })
+        {
+            _parked.Remove(consumer, command.Id);
+            Answer(fetch with { BytesMax = Math.Min(command.BytesMax, fetch.BytesMax), IsLimitHard = command.IsLimitHard }, consumer);
+        }
+    }
+
+    public void OnAbandonFetch(AbandonFetch command, IActorRef consumer) => _parked.Remove(consumer, command.Id);
+
+    /// <summary>There is memory again for fetches that wait for it.</summary>
+    public void OnRoomFree()
+    {
+        while (_memoryQueue.TryPeek(out var consumer, out var id))
+        {
+            if (_parked.Find(consumer, id) is { UnconfirmedSince: null, Fetch: var fetch })
+            {
+                if (!TryAnswer(fetch, consumer, isFirst: true))
+                {
+                    _memoryQueue.WaitAgain();
+                    return;
+                }
+
+                _parked.Remove(consumer, id);
+            }
+
+            _memoryQueue.Dequeue();
+        }
+    }
+
+    /// <summary>The log may have more to read, or begin later: answers who waited for that, or tells them.</summary>
+    public void Wake()
+    {
+        if (_parked.Count == 0)
+        {
+            return;
+        }
+
+        beforeRead();    // it may come back here, which it must not while they are looked at
+        foreach (var parked in _parked.All())
+        {
+            if (parked.UnconfirmedSince is { } mark)
+            {
+                if (raft.HasLedSince(mark))
+                {
+                    Serve(parked.Fetch, parked.Consumer);    // removes the entry, or replaces it
+                }
+
+                continue;
+            }
+
+            parked.Fetch = PastEmpty(parked.Fetch);
+            var (consumer, fetch) = (parked.Consumer, parked.Fetch);
+            if (_memoryQueue.Contains(consumer, fetch.Id))
+            {
+                continue;
+            }
+
+            var available = Available(fetch);
+            if (IsEnough(fetch, available))
+            {
+                Answer(fetch, consumer);
+            }
+            else if (parked.IsNews(available, log))
+            {
+                parked.Tell(available, log, self);
+            }
+        }
+    }
+
+    /// <summary>Answers who waits for data with what there is. Who only wanted to be told hears that there is nothing, and asks again.</summary>
+    public void AnswerAll()
+    {
+        foreach (var parked in _parked.All())
+        {
+            var (consumer, fetch) = (parked.Consumer, parked.Fetch);
+            if (fetch.WaitsForCompletion || !TryAnswer(fetch, consumer))
+            {
+                TryAnswer(fetch with { BytesMax = 0 }, consumer);
+            }
+        }
+
+        Clear();
+    }
+
+    /// <summary>Tells all who wait that they wait in vain.</summary>
+    public void RefuseAll(FetchError error)
+    {
+        foreach (var parked in _parked.All())
+        {
+            parked.Consumer.Tell(new FetchRefused(parked.Fetch.Id, error, Offset.None, Offset.None), self);
+        }
+
+        Clear();
+    }
+
+    public void Refuse(RequestId id, FetchError error, IActorRef client) =>
+        client.Tell(new FetchRefused(id, error, log.Offsets.HighWatermark, log.Offsets.Start), self);
+
+    private void Clear()
+    {
+        _parked.Clear();
+        _memoryQueue.Clear();
+    }
+
+    /// <summary>Bytes that could be read now, as far as the fetch wants to know: most are content with any.</summary>
+    private long Available(Fetch fetch) =>
+        fetch.From >= EndFor(fetch) ? 0
+        : fetch.BytesMin <= 1 ? 1
+        : fetch.From < log.Offsets.Start ? 0
+        : log.BytesFrom(fetch.From);
+
+    private Offset EndFor(Fetch fetch) => fetch.IsCommittedOnly ? log.LastStable : log.Offsets.HighWatermark;
+
+    /// <summary>The fetch as it is for a client that needs records: from the first one on, or waiting for it at the end.</summary>
+    private Fetch PastEmpty(Fetch fetch) =>
+        fetch.NeedsRecords && fetch.From >= log.Offsets.Start
+        && log.SkipEmpty(fetch.From, EndFor(fetch)) is var from && from != fetch.From ? fetch with { From = from } : fetch;
+
+    private bool IsOutOfRange(Offset from) => from < log.Offsets.Start || from > log.Offsets.End;
+
+    private bool IsEnough(Fetch fetch, long available) =>
+        (available >= fetch.BytesMin && !fetch.WaitsForCompletion) || IsOutOfRange(fetch.From);
+
+    /// <returns>Null: too many wait, and it was refused.</returns>
+    private ParkedFetch? TryPark(Fetch fetch, IActorRef consumer)
+    {
+        if (_parked.Count >= identity.Settings.ParkedFetchesMax && _parked.Find(consumer, fetch.Id) is null)
+        {
+            Refuse(fetch.Id, FetchError.Overloaded, consumer);
+            return null;
+        }
+
+        return _parked.Add(consumer, fetch);
+    }
+
+    /// <summary>Answers, or parks the fetch until there is memory to read what it asks for. One that is parked already stays so until it is
+    /// answered: should the disk refuse, it is told with the others.</summary>
+    private void Answer(Fetch fetch, IActorRef consumer)
+    {
+        if (TryAnswer(fetch, consumer))
+        {
+            _parked.Remove(consumer, fetch.Id);
+        }
+        else if (TryPark(fetch, consumer) is not null)
+        {
+            consumer.Tell(new FetchParked(fetch.Id, 0, log.Offsets.HighWatermark, log.Offsets.Start, IsShortOfMemory: true) { LastStable = log.LastStable }, self);
+            _memoryQueue.Add(fetch.Memory!.Limit, consumer, fetch.Id);
+        }
+    }
+
+    /// <returns>False when there is no memory for what it asks for.</returns>
+    private bool TryAnswer(Fetch fetch, IActorRef consumer, bool isFirst = false)
+    {
+        beforeRead();
+        fetch = PastEmpty(fetch);
+        if (IsOutOfRange(fetch.From))
+        {
+            Refuse(fetch.Id, fetch.From < log.Offsets.Start ? FetchError.OffsetOutOfRange : BeyondEnd, consumer);
+            return true;
+        }
+
+        var bytesMax = fetch.From < EndFor(fetch) ? fetch.BytesMax : 0;
+        if (bytesMax > 0 && fetch.Memory is { } memory)
+        {
+            bytesMax = _memoryQueue.Take(memory, bytesMax, isFirst);
+            if (bytesMax == 0)
+            {
+                return false;
+            }
+        }
+
+        var (batches, next) = bytesMax == 0 ? (null, fetch.From) : Read(fetch, bytesMax);
+        var fetched = new Fetched(fetch.Id, batches, next, log.Offsets.HighWatermark, log.Offsets.Start)
+        {
+            BytesTaken = fetch.Memory is null ? 0 : batches?.Length ?? 0,
+            LastStable = log.LastStable,
+            Aborted = fetch.IsCommittedOnly && batches is not null ? log.AbortedBetween(fetch.From, next) : [],
+        };
+        consumer.Tell(fetched, self);
+        return true;
+    }
+
+    private (BatchLease? Batches, Offset Next) Read(Fetch fetch, int bytesMax)
+    {
+        var bytes = 0;
+        try
+        {
+            var read = log.Read(fetch.From, EndFor(fetch), bytesMax, firstBatchWhole: !fetch.IsLimitHard);
+            var batches = read.HasOwnRecords ? OwnRecords.Without(read.Batches!) : read.Batches;
+            bytes = batches?.Length ?? 0;
+            identity.Figures.Traffic.Read(read.Next - fetch.From, bytes);
+            return (batches, read.Next);
+        }
+        finally
+        {
+            fetch.Memory?.Adjust(bytesMax, bytes);
+        }
+    }
+}

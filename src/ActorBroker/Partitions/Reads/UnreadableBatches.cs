@@ -1,0 +1,25 @@
+using ActorBroker.Limits;
+using ActorBroker.Log;
+using ActorBroker.Messages;
+using Akka.Event;
+
+namespace ActorBroker.Partitions.Reads;
+
+/// <summary>Tells people of stored batches whose records nobody can read: a few lines a minute, however often clients ask about them.</summary>
+/// <remarks>One a node; any thread.</remarks>
+internal sealed class UnreadableBatches(ILoggingAdapter log, TimeProvider clock)
+{
+    private const int LinesMax = 5;
+
+    private readonly LogGate _gate = new(clock, TimeSpan.FromMinutes(1), LinesMax);
+
+    public void Met(TopicPartition partition, UnreadableBatch batch)
+    {
+        if (_gate.TryPass(out var held))
+        {
+            log.Warning(
+                "{0}: the records of the batch at offset {1} cannot be read ({2}); it is as {3} wrote it, and the disk is fine. Its header timestamp is used; consumers must skip it{4}",
+                partition, batch.BaseOffset, batch.Error, batch.ProducerId < 0 ? "a producer without id" : $"producer {batch.ProducerId}", LogGate.More(held));
+        }
+    }
+}

@@ -1,0 +1,22 @@
+namespace ActorBroker.Partitions.Replicas;
+
+/// <summary>Decides when a non-preferred leader transfers leadership back to the preferred one.</summary>
+internal struct PreferredLeaderTimer
+{
+    /// <summary>In ticks: 30 seconds.</summary>
+    private const int LengthTicks = 300;
+
+    private int _since;
+
+    /// <param name="isOne">This replica leads in the place of another one, which could.</param>
+    public bool IsOver(bool isOne, int ticks)
+    {
+        if (isOne && ticks - _since < LengthTicks)
+        {
+            return false;
+        }
+
+        _since = ticks;
+        return isOne;
+    }
+}

@@ -1,0 +1,373 @@
+using ActorBroker.Log;
+using ActorBroker.Messages;
+using ActorBroker.Partitions.Hosting;
+using ActorBroker.Partitions.States;
+using ActorBroker.Partitions.Upkeep;
+using ActorBroker.Raft;
+using ActorBroker.Replication;
+using ActorBroker.Topics;
+using Akka.Actor;
+using Akka.Event;
+
+namespace ActorBroker.Partitions.Replicas;
+
+/// <summary>An open log and its Raft replica, shared by <see cref="FollowerState"/> and <see cref="LeaderState"/>. Feeds Raft with peer
+/// messages, ticks and completed flushes, and connects its effects to the journal, the flusher and the peers.</summary>
+internal sealed class Replica : IReplicatedLogHost
+{
+    /// <summary>The interval at which a replica repeats that it has to be rebuilt.</summary>
+    public const int LostReportTicks = 10;
+
+    private readonly PartitionActor _actor;
+    private BatchLease? _received;
+    private FlushTicket? _pendingFlush;
+    private string? _violation;
+    private PreferredLeaderTimer _preferredLeader;
+    private long _lastTick;
+    private bool _isQuiesced;
+
+    /// <param name="state">Already durable.</param>
+    /// <param name="mayLackTail">See <see cref="LogState.MayLackTail"/>.</param>
+    public Replica(PartitionActor actor, Assign assignment, ReplicaId id, HardState state, PartitionLog log, bool mayLackTail)
+    {
+        (_actor, Assignment, Log) = (actor, assignment, log);
+        var (options, clock) = (Identity.Settings.Timing.Partitions, Identity.Storage.Clock);
+        Raft = new ReplicatedLog(id, options, state, log, LogEpochs.Of(log), this, clock, ReplicaRandom.Of(Identity), mayLackTail)
+        {
+            CountsOnlyFlushed = actor.Topic.FlushPolicy == FlushPolicy.BeforeAck,
+        };
+        Flushes = new FlushSchedule(Raft, log, actor.ActorContext);
+        Upkeep = new LogUpkeep(actor, Raft, log, Flushes);
+    }
+
+    public PartitionLog Log { get; }
+
+    public ReplicatedLog Raft { get; }
+
+    public FlushSchedule Flushes { get; }
+
+    public LogUpkeep Upkeep { get; }
+
+    public Assign Assignment { get; private set; }
+
+    public int Ticks { get; private set; }
+
+    private PartitionIdentity Identity => _actor.Identity;
+
+    /// <summary>Any input to Raft can replace the state.</summary>
+    private IActiveState State => (IActiveState)_actor.State;
+
+    /// <summary>Enters <see cref="FollowerState"/>. An appointed leader leaves it again before the next message.</summary>
+    /// <param name="appointed">The replica that leads without an election, if any.</param>
+    /// <param name="campaigns">Start an election without waiting for the timeout.</param>
+    public void Start(ReplicaId? appointed, bool campaigns)
+    {
+        _actor.Enter(new FollowerState(_actor, this, NodeId.None));
+        foreach (var (node, _) in _actor.Peers.Sessions.Where(each => each.Value == PeerSession.None))
+        {
+            Raft.PeerLost(node);
+        }
+
+        if (appointed == Raft.Self)
+        {
+            Raft.LeadOn();
+            if (_actor.Peers.IsFresh)
+            {
+                Raft.Wake();    // the followers may have left quiescence when this node connected
+            }
+        }
+        else if (appointed is not null)
+        {
+            Raft.AwaitLeader();
+        }
+        else if (campaigns)
+        {
+            Raft.Stand();
+        }
+
+        if (!Raft.IsBusy)
+        {
+            State.AfterRaftInput();
+        }
+
+        Upkeep.ScheduleDelivery();
+    }
+
+    /// <summary>Handles the messages that do not depend on the role.</summary>
+    public bool Handle(object message, IActorRef sender)
+    {
+        switch (message)
+        {
+            case ReplicaMail received when _actor.HasPeers:
+                OnPeerMessage(received);
+                return true;
+            case PeersSeen seen when _actor.HasPeers:
+                OnPeersSeen(seen);
+                return true;
+            case ReplicaTick:
+                OnTick();
+                return true;
+            case Flushed flushed when flushed.Ticket == _pendingFlush:    // any other is from before the log was reopened
+                _pendingFlush = null;
+                Drive(flushed.Ticket, static (raft, ticket) => raft.Flushed(ticket));
+                return true;
+            case FlushTick:
+                Flushes.OnTick();
+                return true;
+            case FlushFailed failed:
+                _actor.Fail(failed.Cause);
+                return true;
+            case Assign assignment:
+                Assignment = assignment;
+                ResumeTicks();
+                return true;
+            case Reconfigure reconfigure:
+                Reconfigure(reconfigure.Settings);
+                return true;
+            case HandOverLeadership command:
+                TransferLeadership(command.To);
+                return true;
+            case ClosePartition:
+                Close();
+                return true;
+            default:
+                return Describe(message, sender) || Upkeep.Handle(message);
+        }
+    }
+
+    /// <summary>Answers the requests that any open log can answer.</summary>
+    public bool Describe(object message, IActorRef sender)
+    {
+        switch (message)
+        {
+            case MeasureLog measure:
+                sender.Tell(new LogMeasured(measure.Id, Log.SizeInBytes));
+                return true;
+            case ListProducers list:
+                sender.Tell(new ProducersListed(list.Id, [.. Log.Producers]));
+                return true;
+            default:
+                return false;
+        }
+    }
+
+    /// <summary>Gives Raft one input. The argument avoids a closure.</summary>
+    public void Drive<T>(T argument, Action<ReplicatedLog, T> input)
+    {
+        State.BeforeRaftInput();
+        input(Raft, argument);
+        Settle();
+    }
+
+    /// <summary>Acts on the outcome of an input, once Raft has carried out all its effects.</summary>
+    public void Settle()
+    {
+        if (Raft.IsBusy)
+        {
+            return;    // called again when the hard state is durable
+        }
+
+        ReleaseReceived();
+        if (_violation is { } violation)
+        {
+            throw new LogIOException(
+                $"this replica conflicts with committed data and has stopped replicating: {violation}", Identity.Folder);
+        }
+
+        State.AfterRaftInput();
+        Flushes.AfterWrite(_actor.Topic);
+    }
+
+    public void Reconfigure(TopicSettings settings)
+    {
+        _actor.Topic = settings;
+        State.BeforeRaftInput();
+        Log.Settings = settings.ToLogSettings();
+        Raft.CountsOnlyFlushed = settings.FlushPolicy == FlushPolicy.BeforeAck;
+    }
+
+    /// <param name="to">Null for the most suitable voter.</param>
+    public void TransferLeadership(NodeId? to) => Drive(raft =>
+    {
+        if (GroupPlan.Successor(raft, Assignment.Move, Identity.Name.Partition, to) is { } successor)
+        {
+            raft.Transfer(successor);
+        }
+    });
+
+    public bool IsPreferredLeaderDue(bool couldLead) => _preferredLeader.IsOver(couldLead, Ticks);
+
+    public ReplicaState Encode(HardState state) =>
+        ReplicaState.Of(Identity.TopicId, Raft.Self.Incarnation, state, Identity.Storage.Files.Boot);
+
+    /// <summary>Cancels timers and releases files and buffers, without flushing.</summary>
+    public void Release()
+    {
+        Flushes.End();
+        Upkeep.Stop();
+        Log.Dispose();
+        ReleaseReceived();
+    }
+
+    void IReplicatedLogHost.Persist(HardState state) => _actor.PersistThen(Encode(state), () =>
+    {
+        Raft.Persisted();
+        Settle();
+        Upkeep.ScheduleDelivery();
+    });
+
+    int IReplicatedLogHost.LimitRecords(ReplicaId to, int bytes) =>
+        IsCatchingUp(to) ? Identity.Pace.Limit(bytes, Identity.Name.Partition, Identity.Node, new NodeId(to.Node), _actor.Topic) : bytes;
+
+    void IReplicatedLogHost.Send(RaftMessage message, BatchLease? records)
+    {
+        var session = SessionWith(message.To);
+        if (session == PeerSession.None)
+        {
+            records?.Dispose();    // the receiver would drop it
+            return;
+        }
+
+        if (records is not null && IsCatchingUp(message.To))
+        {
+            Identity.Pace.Sent(records.Length, Identity.Name.Partition, Identity.Node, new NodeId(message.To.Node), _actor.Topic);
+        }
+
+        Identity.Peers.Send(new ReplicaMail(Identity.TopicId, Identity.Name.Partition, Log.Offsets.Start.Value, message, records)
+        {
+            Session = session,
+            CleanedTo = Upkeep.CompactionOffsetFor(message),
+        });
+    }
+
+    void IReplicatedLogHost.Flush(FlushTicket ticket)
+    {
+        _pendingFlush = ticket;
+        Identity.Flusher.Tell(new RunFlush(ticket), _actor.ActorContext.Self);
+    }
+
+    /// <summary>The state reads the commit offset in <see cref="Settle"/>.</summary>
+    void IReplicatedLogHost.Committed(long end)
+    {
+    }
+
+    void IReplicatedLogHost.RoleChanged(RaftRole role, int epoch, ReplicaId? leader) =>
+        _actor.Logger.Debug("{0}: {1} in epoch {2}, led by node {3}", Identity.Name, role, epoch, leader?.Node);
+
+    void IReplicatedLogHost.StartOver(ReplicaId leader, long startOffset, int epochBefore)
+    {
+        _actor.Logger.Info("{0}: is behind the start of the leader's log, restarting the log at offset {1}", Identity.Name, startOffset);
+        Log.StartOver(new Offset(startOffset), new LeaderEpoch(epochBefore));
+        Raft.StartedOver();
+    }
+
+    void IReplicatedLogHost.SafetyViolated(string what) => _violation = what;
+
+    void IReplicatedLogHost.Woke() => ResumeTicks();
+
+    private void Drive(Action<ReplicatedLog> input) => Drive(input, static (raft, input) => input(raft));
+
+    private bool IsCatchingUp(ReplicaId follower) => _actor.State is LeaderState leader && !leader.InSync.Has(follower);
+
+    private PeerSession SessionWith(ReplicaId peer) => _actor.Peers.Sessions.GetValueOrDefault(peer.Node);
+
+    private void OnPeersSeen(PeersSeen seen)
+    {
+        var before = _actor.Peers.Sessions;
+        _actor.Peers = seen;
+        foreach (var (node, session) in seen.Sessions)
+        {
+            if (before.TryGetValue(node, out var former) && former == session)
+            {
+                continue;
+            }
+
+            Drive(node, static (raft, node) => raft.PeerLost(node));
+            if (session != PeerSession.None)
+            {
+                Drive(node, static (raft, node) => raft.PeerBack(node));
+                Drive(static raft => raft.Announce());
+            }
+        }
+    }
+
+    private void OnPeerMessage(ReplicaMail received)
+    {
+        State.BeforeRaftInput();
+        if (Raft.IsBusy || received.Session != SessionWith(received.Message.From) || received.Session == PeerSession.None)
+        {
+            received.Records?.Dispose();    // the sender retries
+            return;
+        }
+
+        _received = received.Records;
+        Raft.Step(received.Message, received.Records?.Bytes ?? default);
+        Upkeep.OnPeerMessage(received);
+        State.OnPeerMessage(received);
+
+        var leaderStart = Offset.Min(new Offset(received.LogStart), Log.Offsets.HighWatermark);
+        if (!Raft.IsBusy && Raft.IsOfLeader(received.Message) && leaderStart > Log.Offsets.Start)
+        {
+            Raft.DeleteBefore(leaderStart);
+        }
+
+        Settle();
+    }
+
+    private void OnTick()
+    {
+        // Ticks that queued up count as one, because the heartbeats of that time are still behind them in the mailbox.
+        if (Identity.Storage.Clock.GetElapsedTime(_lastTick) < RaftTiming.Tick / 2)
+        {
+            return;
+        }
+
+        _lastTick = Identity.Storage.Clock.GetTimestamp();
+        Ticks++;
+        if (State is LeaderState { Role.HasPendingDeletions: true })
+        {
+            Drive(static raft => raft.Wake());
+        }
+
+        Drive(static raft => raft.Tick());
+        State.OnTick();
+        if (!_isQuiesced && Raft.IsQuiet && !State.NeedsTicks)
+        {
+            _isQuiesced = true;
+            _actor.TellHost(ReplicaQuiesced.Instance);
+        }
+    }
+
+    private void ResumeTicks()
+    {
+        if (_isQuiesced)
+        {
+            _isQuiesced = false;
+            _actor.TellHost(ReplicaUnquiesced.Instance);
+        }
+    }
+
+    /// <summary>Stores the commit offset, so that the next leader need not append a record to learn it.</summary>
+    private void Close()
+    {
+        _actor.TryClose(State.BeforeRaftInput);
+        if (_actor.State is StoppedState || Raft.IsBusy)
+        {
+            _actor.Stop();
+            return;
+        }
+
+        (State as LeaderState)?.StepDown();
+        _actor.PersistThen(Encode(Raft.HardState), () =>
+        {
+            _actor.TryClose(Log.Close);
+            _actor.Stop();
+        });
+    }
+
+    private void ReleaseReceived()
+    {
+        _received?.Dispose();
+        _received = null;
+    }
+}

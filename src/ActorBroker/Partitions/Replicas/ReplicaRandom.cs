@@ -1,0 +1,10 @@
+namespace ActorBroker.Partitions.Replicas;
+
+/// <summary>A replica's source of chance, which says how long it waits for a leader: another one for each replica of a group, and the same at each start.</summary>
+internal static class ReplicaRandom
+{
+    public static Random Of(PartitionIdentity identity) =>
+#pragma warning disable RS0030 // seeded by the replica's name
+        new(BitConverter.ToInt32(identity.TopicId.ToByteArray()) ^ (identity.Name.Partition * 7919) ^ (identity.Node.Value * 104_729));
+#pragma warning restore RS0030
+}

@@ -1,0 +1,129 @@
+using ActorBroker.Cluster;
+using ActorBroker.Log;
+using ActorBroker.Messages;
+using ActorBroker.Partitions.Replicas;
+using ActorBroker.Raft;
+using ActorBroker.Replication;
+using Akka.Actor;
+using Akka.Event;
+
+namespace ActorBroker.Partitions.States;
+
+/// <summary>The replica takes part in Raft but accepts no appends: a follower, learner or candidate, or a newly elected leader that
+/// has not committed its log yet.</summary>
+/// <param name="lastLeader">The last known leader, or <see cref="NodeId.None"/>.</param>
+internal sealed class FollowerState(PartitionActor actor, Replica replica, NodeId lastLeader) : IActiveState
+{
+    private NodeId _lastLeader = lastLeader;
+    private (int Epoch, ReplicaId? Leader) _reported = (-1, null);
+    private (int Epoch, long LogEnd) _elected = (-1, 0);
+    private (int Epoch, long LogStart) _votersStart;
+    private int _transferEpoch = -1;
+    private int _excludedTicks;
+
+    /// <summary>Null while no leader is known.</summary>
+    private FollowerRole? _reads;
+
+    public Replica Replica => replica;
+
+    public bool NeedsTicks => false;
+
+    private ReplicatedLog Raft => replica.Raft;
+
+    private PartitionIdentity Identity => actor.Identity;
+
+    public bool Handle(object message, IActorRef sender) => replica.Handle(message, sender) || _reads?.Serve(message, sender) == true;
+
+    public void AfterMessage(object message) => replica.Upkeep.AfterMessage(message, leader: null);
+
+    public void Abandon(AppendError append, FetchError fetch)
+    {
+        _reads?.End(fetch);
+        replica.Release();
+    }
+
+    public void BeforeRaftInput()
+    {
+    }
+
+    public void AfterRaftInput()
+    {
+        if (Raft.IsLeader && _elected.Epoch != Raft.Epoch)
+        {
+            _elected = (Raft.Epoch, Raft.End);
+        }
+
+        // Until its inherited log is committed, a new leader could show clients less than they have already seen.
+        if (Raft.IsLeader && Raft.Commit >= _elected.LogEnd)
+        {
+            Lead();
+            return;
+        }
+
+        if (!Raft.IsLeader && _reported != (Raft.Epoch, Raft.Leader))
+        {
+            OnLeaderChanged();
+        }
+
+        _reads?.Advance();
+    }
+
+    public void OnPeerMessage(ReplicaMail received)
+    {
+        if (received.Message is TimeoutNow transfer)
+        {
+            _transferEpoch = transfer.Epoch + 1;
+        }
+        else if (received.Message is VoteResponse { IsGranted: true, IsPreVote: false } vote
+            && (vote.ForEpoch, received.LogStart).CompareTo(_votersStart) > 0)
+        {
+            _votersStart = (vote.ForEpoch, received.LogStart);
+        }
+    }
+
+    /// <summary>A replica stays outside its group if the reassignment that was to add it is cancelled. It then requests another.</summary>
+    public void OnTick()
+    {
+        if (replica.Assignment.Move is not null || Raft.Membership.Contains(Raft.Self))
+        {
+            _excludedTicks = 0;
+        }
+        else if (++_excludedTicks % Replica.LostReportTicks == 0)
+        {
+            actor.TellHost(new ReplicaLost(Identity.Name, Identity.TopicId));
+        }
+    }
+
+    private void OnLeaderChanged()
+    {
+        _reported = (Raft.Epoch, Raft.Leader);
+        var (epoch, leader) = (new LeaderEpoch(Raft.Epoch), Raft.Leader is { } known ? new NodeId(known.Node) : NodeId.None);
+        _reads?.End();
+        _reads = null;
+        if (leader != NodeId.None)
+        {
+            _lastLeader = leader;
+            _reads = new FollowerRole(Raft, replica.Log, epoch, Identity, actor.ActorContext.Self);
+        }
+
+        actor.TellHost(new FollowerBegun(epoch, leader));
+    }
+
+    private void Lead()
+    {
+        var (offsets, epoch) = (replica.Log.Offsets, new LeaderEpoch(Raft.Epoch));
+        var votersStart = new Offset(Math.Min(_votersStart.LogStart, _elected.LogEnd));
+        if (_votersStart.Epoch == Raft.Epoch && votersStart > offsets.Start)
+        {
+            Raft.DeleteBefore(votersStart);    // this replica has missed a deletion
+        }
+
+        _reads?.End();
+        actor.Enter(new LeaderState(actor, replica));
+        actor.Logger.Debug("{0}: leader of epoch {1}, log {2}..{3}", Identity.Name, epoch, offsets.Start, offsets.End);
+        actor.TellHost(new LeaderElected(Identity.Name, Identity.TopicId, Identity.Node, epoch)
+        {
+            Succession = actor.HasPeers ? new Succession(_lastLeader, _transferEpoch == Raft.Epoch, actor.Peers) : null,
+        });
+    }
+}

@@ -1,0 +1,41 @@
+using ActorBroker.Partitions.Replicas;
+using ActorBroker.Replication;
+using Akka.Actor;
+
+namespace ActorBroker.Partitions.States;
+
+/// <summary>A state of <see cref="PartitionActor"/>, with the data that exists only in that state.</summary>
+/// <remarks>Recovering leads to Follower, which alternates with Leader. Any of them can lead to Failed or Stopped.</remarks>
+internal interface IPartitionState
+{
+    /// <returns>False to leave the message to the actor, which refuses requests with NOT_LEADER.</returns>
+    bool Handle(object message, IActorRef sender);
+
+    /// <summary>Called after every message, on the state that the message has led to.</summary>
+    void AfterMessage(object message)
+    {
+    }
+
+    /// <summary>Fails all pending requests, and releases the log without flushing it.</summary>
+    void Abandon(AppendError append, FetchError fetch);
+}
+
+/// <summary>A state in which the replica takes part in Raft: follower or leader.</summary>
+internal interface IActiveState : IPartitionState
+{
+    Replica Replica { get; }
+
+    /// <summary>Whether the state waits for something that only ticks bring, even if the Raft group is quiesced.</summary>
+    bool NeedsTicks { get; }
+
+    /// <summary>Writes staged appends, because Raft accepts no other input while there are any.</summary>
+    void BeforeRaftInput();
+
+    /// <summary>Reacts to Raft's current role and commit offset, possibly by entering another state.</summary>
+    void AfterRaftInput();
+
+    /// <summary>Sees a peer's message after Raft has processed it.</summary>
+    void OnPeerMessage(ReplicaMail received);
+
+    void OnTick();
+}

@@ -1,0 +1,460 @@
+using ActorBroker.Log;
+using ActorBroker.Messages;
+using ActorBroker.Observability;
+using ActorBroker.Partitions.Appends;
+using ActorBroker.Partitions.Passivation;
+using ActorBroker.Partitions.Reads;
+using ActorBroker.Partitions.Upkeep;
+using ActorBroker.Raft;
+using ActorBroker.Replication;
+using ActorBroker.Topics;
+using Akka.Actor;
+
+namespace ActorBroker.Partitions.States;
+
+/// <summary>What a replica does while it leads: takes appends, serves fetches, answers producers when what they sent is as safe as they asked for.</summary>
+/// <remarks>Owner: <see cref="LeaderState"/>. A <see cref="LogIOException"/> takes the replica offline.</remarks>
+/// <param name="replica">Leads. Of the same log.</param>
+internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushSchedule flushes, PartitionIdentity identity, TopicSettings topic, IActorRef self)
+{
+    private readonly List<BatchLease> _collected = [];
+    private readonly PendingAcks _written = new();
+    private readonly PendingAcks _committed = new();
+    private readonly Queue<(IActorRef Client, FindOffset Request, long Mark)> _unconfirmedOffsets = [];
+    private readonly UnknownProducers _unknown = new(log);
+    private readonly PartitionSettings _settings = identity.Settings;
+    private TransactionStarts? _starts;
+    private TopicSettings _topic = topic;
+    private ReaderRole? _readers;
+    private TracedAppends? _traced;
+    private PendingDeletions? _deletions;
+    private int _collectedBytes;
+    private bool _isStopped;
+    private bool _hasReadersElsewhere;
+    private long _announced;
+
+    /// <summary>In which it leads, to the end.</summary>
+    public LeaderEpoch Epoch { get; } = new(replica.Epoch);
+
+    /// <summary>Replicas that do not keep up. Below the minimum ISR, appends with <c>acks=all</c> are refused.</summary>
+    public int OutOfSync { get; set; }
+
+    /// <summary>A DeleteRecords request waits for followers, so the group must not quiesce.</summary>
+    public bool HasPendingDeletions => _deletions is { Count: > 0 };
+
+    /// <summary>Nobody waits for anything, and no disk is at work.</summary>
+    public bool IsIdle => !_isStopped && !replica.IsFlushing && _collected.Count == 0 && AcksCount == 0
+        && (_readers?.Count ?? 0) + _unconfirmedOffsets.Count == 0 && log.FirstOpenTransaction == Offset.None && log.Waiting is null;
+
+    /// <summary>What it is given now will be written.</summary>
+    public bool TakesReleases => !_isStopped && replica.TakesProposals && !replica.IsBusy;
+
+    /// <summary>Serves consumers. Made when the first comes.</summary>
+    public ReaderRole Readers => _readers ??= new ReaderRole(replica, log, identity, WriteCollected, self);
+
+    private int Voters => replica.Membership.Voters.Length;
+
+    /// <summary>As in Kafka, <c>min.insync.replicas</c> asks for no more replicas than the partition has.</summary>
+    private int InSyncMin => Math.Min(_topic.InSyncMin, Voters);
+
+    private bool IsUnderMinInSync => Voters - OutOfSync < InSyncMin;
+
+    private int AcksCount => _written.Count + _committed.Count + (_starts?.Count ?? 0);
+
+    /// <summary>Collects the appends that already wait, so that one write and one flush serve them all.</summary>
+    public void OnAppend(Append command, IActorRef producer)
+    {
+        if (Refusal(command) is { } error)
+        {
+            command.Batch.Dispose();
+            Refuse(command, error, producer);
+            return;
+        }
+
+        if (command.Transaction is not null && (_starts ??= new TransactionStarts(log, identity, self)).TryHold(command, producer))
+        {
+            return;
+        }
+
+        long logAppendTime = -1;
+        if (_topic.LogAppendTime)
+        {
+            logAppendTime = identity.Storage.Clock.GetUtcNow().ToUnixTimeMilliseconds();
+            BatchView.StampLogAppendTime(command.Batch.Bytes.Span, logAppendTime);
+        }
+
+        var result = Stage(command, producer);
+        switch (result.Verdict)
+        {
+            case AppendVerdict.Appended:
+                var records = command.RecordsSent > 0 ? command.RecordsSent : result.LastOffset + 1 - result.BaseOffset;
+                identity.Figures.Traffic.Wrote(records, command.Batch.Length + (command.Held?.Length ?? 0));
+                _collectedBytes += command.Held?.Length ?? 0;
+                AcksOf(command).Add(producer, command.Id, result.BaseOffset, result.LastOffset + 1, logAppendTime);
+                Collect(command.Batch);
+                break;
+            case AppendVerdict.Duplicate:
+                command.Batch.Dispose();
+                logAppendTime = _topic.LogAppendTime ? result.Timestamp : -1;
+                AcksOf(command).Add(producer, command.Id, result.BaseOffset, result.LastOffset + 1, logAppendTime, isDuplicate: true);
+                AnswerIfNothingCollected();
+                break;
+            default:
+                command.Batch.Dispose();
+                Refuse(command, AppendErrors.Of(result.Verdict), producer);
+                break;
+        }
+    }
+
+    /// <summary>A transaction's coordinator has said whether it is open, and whether the partition belongs to it.</summary>
+    public void OnTransactionChecked(TransactionChecked answer)
+    {
+        foreach (var (command, producer) in _starts?.TakeChecked(answer) ?? [])
+        {
+            if (answer.Error is { } error)
+            {
+                command.Batch.Dispose();
+                Refuse(command, error, producer);
+            }
+            else
+            {
+                OnAppend(command with { Transaction = null }, producer);
+            }
+        }
+    }
+
+    /// <summary>Ends a producer's transaction here. Answered as an append.</summary>
+    public void OnEndTransaction(EndTransaction command, IActorRef coordinator)
+    {
+        _starts?.Ended(command.ProducerId);
+        OnAppend(new Append(command.Id, BatchLease.CopyOf(command.Marker.Span), Acks.All) { CurrentEpoch = command.CurrentEpoch }, coordinator);
+    }
+
+    /// <summary>Writes a note about records that have waited, and behind it these records, if they are for this partition. Only while it <see cref="TakesReleases"/>.</summary>
+    /// <returns>False: they are larger than a segment, and nothing is written.</returns>
+    public bool TryRelease(byte[] note, byte[]? records)
+    {
+        var batch = BatchLease.CopyOf(records ?? note);
+        if (log.Stage(batch.Bytes, Epoch, before: records is null ? null : note).Verdict != AppendVerdict.Appended)
+        {
+            batch.Dispose();
+            return false;
+        }
+
+        _collected.Add(batch);
+        WriteCollected();
+        return true;
+    }
+
+    private AppendResult Stage(Append command, IActorRef producer)
+    {
+        try
+        {
+            return log.Stage(command.Batch.Bytes, Epoch, command.IsAfterUnwritten, command.Held);
+        }
+        catch (LogIOException)
+        {
+            // A flush has failed meanwhile, and the partition is about to hear of it.
+            command.Batch.Dispose();
+            Refuse(command, AppendError.DiskFailed, producer);
+            throw;
+        }
+    }
+
+    /// <summary>Writes all that was collected, with one system call a segment, and answers or flushes.</summary>
+    public void WriteCollected()
+    {
+        if (_collected.Count == 0)
+        {
+            return;
+        }
+
+        replica.ProposeStaged();
+        foreach (var batch in _collected)
+        {
+            batch.Dispose();
+        }
+
+        _collected.Clear();
+        _collectedBytes = 0;
+        flushes.AfterWrite(_topic);
+        Advance();
+    }
+
+    /// <summary>More may be written, or committed: answers who waited for that.</summary>
+    public void Advance()
+    {
+        _traced?.Advance(new Offset(replica.DurableEnd), log.Offsets.HighWatermark, Voters);
+        _written.Release(new Offset(replica.DurableEnd), log.Offsets.Start, self);
+        _committed.Release(Offset.Min(log.Offsets.HighWatermark, new Offset(replica.EndHeldBy(InSyncMin))), log.Offsets.Start, self);
+        if (IsUnderMinInSync && !TopicNames.IsInternal(identity.Name.Topic))
+        {
+            // A coordinator keeps waiting instead: its memory must follow every record that is in its log.
+            _committed.RefuseAll(AppendError.TimedOut, self, isUnderReplicated: true);
+        }
+
+        _deletions?.ReleaseReplicated();
+        _readers?.Wake();
+        TellReadersElsewhere();
+        while (_unconfirmedOffsets.TryPeek(out var next) && replica.HasLedSince(next.Mark))
+        {
+            _unconfirmedOffsets.Dequeue();
+            Answer(next.Request, next.Client);
+        }
+    }
+
+    public void OnFetch(Fetch command, IActorRef consumer)
+    {
+        if (LeaderEpochs.Compare(command.CurrentEpoch, Epoch) is { } error)
+        {
+            Readers.Refuse(command.Id, error, consumer);
+        }
+        else if (command.Near != NodeId.None && HasRecords(command.Near, command.From))
+        {
+            _hasReadersElsewhere = true;
+            consumer.Tell(new Fetched(command.Id, null, command.From, log.Offsets.HighWatermark, log.Offsets.Start) { ReadAt = command.Near }, self);
+        }
+        else if (command.From <= log.Offsets.End || command.CurrentEpoch != LeaderEpoch.None)
+        {
+            Readers.Serve(command, consumer);
+        }
+        else
+        {
+            // A consumer resets its offset on OFFSET_OUT_OF_RANGE, although a newer leader may have that offset. Clients that
+            // send their epoch (KIP-320) detect this themselves.
+            Readers.ServeWhenConfirmed(command, consumer);
+        }
+    }
+
+    public void OnFindOffset(FindOffset command, IActorRef client)
+    {
+        if (LeaderEpochs.Compare(command.CurrentEpoch, Epoch) is { } error)
+        {
+            Readers.Refuse(command.Id, error, client);
+        }
+        else if (command is { ConfirmsLeader: true, Question: OffsetQuestion.Latest })
+        {
+            AnswerWhenConfirmed(command, client);
+        }
+        else
+        {
+            WriteCollected();
+            Answer(command, client);
+        }
+    }
+
+    public void OnFindEpochEnd(FindEpochEnd command, IActorRef client)
+    {
+        if (LeaderEpochs.Compare(command.CurrentEpoch, Epoch) is { } error)
+        {
+            Readers.Refuse(command.Id, error, client);
+            return;
+        }
+
+        WriteCollected();
+        client.Tell(OffsetAnswers.Find(command, log, Epoch), self);
+    }
+
+    public void OnDeleteRecords(DeleteRecords command, IActorRef client)
+    {
+        if (_isStopped || _deletions?.Count >= _settings.AppendsPendingMax)
+        {
+            Readers.Refuse(command.Id, _isStopped ? FetchError.NotLeader : FetchError.Overloaded, client);
+            return;
+        }
+
+        WriteCollected();
+        var before = command.Before == Offset.None ? log.Offsets.HighWatermark : command.Before;
+        if (before > log.Offsets.HighWatermark || before < Offset.Zero)
+        {
+            Readers.Refuse(command.Id, FetchError.OffsetOutOfRange, client);
+            return;
+        }
+
+        before = NotPastWaiting(before);
+        if (before > log.Offsets.Start)
+        {
+            replica.DeleteBefore(before);
+            _readers?.Wake();
+        }
+
+        _deletions ??= new PendingDeletions(replica, self, _settings.Timing.Partitions.ElectionTicksMin);
+        _deletions.Add(client, command.Id, log.Offsets.Start);
+        _deletions.ReleaseReplicated();
+        if (HasPendingDeletions && !replica.IsBusy)
+        {
+            replica.Wake();
+            replica.Announce();
+        }
+    }
+
+    public void OnFollowerStart(ReplicaId follower, long logStart) => _deletions?.OnFollowerStart(follower, logStart);
+
+    public void OnApplyRetention()
+    {
+        WriteCollected();
+        if (!_isStopped && (_topic.AgeMax is not null || _topic.BytesMax is not null)
+            && log.ApplyRetention(_topic.AgeMax, _topic.BytesMax, log.Offsets.HighWatermark) > 0)
+        {
+            replica.StartMoved();
+            _readers?.Wake();
+        }
+    }
+
+    public void OnReconfigure(TopicSettings settings)
+    {
+        _topic = settings;
+        Advance();
+    }
+
+    /// <summary>Refuses all further changes to the log, and flushes it. Reads are still served.</summary>
+    public void StopAppends()
+    {
+        _isStopped = true;
+        WriteCollected();
+        replica.FlushAtOnce();
+        Advance();
+    }
+
+    /// <summary>Writes what waits, flushes and marks the log as clean. Producers that wait are answered.</summary>
+    public PassivatedLog Close()
+    {
+        StopAppends();
+        _readers?.AnswerAll();
+        var closed = PassivatedLog.Of(log, Epoch);
+        log.Close();
+        return closed;
+    }
+
+    /// <summary>Tells all who wait that they wait in vain. What was written stays in the log.</summary>
+    public void StepDown(AppendError appendError = AppendError.NotLeader, FetchError fetchError = FetchError.NotLeader)
+    {
+        RefuseAppends(appendError);
+        _deletions?.RefuseAll(fetchError);
+        while (_unconfirmedOffsets.TryDequeue(out var next))
+        {
+            Readers.Refuse(next.Request.Id, fetchError, next.Client);
+        }
+
+        _readers?.RefuseAll(fetchError);
+    }
+
+    /// <summary>Tells all whose batches are not acknowledged yet that they will not be.</summary>
+    public void RefuseAppends(AppendError error)
+    {
+        foreach (var batch in _collected)
+        {
+            batch.Dispose();
+        }
+
+        _collected.Clear();
+        foreach (var (command, producer) in _starts?.TakeAll() ?? [])
+        {
+            command.Batch.Dispose();
+            Refuse(command, error, producer);
+        }
+
+        _traced?.Fail(error);
+        _written.RefuseAll(error, self);
+        _committed.RefuseAll(error, self);
+    }
+
+    /// <summary>Waits until a majority confirms that this replica still leads (Raft's read index, dissertation section 6.4).</summary>
+    private void AnswerWhenConfirmed(FindOffset request, IActorRef client)
+    {
+        if (_unconfirmedOffsets.Count >= _settings.ParkedFetchesMax)
+        {
+            Readers.Refuse(request.Id, FetchError.Overloaded, client);
+            return;
+        }
+
+        WriteCollected();
+        _unconfirmedOffsets.Enqueue((client, request, replica.MarkLeadership()));
+        Advance();    // a group of one is confirmed at once
+    }
+
+    private void Answer(FindOffset question, IActorRef client)
+    {
+        client.Tell(OffsetAnswers.Find(question, log, Epoch, out var unreadable), self);
+        if (unreadable is { } batch)
+        {
+            identity.Unreadable.Met(identity.Name, batch);
+        }
+    }
+
+    /// <summary>Who deletes what was read must not take along what nobody has seen yet.</summary>
+    private Offset NotPastWaiting(Offset before)
+    {
+        if (log.Waiting is { } waiting && waiting.Kept < before)
+        {
+            waiting.BeginLetGo();
+            log.Flush();
+            waiting.TryLetGo();
+        }
+
+        return Offset.Min(before, log.Waiting?.Kept ?? before);
+    }
+
+    private AppendError? Refusal(Append command) =>
+        _isStopped || !replica.TakesProposals || LeaderEpochs.Compare(command.CurrentEpoch, Epoch) is not null ? AppendError.NotLeader
+        : _collected.Count + AcksCount >= _settings.AppendsPendingMax ? AppendError.Overloaded
+        : IsUnderMinInSync && command.Acks == Acks.All ? AppendError.TooFewInSync
+        : Voters > 1 && !command.IsAfterUnwritten && _unknown.SendsAway(BatchView.Of(command.Batch)) ? AppendError.NotLeader    // the one answer that every client repeats in order
+        : null;
+
+    private void Collect(BatchLease batch)
+    {
+        if (RecordTraces.IsOn)
+        {
+            (_traced ??= new TracedAppends(identity)).Staged(batch);
+        }
+
+        _collected.Add(batch);
+        _collectedBytes += batch.Length;
+        if (_collectedBytes >= _settings.WriteBytesMax)
+        {
+            WriteCollected();
+        }
+        else if (_collected.Count == 1)
+        {
+            self.Tell(DrainTick.Instance, self);    // lands behind all that waits now
+        }
+    }
+
+    /// <summary>Whether a follower could serve a consumer at once.</summary>
+    private bool HasRecords(NodeId follower, Offset from)
+    {
+        foreach (var status in replica.Followers)
+        {
+            if (status.Id.Node == follower.Value)
+            {
+                return status.State == ProgressState.Replicate && status.DurableEnd >= from.Value;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>Followers hear with the next records what is committed. Where there are none on their way, consumers there need not wait for a heartbeat.</summary>
+    private void TellReadersElsewhere()
+    {
+        if (_hasReadersElsewhere && replica.Commit > _announced && replica.Commit == replica.End && !replica.IsBusy)
+        {
+            _announced = replica.Commit;
+            replica.Announce();
+        }
+    }
+
+    private PendingAcks AcksOf(Append command) => command.Acks == Acks.All ? _committed : _written;
+
+    private void AnswerIfNothingCollected()
+    {
+        if (_collected.Count == 0)
+        {
+            Advance();
+        }
+    }
+
+    private void Refuse(Append command, AppendError error, IActorRef producer) =>
+        producer.Tell(new AppendRefused(command.Id, error, log.Offsets.Start), self);
+}

@@ -1,0 +1,205 @@
+using ActorBroker.Cluster;
+using ActorBroker.Limits;
+using ActorBroker.Partitions.Hosting;
+using ActorBroker.Partitions.Passivation;
+using ActorBroker.Partitions.Replicas;
+using ActorBroker.Replication;
+using Akka.Actor;
+
+namespace ActorBroker.Partitions.States;
+
+/// <summary>The replica leads, for one epoch. It serves clients through <see cref="LeaderRole"/>, tracks the ISR and carries out
+/// reassignments.</summary>
+internal sealed class LeaderState(PartitionActor actor, Replica replica) : IActiveState
+{
+    private const int ReassignmentReportTicks = 5;
+
+    public Replica Replica => replica;
+
+    public LeaderRole Role { get; } = new(replica.Raft, replica.Log, replica.Flushes, actor.Identity, actor.Topic, actor.ActorContext.Self);
+
+    public InSyncReplicas InSync { get; } = new(replica.Raft, actor.Identity.Figures);
+
+    public bool NeedsTicks => !InSync.IsSettled || Assignment.Move is not null || CouldPreferredLead;
+
+    private ReplicatedLog Raft => replica.Raft;
+
+    private Assign Assignment => replica.Assignment;
+
+    private PartitionIdentity Identity => actor.Identity;
+
+    /// <summary>Another replica is the preferred leader, and is in sync.</summary>
+    private bool CouldPreferredLead =>
+        Assignment is { Move: null, PreferredLeader: var preferred } && preferred != Identity.Node && !InSync.OutOfSync.Contains(preferred);
+
+    public bool Handle(object message, IActorRef sender) =>
+        HandleWrite(message, sender) || HandleRead(message, sender) || (!actor.HasPeers && HandleWithoutPeers(message, sender))
+        || replica.Handle(message, sender);
+
+    public bool HandleRead(object message, IActorRef sender)
+    {
+        switch (message)
+        {
+            case Fetch fetch:
+                Role.OnFetch(fetch, sender);
+                return true;
+            case CompleteFetch complete:
+                Role.Readers.OnCompleteFetch(complete, sender);
+                return true;
+            case AbandonFetch abandon:
+                Role.Readers.OnAbandonFetch(abandon, sender);
+                return true;
+            case RoomFree:
+                Role.Readers.OnRoomFree();
+                return true;
+            case FindOffset find:
+                Role.OnFindOffset(find, sender);
+                return true;
+            case FindEpochEnd find:
+                Role.OnFindEpochEnd(find, sender);
+                return true;
+            default:
+                return false;
+        }
+    }
+
+    public void AfterMessage(object message) => replica.Upkeep.AfterMessage(message, Role);
+
+    public void Abandon(AppendError append, FetchError fetch)
+    {
+        Role.StepDown(append, fetch);
+        replica.Release();
+    }
+
+    public void BeforeRaftInput() => Role.WriteCollected();
+
+    public void AfterRaftInput()
+    {
+        if (Raft.IsLeader && Raft.Epoch == Role.Epoch.Value)
+        {
+            Role.Advance();
+        }
+        else
+        {
+            StepDown().AfterRaftInput();
+        }
+    }
+
+    public FollowerState StepDown()
+    {
+        Role.StepDown();
+        return actor.Enter(new FollowerState(actor, replica, lastLeader: Identity.Node));
+    }
+
+    public void OnPeerMessage(ReplicaMail received) => Role.OnFollowerStart(received.Message.From, received.LogStart);
+
+    public void OnTick()
+    {
+        if (InSync.OnTick())
+        {
+            Role.OutOfSync = InSync.OutOfSync.Length;
+            replica.Settle();
+            actor.TellHost(new FollowersLag(Identity.Name, Identity.TopicId, Role.Epoch, InSync.OutOfSync));
+        }
+
+        if (Raft.IsBusy)
+        {
+            return;
+        }
+
+        AdvanceReassignment();
+        if (replica.IsPreferredLeaderDue(CouldPreferredLead) || (CouldPreferredLead && Assignment.IsDrained))
+        {
+            replica.TransferLeadership(Assignment.PreferredLeader);
+        }
+    }
+
+    private bool HandleWrite(object message, IActorRef sender)
+    {
+        switch (message)
+        {
+            case Append append:
+                Role.OnAppend(append, sender);
+                return true;
+            case DrainTick:
+                Role.WriteCollected();
+                return true;
+            case TransactionChecked response:
+                Role.OnTransactionChecked(response);
+                return true;
+            case EndTransaction end:
+                Role.OnEndTransaction(end, sender);
+                return true;
+            case DeleteRecords delete:
+                Role.OnDeleteRecords(delete, sender);
+                return true;
+            case ApplyRetention:
+                Role.OnApplyRetention();
+                return true;
+            case Reconfigure reconfigure:
+                replica.Reconfigure(reconfigure.Settings);
+                Role.OnReconfigure(reconfigure.Settings);
+                return true;
+            default:
+                return false;
+        }
+    }
+
+    /// <summary>A group of one can commit its whole log at any time, so it can close without failing a request.</summary>
+    private bool HandleWithoutPeers(object message, IActorRef sender)
+    {
+        switch (message)
+        {
+            case Passivate when Role.IsIdle && !replica.Upkeep.IsCompactionPending:
+                CloseForResume();
+                actor.Stop();
+                return true;
+            case ClosePartition:
+                actor.TryClose(CloseForResume);
+                actor.Stop();
+                return true;
+            case Assign { IsGroup: true } assignment:
+                // Followers cannot confirm leadership in a term that may have been resumed, so the group grows in a new one.
+                Role.Close();
+                actor.Reopen(assignment, replica.Encode(Raft.HardState));
+                return true;
+            case EndTerm:
+                Role.StopAppends();
+                sender.Tell(new TermEnded());
+                return true;
+            case BeginTerm:
+                Role.Close();
+                actor.Reopen(Assignment);
+                return true;
+            default:
+                return false;
+        }
+    }
+
+    private void CloseForResume() => actor.TellHost(new LogClosed(Role.Close()));
+
+    /// <summary>Takes one step towards the membership in the metadata. A step is repeated on each tick until it has taken effect.</summary>
+    private void AdvanceReassignment()
+    {
+        if (Assignment.Move is not { } move)
+        {
+            return;
+        }
+
+        var (kind, change) = GroupPlan.Next(Raft.Membership, Raft.Self, Assignment.Replicas, move);
+        switch (kind)
+        {
+            case GroupPlan.StepKind.Change:
+                replica.Drive(change, static (raft, change) => raft.Change(change));
+                break;
+            case GroupPlan.StepKind.HandOver:
+                replica.TransferLeadership(to: null);
+                break;
+            case GroupPlan.StepKind.Done when Raft.IsMembershipCommitted && replica.Ticks % ReassignmentReportTicks == 0:
+                actor.TellHost(new GroupChanged(move.Number, Identity.TopicId, Identity.Name.Partition, Raft.Epoch));
+                break;
+            default:
+                break;
+        }
+    }
+}

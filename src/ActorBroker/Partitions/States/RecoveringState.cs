@@ -1,0 +1,198 @@
+using ActorBroker.Cluster;
+using ActorBroker.Log;
+using ActorBroker.Partitions.Disk;
+using ActorBroker.Partitions.Hosting;
+using ActorBroker.Partitions.Replicas;
+using ActorBroker.Raft;
+using ActorBroker.Replication;
+using ActorBroker.Topics;
+using Akka.Actor;
+using Akka.Event;
+
+namespace ActorBroker.Partitions.States;
+
+/// <summary>Waits for the assignment, opens the log, and makes the hard state durable with which the replica starts.</summary>
+/// <remarks>A replica that has lost its data stays in this state, and keeps asking the controller to rebuild it.</remarks>
+/// <param name="stored">The recovered hard state; null if there is none.</param>
+internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored) : IPartitionState
+{
+    private PartitionLog? _opened;
+    private int _lostTicks;
+
+    /// <summary>The replica was the only voter and led a moment ago, so there is no other leader to wait for.</summary>
+    public bool CampaignsAtOnce { get; init; }
+
+    private PartitionIdentity Identity => actor.Identity;
+
+    public bool Handle(object message, IActorRef sender)
+    {
+        switch (message)
+        {
+            case Assign assignment:
+                Start(assignment);
+                return true;
+            case ReplicaTick when _lostTicks > 0:
+                ReportLost();
+                return true;
+            default:
+                return false;
+        }
+    }
+
+    public void Abandon(AppendError append, FetchError fetch) => _opened?.Dispose();
+
+    public void Start(Assign assignment)
+    {
+        actor.HasPeers = assignment.IsGroup;
+        if (actor.HasPeers)
+        {
+            StartWithPeers(assignment);
+        }
+        else
+        {
+            StartAlone(assignment);
+        }
+    }
+
+    /// <summary>The replica's own vote is the majority, so it leads as soon as its term is durable.</summary>
+    private void StartAlone(Assign assignment)
+    {
+        var log = OpenLog();
+        if (MayResumeTerm(assignment, log))
+        {
+            Lead();
+        }
+        else
+        {
+            actor.PersistThen(new TermStarted(NextTerm(assignment, log.LastEpoch), Identity.Node.Value), Lead);
+        }
+
+        void Lead()
+        {
+            if (actor.Topic.FlushPolicy == FlushPolicy.BeforeAck)
+            {
+                log.Flush();    // a killed process may have left unflushed records
+            }
+
+            var self = new ReplicaId(Identity.Node.Value);
+            var state = HardState.Appointed(new Raft.Membership([self]), actor.DurableTerm, self);
+            new Replica(actor, assignment, self, state, log, mayLackTail: false).Start(appointed: self, campaigns: false);
+        }
+    }
+
+    /// <summary>A term survives passivation only if the log is unchanged: nothing that clients saw in that term may be missing.</summary>
+    private bool MayResumeTerm(Assign assignment, PartitionLog log)
+    {
+        if (assignment.Passivated is not { IsNew: false } before)
+        {
+            return false;
+        }
+
+        var isUnchanged = before.Epoch.Value == actor.DurableTerm && log.Recovery.WasClean && before.End == log.Offsets.End;
+        if (!isUnchanged)
+        {
+            actor.Logger.Warning(
+                "{0}: was passivated in term {1} with log end {2}, but reopened in term {3} with log end {4}: starting a new term",
+                Identity.Name, before.Epoch, before.End, actor.DurableTerm, log.Offsets.End);
+        }
+
+        return isUnchanged;
+    }
+
+    private int NextTerm(Assign assignment, LeaderEpoch logEpoch)
+    {
+        // The host announces the first term of an unused partition without activating it.
+        if (assignment.Passivated is { IsNew: true, Epoch.Value: var announced }
+            && announced > actor.DurableTerm && announced >= assignment.EpochMin.Value && logEpoch == LeaderEpoch.None)
+        {
+            return announced;
+        }
+
+        return checked(Math.Max(Math.Max(actor.DurableTerm, logEpoch.Value), assignment.EpochMin.Value) + 1);
+    }
+
+    private void StartWithPeers(Assign assignment)
+    {
+        var (files, now) = (Identity.Storage.Files, Identity.Storage.Clock.GetUtcNow());
+        var start = ReplicaStart.Of(assignment, Identity.Node, stored, files.FolderExists(Identity.Folder), now);
+        if (start.Remark is { } remark)
+        {
+            var level = start.State is not null && stored is null ? LogLevel.InfoLevel : LogLevel.WarningLevel;
+            actor.Logger.Log(level, null, "{0}: {1}", Identity.Name, remark);
+        }
+
+        if (start.MustDelete)
+        {
+            LogFolders.Delete(files, Identity.Folder);
+        }
+
+        if (start.State is not { } state)
+        {
+            ReportLost();
+        }
+        else if (start.IsStored)
+        {
+            Join(assignment, start, state, stored?.Boot);
+        }
+        else
+        {
+            actor.PersistThen(Encode(start, state), () => Join(assignment, start, state, files.Boot));
+        }
+    }
+
+    /// <param name="storedBoot">The machine's boot id when the hard state was written.</param>
+    private void Join(Assign assignment, ReplicaStart start, HardState state, string? storedBoot)
+    {
+        var log = OpenLog();
+        var boot = Identity.Storage.Files.Boot;
+        var mayHaveRebooted = storedBoot is null || storedBoot != boot;
+        if (mayHaveRebooted && !log.Recovery.WasClean && actor.Topic.FlushPolicy != FlushPolicy.BeforeAck)
+        {
+            actor.Logger.Info("{0}: the machine rebooted, and the log was not closed: unflushed records may be missing", Identity.Name);
+            StartReplica(mayLackTail: true);
+        }
+        else if (mayHaveRebooted && boot is not null)
+        {
+            // With the current boot id stored, a mere process crash is not mistaken for a power failure.
+            actor.PersistThen(Encode(start, state), () => StartReplica(mayLackTail: false));
+        }
+        else
+        {
+            StartReplica(mayLackTail: false);
+        }
+
+        void StartReplica(bool mayLackTail) =>
+            new Replica(actor, assignment, new ReplicaId(Identity.Node.Value, start.Incarnation), state, log, mayLackTail)
+                .Start(start.Appointed, CampaignsAtOnce);
+    }
+
+    private ReplicaState Encode(ReplicaStart start, HardState state) =>
+        ReplicaState.Of(Identity.TopicId, start.Incarnation, state, Identity.Storage.Files.Boot);
+
+    private void ReportLost()
+    {
+        if (_lostTicks++ % Replica.LostReportTicks == 0)
+        {
+            actor.TellHost(new ReplicaLost(Identity.Name, Identity.TopicId));
+        }
+    }
+
+    private PartitionLog OpenLog()
+    {
+        FolderIdentity.Claim(Identity.Storage.Files, Identity.Folder, Identity.TopicId);
+        _opened = PartitionLog.Open(Identity.Storage.Files, Identity.Folder, actor.Topic.ToLogSettings(), Identity.Storage.Clock);
+        var report = _opened.Recovery;
+        if (report.CutBytes > 0)
+        {
+            actor.Logger.Warning("{0}: cut {1} bytes after offset {2} in {3} at byte {4}: {5}. Every batch before it is whole.",
+                Identity.Name, report.CutBytes, report.End, report.File, report.Position, report.Reason);
+        }
+        else if (!report.WasClean && report.BytesScanned > 0)
+        {
+            actor.Logger.Info("{0}: was not closed cleanly; checked {1} bytes, nothing is lost, log end {2}",
+                Identity.Name, report.BytesScanned, report.End);
+        }
+
+        return _opened;
+    }
+}

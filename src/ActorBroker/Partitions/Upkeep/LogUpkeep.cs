@@ -1,0 +1,90 @@
+using ActorBroker.Log;
+using ActorBroker.Partitions.States;
+using ActorBroker.Raft;
+using ActorBroker.Replication;
+using Akka.Actor;
+
+namespace ActorBroker.Partitions.Upkeep;
+
+/// <summary>The background work on an open log in any role: compaction, delayed delivery and metrics.</summary>
+/// <remarks>Each part is created on first use, because most partitions never need it.</remarks>
+internal sealed class LogUpkeep(PartitionActor actor, ReplicatedLog raft, PartitionLog log, FlushSchedule flushes)
+{
+    private CleaningRole? _cleaning;
+    private DeliveryRole? _delivery;
+
+    /// <summary>The log has to stay open to be compacted.</summary>
+    public bool IsCompactionPending => actor.Topic.IsCompacted && (_cleaning?.IsNeeded ?? log.HasCleaningAhead);
+
+    private CleanedReplicas Cleaned => field ??= new CleanedReplicas();
+
+    /// <summary>Compaction keeps tombstones from this offset on, because other replicas may still hold what they delete.</summary>
+    private Offset TombstonesMax => actor.HasPeers ? Cleaned.TombstonesMax(raft, log.CleanedTo) : new Offset(long.MaxValue);
+
+    /// <summary>Handles the messages of the node's <see cref="CleanerActor"/>.</summary>
+    public bool Handle(object message)
+    {
+        switch (message)
+        {
+            case BeginCleaning command when _cleaning is not null:
+                _cleaning.OnBegin(command, actor.Topic, TombstonesMax);
+                return true;
+            case CleanedStep done when _cleaning is not null:
+                _cleaning.OnCleaned(done.Step);
+                return true;
+            case CleaningFailed failed when _cleaning is not null:
+                _cleaning.OnFailed(failed);
+                return true;
+            default:
+                return false;
+        }
+    }
+
+    /// <param name="leader">Null on a follower.</param>
+    public void AfterMessage(object message, LeaderRole? leader)
+    {
+        // A flush follows every segment roll, so it is when a new segment can be compacted.
+        if (message is ApplyRetention or CleaningTick or Flushed && actor.Topic.IsCompacted)
+        {
+            _cleaning ??= new CleaningRole(log, actor.Identity, actor.Logger, actor.ActorContext);
+            _cleaning.Consider(actor.Topic, TombstonesMax, isTime: message is not Flushed);
+        }
+
+        if (_delivery?.Waiting != log.Waiting)
+        {
+            _delivery?.End();
+            _delivery = log.Waiting is { } waiting ? new DeliveryRole(waiting, actor.Identity, actor.Logger, actor.ActorContext) : null;
+        }
+
+        _delivery?.After(message, leader, flushes, actor.Topic);
+        actor.Identity.Figures.Show(log);
+    }
+
+    /// <summary>The replica may have become the leader, and no further message is certain to come.</summary>
+    public void ScheduleDelivery()
+    {
+        if (log.Waiting is not null)
+        {
+            actor.ActorContext.Self.Tell(DeliveryTick.AtOnce);
+        }
+    }
+
+    /// <summary>The leader sends how far all replicas have compacted, and a follower how far it has.</summary>
+    public long CompactionOffsetFor(RaftMessage message) =>
+        !actor.Topic.IsCompacted ? 0 : message is AppendRequest ? TombstonesMax.Value : log.CleanedTo.Value;
+
+    public void OnPeerMessage(ReplicaMail received)
+    {
+        if (received.CleanedTo > 0)
+        {
+            Cleaned.Hear(received, raft);
+        }
+    }
+
+    public void Stop()
+    {
+        _cleaning?.CancelRecheck();
+        _delivery?.End();
+        (_cleaning, _delivery) = (null, null);
+    }
+}
