@@ -82,8 +82,9 @@ internal sealed class PartitionActor : UntypedPersistentActor
     /// <param name="stored">Needed only if the replica will have peers.</param>
     public void Reopen(Assign assignment, ReplicaState? stored = null)
     {
+        var isCompacting = State is IActiveState { Replica.Upkeep.IsCompacting: true };
         Abandon();
-        Enter(new RecoveringState(this, stored) { CampaignsAtOnce = true }).Start(assignment with { Passivated = null });
+        Enter(new RecoveringState(this, stored) { CampaignsAtOnce = true }).Restart(assignment with { Passivated = null }, isCompacting);
     }
 
     /// <summary>A log that cannot be closed cleanly is only abandoned, because recovery repairs it.</summary>
@@ -124,7 +125,7 @@ internal sealed class PartitionActor : UntypedPersistentActor
     {
         try
         {
-            if (message is Assign { IsGroup: false } assignment && HasPeers && State is not StoppedState)
+            if (message is Assign { IsGroup: false } assignment && DropsPeers(assignment))
             {
                 OnUncleanElection(assignment);
             }
@@ -180,7 +181,7 @@ internal sealed class PartitionActor : UntypedPersistentActor
     private static bool IsIgnorable(object message) =>
         message is TransactionChecked or CompleteFetch or AbandonFetch or RoomFree or DrainTick or FlushTick or Flushed or FlushFailed
             or ApplyRetention or CleaningTick or DeliveryTick or DeadLettersWritten or Assign or ReplicaTick or HandOverLeadership
-            or BeginTerm;
+            or BeginTerm or CleaningCancelled;
 
     /// <summary>A group of one stores only its term, because the journal keeps the state of every passivated partition in memory.</summary>
     private ReplicaState Decode(object stored) =>
@@ -215,6 +216,9 @@ internal sealed class PartitionActor : UntypedPersistentActor
                 break;
         }
     }
+
+    /// <summary>A single replica may have failed before it learned of the peers that are dropped now.</summary>
+    private bool DropsPeers(Assign assignment) => HasPeers ? State is not StoppedState : State is FailedState && assignment.IsLeftAlone;
 
     /// <summary>The operator has dropped the other replicas: this one leads with whatever its log holds.</summary>
     private void OnUncleanElection(Assign assignment)

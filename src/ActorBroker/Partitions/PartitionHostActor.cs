@@ -40,7 +40,7 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
         _known = new KnownLogs(storage, settings);
         _activator = new PartitionActivator(Context, _node, new CatchUpPace(storage.Clock, throttleOf), peers);
         _idle = new IdlePartitions(settings, _activator.Active);
-        _groups = new ReplicaGroups(node, _activator.Active, storage.Clock, watch);
+        _groups = new ReplicaGroups(node, _activator.Active, _activator.Turns, storage.Clock, watch);
         _registry = new PartitionRegistry(Context, _node, _activator, _groups, _known, _routes);
 
         Receive<HostPartitions>(_registry.OnTopic);

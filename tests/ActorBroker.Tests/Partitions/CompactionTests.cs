@@ -34,6 +34,22 @@ public class CompactionTests
     }
 
     [Fact]
+    public async Task A_log_that_is_reopened_during_compaction_stays_online_and_is_compacted_later()
+    {
+        await using var trio = await ReplicaTrio.StartAsync([1], Compacted);
+        var route = trio[1].Directory.Find(ReplicaTrio.Name)!.Actor;
+        for (var i = 0; i < 5; i++)
+        {
+            await WriteAsync(trio, "a", $"{i}");
+            route.Tell(new ApplyRetention());
+            route.Tell(new BeginTerm());
+        }
+
+        await WriteAsync(trio, "last", "1");
+        await CompactedAsync(trio, "a=4 last=1", 1);
+    }
+
+    [Fact]
     public async Task A_replica_that_is_behind_or_new_gets_a_compacted_log()
     {
         await using var trio = await ReplicaTrio.StartAsync(Compacted);

@@ -128,6 +128,22 @@ public sealed class PartitionLifecycleTests
         Assert.Equal(FetchError.NotLeader, response.Error);
     }
 
+    [Fact]
+    public async Task A_transaction_check_from_an_earlier_epoch_admits_no_batch()
+    {
+        await using var trio = await ReplicaTrio.StartAsync([1]);
+        var route = trio[1].Directory.Find(ReplicaTrio.Name)!.Actor;
+        route.Tell(new BeginTerm());
+        var batch = BatchLease.CopyOf(KafkaRequests.Batch("a"));
+        var response = trio.AskAsync(1, new Append(default, batch, Acks.All) { Transaction = new("id", 7, 0, MayJoin: false) });
+        var check = await trio[1].NextAsync<CheckTransaction>();
+
+        route.Tell(new TransactionChecked(7, 0, null, new LeaderEpoch(1)));
+        route.Tell(new TransactionChecked(7, 0, AppendError.TimedOut, check.Epoch));
+
+        Assert.Equal(AppendError.TimedOut, Assert.IsType<AppendRefused>(await response).Error);
+    }
+
     private static Task<IActorRef> ActorAsync(ReplicaTrio trio) =>
         trio[1].System.ActorSelection("/user/broker/partitions/t-0").ResolveOne(TimeSpan.FromSeconds(30));
 }

@@ -8,7 +8,7 @@ namespace ActorBroker.Partitions.Appends;
 /// it (KIP-890). A batch that comes late, when its transaction is over, would begin one that nobody ends.</summary>
 /// <remarks>Owner: a partition's <see cref="LeaderRole"/>.</remarks>
 /// <param name="self">Gets the answers.</param>
-internal sealed class TransactionStarts(PartitionLog log, PartitionIdentity identity, IActorRef self)
+internal sealed class TransactionStarts(PartitionLog log, LeaderEpoch epoch, PartitionIdentity identity, IActorRef self)
 {
     private readonly Dictionary<(long ProducerId, short Epoch), Start> _starts = [];
 
@@ -53,8 +53,9 @@ internal sealed class TransactionStarts(PartitionLog log, PartitionIdentity iden
     /// <returns>Those that waited for it, in their order.</returns>
     public IReadOnlyList<(Append Command, IActorRef Producer)> TakeChecked(TransactionChecked answer)
     {
+        // A check from an earlier epoch may be about a transaction that has ended since.
         var key = (answer.ProducerId, answer.ProducerEpoch);
-        if (!_starts.TryGetValue(key, out var start))
+        if (answer.Epoch < epoch || !_starts.TryGetValue(key, out var start))
         {
             return [];
         }
@@ -79,7 +80,7 @@ internal sealed class TransactionStarts(PartitionLog log, PartitionIdentity iden
         return all;
     }
 
-    private void Ask(Start start) => identity.Coordinators.Tell(new CheckTransaction(identity.Name, start.Transaction), self);
+    private void Ask(Start start) => identity.Coordinators.Tell(new CheckTransaction(identity.Name, start.Transaction, epoch), self);
 
     private sealed class Start(BatchTransaction transaction)
     {

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Messages;
+using ActorBroker.Partitions.Disk;
 using ActorBroker.Replication;
 using Akka.Actor;
 
@@ -10,7 +11,8 @@ namespace ActorBroker.Partitions.Hosting;
 /// <remarks>Owner: <see cref="PartitionHostActor"/>.</remarks>
 /// <param name="self">This node.</param>
 /// <param name="watch">The node's <see cref="PeerWatchActor"/>.</param>
-internal sealed class ReplicaGroups(NodeId self, IReadOnlyDictionary<IActorRef, HostedPartition> awake, TimeProvider clock, IActorRef watch)
+internal sealed class ReplicaGroups(
+    NodeId self, IReadOnlyDictionary<IActorRef, HostedPartition> awake, DiskTurns turns, TimeProvider clock, IActorRef watch)
 {
     /// <summary>Time between two <see cref="ReplicaTick"/>.</summary>
     public static readonly TimeSpan Tick = RaftTiming.Tick;
@@ -35,7 +37,7 @@ internal sealed class ReplicaGroups(NodeId self, IReadOnlyDictionary<IActorRef, 
     {
         foreach (var (actor, partition) in awake)
         {
-            if (partition is { IsGroup: true, IsLeaving: false, Assigned.IsLeftAlone: true })
+            if (partition is { IsGroup: true, IsLeaving: false, Assigned.IsLeftAlone: true } && TryBeginReopen(actor, partition))
             {
                 // An unclean election has dropped the other replicas.
                 (partition.IsGroup, partition.IsLeading) = (false, false);
@@ -45,7 +47,7 @@ internal sealed class ReplicaGroups(NodeId self, IReadOnlyDictionary<IActorRef, 
             {
                 actor.Tell(ReplicaTick.Instance);
             }
-            else if (partition is { IsGroup: false, Assigned.IsGroup: true, IsServing: true })
+            else if (partition is { IsGroup: false, Assigned.IsGroup: true, IsServing: true } && TryBeginReopen(actor, partition))
             {
                 // Only a replica that leads has stored that it is the only voter, which is the membership that the group grows from.
                 partition.IsGroup = true;
@@ -121,6 +123,18 @@ internal sealed class ReplicaGroups(NodeId self, IReadOnlyDictionary<IActorRef, 
         {
             Answer();
         }
+    }
+
+    /// <summary>Reopening a log takes a disk turn. Requests wait in the route, which refuses them if the actor stops.</summary>
+    private bool TryBeginReopen(IActorRef actor, HostedPartition partition)
+    {
+        if (!turns.HasRoom || (partition.Route.IsOpen && !partition.Route.TryClose()))
+        {
+            return false;
+        }
+
+        turns.Begin(actor);
+        return true;
     }
 
     /// <summary>The other nodes that have a replica of the partition, or are to have one.</summary>

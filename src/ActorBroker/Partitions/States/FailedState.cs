@@ -7,7 +7,7 @@ using Akka.Event;
 
 namespace ActorBroker.Partitions.States;
 
-/// <summary>The replica is offline after a storage error, until the node restarts. Clients get storage errors.</summary>
+/// <summary>The replica is offline after a storage error, until the node restarts or an unclean election chooses it.</summary>
 /// <remarks>A leader that only failed to append, as on a full disk, still serves its committed records. A replica with peers redirects
 /// clients once it hears from a new leader, or after an election timeout: it may be isolated from the replica that leads by then.</remarks>
 internal sealed class FailedState : IPartitionState

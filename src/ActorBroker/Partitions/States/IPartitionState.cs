@@ -5,7 +5,8 @@ using Akka.Actor;
 namespace ActorBroker.Partitions.States;
 
 /// <summary>A state of <see cref="PartitionActor"/>, with the data that exists only in that state.</summary>
-/// <remarks>Recovering leads to Follower, which alternates with Leader. Any of them can lead to Failed or Stopped.</remarks>
+/// <remarks>Recovering leads to Follower, which alternates with Leader. Any of them can lead to Failed or Stopped.
+/// Gaining the first peer, or an unclean election, leads back to Recovering.</remarks>
 internal interface IPartitionState
 {
     /// <returns>False to leave the message to the actor, which refuses requests with NOT_LEADER.</returns>

@@ -71,7 +71,7 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
             return;
         }
 
-        if (command.Transaction is not null && (_starts ??= new TransactionStarts(log, identity, self)).TryHold(command, producer))
+        if (command.Transaction is not null && (_starts ??= new TransactionStarts(log, Epoch, identity, self)).TryHold(command, producer))
         {
             return;
         }

@@ -145,7 +145,7 @@ internal sealed class LeaderState(PartitionActor actor, Replica replica) : IActi
         }
     }
 
-    /// <summary>A group of one can commit its whole log at any time, so it can close without failing a request.</summary>
+    /// <summary>A group of one can commit its whole log at any time, so closing acknowledges every written append.</summary>
     private bool HandleWithoutPeers(object message, IActorRef sender)
     {
         switch (message)

@@ -3,6 +3,7 @@ using ActorBroker.Log;
 using ActorBroker.Partitions.Disk;
 using ActorBroker.Partitions.Hosting;
 using ActorBroker.Partitions.Replicas;
+using ActorBroker.Partitions.Upkeep;
 using ActorBroker.Raft;
 using ActorBroker.Replication;
 using ActorBroker.Topics;
@@ -17,6 +18,7 @@ namespace ActorBroker.Partitions.States;
 internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored) : IPartitionState
 {
     private PartitionLog? _opened;
+    private Assign? _afterCleaner;
     private int _lostTicks;
 
     /// <summary>The replica was the only voter and led a moment ago, so there is no other leader to wait for.</summary>
@@ -28,6 +30,14 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
     {
         switch (message)
         {
+            case CleaningCancelled when _afterCleaner is { } deferred:
+                _afterCleaner = null;
+                actor.Stash.UnstashAll();
+                Start(deferred);
+                return true;
+            case not (BeginCleaning or CleanedStep or CleaningFailed or ClosePartition or DeletePartition) when _afterCleaner is not null:
+                actor.Stash.Stash();
+                return true;
             case Assign assignment:
                 Start(assignment);
                 return true;
@@ -41,7 +51,21 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
 
     public void Abandon(AppendError append, FetchError fetch) => _opened?.Dispose();
 
-    public void Start(Assign assignment)
+    /// <summary>Opening a log deletes unfinished compaction files, so the cleaner has to stop writing them first.</summary>
+    public void Restart(Assign assignment, bool wasCompacting)
+    {
+        if (wasCompacting)
+        {
+            (_afterCleaner, actor.HasPeers) = (assignment, assignment.IsGroup);
+            Identity.Cleaner.Tell(new CancelCleaning());
+        }
+        else
+        {
+            Start(assignment);
+        }
+    }
+
+    private void Start(Assign assignment)
     {
         actor.HasPeers = assignment.IsGroup;
         if (actor.HasPeers)

@@ -27,6 +27,12 @@ internal sealed record EndCleaning
     public static readonly EndCleaning Instance = new();
 }
 
+/// <summary>Command: drop the sender's compaction. Answered by <see cref="CleaningCancelled"/>.</summary>
+internal sealed record CancelCleaning;
+
+/// <summary>Reply: the cleaner no longer uses the partition's files.</summary>
+internal sealed record CleaningCancelled;
+
 /// <summary>Has one partition of the node after the other compact its log, and does the reading and writing for it, at a limited rate.</summary>
 internal sealed class CleanerActor : ReceiveActor, IWithTimers
 {
@@ -47,6 +53,11 @@ internal sealed class CleanerActor : ReceiveActor, IWithTimers
         Receive<RunCleaning>(command => OnRun(command.Step));
         Receive<Proceed>(_ => GoOn());
         Receive<EndCleaning>(_ => OnEnd(Sender));
+        Receive<CancelCleaning>(_ =>
+        {
+            OnEnd(Sender);
+            Sender.Tell(new CleaningCancelled());
+        });
         Receive<Terminated>(ended => OnEnd(ended.ActorRef));
     }
 

@@ -16,6 +16,8 @@ internal sealed class LogUpkeep(PartitionActor actor, ReplicatedLog raft, Partit
     /// <summary>The log has to stay open to be compacted.</summary>
     public bool IsCompactionPending => actor.Topic.IsCompacted && (_cleaning?.IsNeeded ?? log.HasCleaningAhead);
 
+    public bool IsCompacting => _cleaning is { IsActive: true };
+
     private CleanedReplicas Cleaned => field ??= new CleanedReplicas();
 
     /// <summary>Compaction keeps tombstones from this offset on, because other replicas may still hold what they delete.</summary>
