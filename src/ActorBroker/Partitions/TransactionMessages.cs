@@ -17,9 +17,9 @@ internal sealed record EndTransaction(RequestId Id, long ProducerId, ReadOnlyMem
 
 /// <summary>Question of a partition that has no open transaction of this producer: is there one, and does the partition belong to it? Answered by
 /// <see cref="TransactionChecked"/>, in some seconds at the latest.</summary>
-internal sealed record CheckTransaction(TopicPartition Partition, BatchTransaction Transaction, LeaderEpoch? Epoch = null);
+internal sealed record CheckTransaction(TopicPartition Partition, BatchTransaction Transaction, LeaderEpoch Epoch);
 
 /// <summary>Reply: the batches may be written, or why not.</summary>
 /// <param name="Error">Null: they may.</param>
 /// <param name="Epoch">The request's leader epoch.</param>
-internal sealed record TransactionChecked(long ProducerId, short ProducerEpoch, AppendError? Error, LeaderEpoch? Epoch = null);
+internal sealed record TransactionChecked(long ProducerId, short ProducerEpoch, AppendError? Error, LeaderEpoch Epoch);

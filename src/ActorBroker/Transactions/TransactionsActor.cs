@@ -87,7 +87,8 @@ internal sealed class TransactionsActor : CoordinatorsActor
     private void OnCheck(CheckTransaction question)
     {
         var (partition, transaction) = (Sender, question.Transaction);
-        Action<TransactionError> answer = error => partition.Tell(new TransactionChecked(transaction.ProducerId, transaction.ProducerEpoch, ErrorOf(error)));
+        Action<TransactionError> answer = error =>
+            partition.Tell(new TransactionChecked(transaction.ProducerId, transaction.ProducerEpoch, ErrorOf(error), question.Epoch));
         var coordinator = Topic is { } topic ? LeaderOf(topic, transaction.TransactionalId) : NodeId.None;
         if (coordinator == Node)
         {

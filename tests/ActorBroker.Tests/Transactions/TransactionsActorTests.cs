@@ -115,7 +115,8 @@ public sealed class TransactionsActorTests : SessionKit
         var transport = CreateTestProbe();
         var transactions = Transactions(transport);
 
-        transactions.Tell(new CheckTransaction(new TopicPartition("t", 0), new BatchTransaction("id", 7, 0, MayJoin: true)), Client);
+        var check = new CheckTransaction(new TopicPartition("t", 0), new BatchTransaction("id", 7, 0, MayJoin: true), Epoch: new(5));
+        transactions.Tell(check, Client);
         Assert.Equal(new NodeId(2), transport.ExpectMsg<TellNode>().Node);
         Clock.Advance(TimeSpan.FromSeconds(1));
         ExpectNothing(transport);
@@ -125,7 +126,7 @@ public sealed class TransactionsActorTests : SessionKit
         Assert.Equal(new NodeId(3), again.Node);
         transactions.Tell(new TransactionCheckAnswered(Assert.IsType<AskTransactionCheck>(again.Letter).Call, (int)TransactionError.None));
 
-        Client.ExpectMsg(new TransactionChecked(7, 0, null));
+        Client.ExpectMsg(new TransactionChecked(7, 0, null, check.Epoch));
         ExpectNothing(transport);
     }
 
