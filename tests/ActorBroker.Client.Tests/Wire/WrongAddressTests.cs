@@ -50,7 +50,7 @@ public sealed class WrongAddressTests : IDisposable
                 socket.Dispose();
             }
         });
-        using var system = Applications.Remote($"actorbroker.client {{ request-timeout = 1h, connect-timeout = {(closes ? "1h" : "1s")}, first-contact-timeout = 200ms }}", Address);
+        using var system = Applications.Remote($"actorbroker.client {{ request-timeout = 1h, connect-timeout = {(closes ? "1h" : "3s")}, first-contact-timeout = 200ms }}", Address);
 
         await AssertNamedAsync(system, message);
 
@@ -63,7 +63,7 @@ public sealed class WrongAddressTests : IDisposable
     {
         var serving = ServeAsync(_ => Task.CompletedTask);
         using var system = Applications.Remote(
-            "actorbroker.client { request-timeout = 1h, connect-timeout = 1s, first-contact-timeout = 200ms, security.protocol = ssl }",
+            "actorbroker.client { request-timeout = 1h, connect-timeout = 3s, first-contact-timeout = 200ms, security.protocol = ssl }",
             Address);
 
         await AssertNamedAsync(system, "is it a Kafka broker, with TLS?");

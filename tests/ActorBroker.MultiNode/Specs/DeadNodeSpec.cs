@@ -67,7 +67,7 @@ public sealed class DeadNodeSpec(ITestOutputHelper output)
     {
         await cluster.StartAsync();
         await cluster.AwaitVotersAsync(1, 2, 3);
-        await cluster[1].CreateTopicAsync("orders", Partitions);
+        await cluster[1].CreateSpreadTopicAsync("orders", Partitions);
         await cluster.AwaitImagesAsync(image => image.IsWhole(3) && image.Topic("orders")?.IsSpreadOver(3) == true, "three nodes with a topic");
         var partitions = (await cluster[1].ImageAsync()).Topic("orders")!.Partitions;
         foreach (var partition in partitions)

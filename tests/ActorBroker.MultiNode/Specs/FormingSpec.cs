@@ -14,7 +14,7 @@ public sealed class FormingSpec(ITestOutputHelper output)
         var clock = Stopwatch.StartNew();
         await cluster.StartAsync();
         await cluster.AwaitVotersAsync(1, 2, 3);
-        await cluster[2].CreateTopicAsync("orders", partitions: 6);
+        await cluster[2].CreateSpreadTopicAsync("orders", partitions: 6);
         output.WriteLine($"up, and the first topic created, after {clock.Elapsed.TotalSeconds:F1} s");
 
         await cluster.AwaitImagesAsync(image => image.IsWhole(3) && image.Topic("orders")?.IsSettled == true, "three nodes online, one metadata leader, and the topic");

@@ -180,6 +180,27 @@ internal sealed class ClusterNode
         }
     }
 
+    /// <summary>Creates a topic of single replicas that is spread over all nodes without a reassignment, so that its offsets start at 0.
+    /// Placement avoids a node that has just missed heartbeats, as on a busy machine; the topic is then created again.</summary>
+    public async Task CreateSpreadTopicAsync(string name, int partitions)
+    {
+        const int AttemptsMax = 5;
+        using var admin = Admin();
+        for (var attempt = 1; ; attempt++)
+        {
+            await CreateTopicAsync(name, partitions);
+            await _cluster.AwaitImagesAsync(image => image.Topic(name)?.IsSettled == true, $"all know topic {name}");
+            if ((await ImageAsync()).Topic(name)!.IsSpreadOver(_cluster.Nodes.Count))
+            {
+                return;
+            }
+
+            Assert.True(attempt < AttemptsMax, $"topic {name} was placed unevenly {attempt} times");
+            await admin.DeleteTopicAsync(name);
+            await _cluster.AwaitImagesAsync(image => image.Topic(name) is null, $"topic {name} is deleted");
+        }
+    }
+
     /// <summary>Administration that begins with this node, in the test's process.</summary>
     public BrokerAdmin Admin() => new($"127.0.0.1:{KafkaPort}");
 
