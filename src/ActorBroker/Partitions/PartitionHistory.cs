@@ -29,10 +29,10 @@ internal static class PartitionHistory
 
         var (leader, former) = (elected.Leader, succession.Former == NodeId.None ? partition.Leader : succession.Former);
         var isAnother = former != leader && former != NodeId.None;
-        var cause = !isAnother ? succession.Former == leader ? "it had lost contact with the majority, and was elected again" : "its replica was restarted, and was elected"
+        var cause = !isAnother ? WhyElectedAgain(succession, partition, leader)
             : succession.IsHandedOver ? $"node {former} transferred leadership, {WhyHandedOver(image, partition, former, leader)}"
             : succession.Peers.Sessions.GetValueOrDefault(former.Value) == PeerSession.None ? $"the connection to node {former}, the previous leader, was lost"
-            : $"node {former}, the previous leader, was silent for a second";
+            : $"node {former}, the previous leader, was silent for an election timeout";
         trail.Add(new CausalEvent(EventKinds.Election, $"node {leader} took the lead of {Partitions}", cause)
         {
             Partitions = [elected.Partition],
@@ -47,6 +47,11 @@ internal static class PartitionHistory
             Partitions = [fenced.Partition],
             Nodes = [trail.Node.Value],
         });
+
+    private static string WhyElectedAgain(Succession succession, PartitionImage partition, NodeId leader) =>
+        succession.Former == leader ? "it had lost contact with the majority, and was elected again"
+        : partition is { Replicas.Length: 1, Move: not null } ? "a reassignment of a single replica starts with a new epoch"
+        : "its replica was restarted, and was elected";
 
     private static string WhyHandedOver(ClusterImage image, PartitionImage partition, NodeId former, NodeId leader) => image.Nodes.GetValueOrDefault(former) switch
     {

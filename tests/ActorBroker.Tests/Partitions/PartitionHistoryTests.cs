@@ -1,0 +1,26 @@
+using ActorBroker.History;
+using ActorBroker.Messages;
+using ActorBroker.Partitions;
+using ActorBroker.Replication;
+using ActorBroker.Tests.Controller;
+using ActorBroker.Tests.Sessions;
+
+namespace ActorBroker.Tests.Partitions;
+
+public sealed class PartitionHistoryTests : SessionKit
+{
+    [Fact]
+    public void The_election_that_begins_a_reassignment_is_not_reported_as_a_restart()
+    {
+        var node = new NodeId(1);
+        var image = Images.OfNodes(2).WithTopic("t", Images.Partition(0, 1).Moving(to: 2));
+        var elected = new LeaderElected(new TopicPartition("t", 0), image.Topic("t")!.Id, node, new(2))
+        {
+            Succession = new Succession(NodeId.None, IsHandedOver: false, PeersSeen.Nobody),
+        };
+
+        new EventTrail(Client, node, Node().Clock).AddElection(elected, image);
+
+        Assert.Equal("a reassignment of a single replica starts with a new epoch", Client.ExpectMsg<WriteEvent>().Event.Cause);
+    }
+}
