@@ -51,8 +51,13 @@ public sealed class SettingsReader(Config config, string path, string? template 
     public long Bytes(string name, long min, long max) =>
         Within(name, Present(name, "a size, such as 512b, 64k, 16m or 1g", () => config.GetByteSize(Full(name))!.Value), min, max, Size);
 
-    public TimeSpan Duration(string name, TimeSpan min, TimeSpan max) =>
-        new(Within(name, Present(name, "a time, such as 500ms, 10s, 5m, 12h or 7d", () => config.GetTimeSpan(Full(name), null, true).Ticks), min.Ticks, max.Ticks, Time));
+    public TimeSpan Duration(string name, TimeSpan min, TimeSpan max)
+    {
+        var value = Present(name, "a time, such as 500ms, 10s, 5m, 12h or 7d", () => config.GetTimeSpan(Full(name), null, true));
+        return value == Timeout.InfiniteTimeSpan && value < min
+            ? throw Wrong(name, $"is not allowed. Use a time from {Time(min.Ticks)} to {Time(max.Ticks)}.")
+            : new(Within(name, value.Ticks, min.Ticks, max.Ticks, Time));
+    }
 
     /// <summary>One of the names of an enumeration, written in kebab case (<c>before-ack</c>).</summary>
     public T Choice<T>(string name) where T : struct, Enum

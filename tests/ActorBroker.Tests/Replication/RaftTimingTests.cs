@@ -39,6 +39,12 @@ public sealed class RaftTimingTests
     public void A_timeout_out_of_range_is_refused(string key, string value) =>
         Assert.Contains(key, Assert.Throws<SettingsException>(() => Read($"{key}={value}")).Message, StringComparison.Ordinal);
 
+    [Fact]
+    public void An_infinite_timeout_is_refused_with_the_range() => Assert.EndsWith(
+        "Use a time from 500ms to 5s.",
+        Assert.Throws<SettingsException>(() => Read("broker.raft.election-timeout=infinite")).Message,
+        StringComparison.Ordinal);
+
     private static RaftTiming Read(params string[] settings) =>
         BrokerSettings.Read(NodeConfig.Build(new BrokerNodeOptions { Set = settings })).Partition.Timing;
 }
