@@ -31,7 +31,7 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
 
     public TopicPartition Name => name;
 
-    /// <summary>Of the partition, awake or asleep.</summary>
+    /// <summary>Of the partition, active or passivated.</summary>
     public PartitionFigures Figures { get; init; } = new(new TopicTraffic());
 
     /// <summary>Made anew each time: it is rarely asked for, and there may be very many partitions.</summary>
@@ -227,11 +227,11 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
     }
 
     /// <summary>A message that waits, and through it all before it.</summary>
-    /// <param name="asleep">The log while the partition sleeps and nothing waits; null while it falls asleep, wakes, or something waits.</param>
+    /// <param name="passivated">The log while the partition is passivated and no message waits; otherwise null.</param>
     /// <param name="before">Null with <paramref name="message"/>: nothing waits.</param>
-    private sealed class Waiting(PassivatedLog? asleep, Waiting? before, object? message, IActorRef? sender) : Way
+    private sealed class Waiting(PassivatedLog? passivated, Waiting? before, object? message, IActorRef? sender) : Way
     {
-        public PassivatedLog? Passivated => asleep;
+        public PassivatedLog? Passivated => passivated;
 
         public int Count { get; } = before is null ? 0 : before.Count + 1;
 

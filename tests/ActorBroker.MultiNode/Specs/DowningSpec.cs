@@ -15,7 +15,7 @@ public sealed class DowningSpec(ITestOutputHelper output)
     {
         await MinoritySpec.StartAsync(cluster, isMetadataLeader: true);
         cluster.SetFault(one, other, LinkFault.Blackhole);
-        await cluster.AwaitAllAsync(async _ => await LivesAsync() > 3, "somebody is expelled and begins again");
+        await cluster.AwaitAllAsync(async _ => await LivesAsync() > 3, "a node is downed and restarts");
         cluster.SetFault(one, other, LinkFault.None);
 
         await MinoritySpec.AwaitWholeAsync(cluster);
