@@ -13,7 +13,7 @@ public sealed class SimulationTests(ITestOutputHelper output)
     /// <summary>Each injected fault, with the first seed that shows it: a change of the code can make that a later one.</summary>
     private static readonly (Lie Lie, int Nodes, int FirstSeed)[] Lies =
     [
-        (Lie.UnflushedRecords, 1, 2), (Lie.UnflushedRecords, 3, 3), (Lie.UnflushedVotes, 3, 3), (Lie.ForgottenEpochs, 3, 1),
+        (Lie.UnflushedRecords, 1, 2), (Lie.UnflushedRecords, 3, 3), (Lie.UnflushedVotes, 3, 4), (Lie.ForgottenEpochs, 3, 1),
         (Lie.CutLogs, 3, 1), (Lie.EarlyAcknowledgements, 3, 1), (Lie.StaleLeaders, 3, 11), (Lie.EarlyTombstones, 3, 5),
         (Lie.ForgottenCommits, 3, 1), (Lie.DirtyReads, 3, 1), (Lie.UnstableEnds, 3, 2), (Lie.EarlyRevocations, 3, 1),
         (Lie.ForgottenPositions, 3, 1), (Lie.ForgottenDelays, 1, 1),
