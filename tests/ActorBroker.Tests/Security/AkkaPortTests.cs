@@ -53,10 +53,11 @@ public sealed class AkkaPortTests
         using var stranger = NewSystem();
         await using var client = await KafkaClient.ConnectAsync(node);
         await client.CreateTopicAsync("t");
+        var messages = Messages.Values.Where(message => message is not ISystemMessage).ToArray();    // their first use creates a Trap
         var made = Trap.Made;
         string[] paths = ["/user/broker/controller", "/user/broker/partitions", "/user/broker", "/user"];
         var actors = paths.Select(path => (IInternalActorRef)((ExtendedActorSystem)stranger).Provider.ResolveActorRef(node.AkkaAddress + path)).ToArray();
-        foreach (var message in Messages.Values.Where(message => message is not ISystemMessage))
+        foreach (var message in messages)
         {
             Array.ForEach(actors, actor => actor.Tell(message, ActorRefs.NoSender));
             Array.ForEach(paths, path => stranger.ActorSelection(node.AkkaAddress + path).Tell(message));
