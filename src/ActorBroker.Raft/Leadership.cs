@@ -67,6 +67,15 @@ internal sealed class Leadership
         }
     }
 
+    /// <summary>Takes over from a discarded core of this process. Its ticks go on, so responses can still confirm leadership.</summary>
+    public void ResumeAfter(long ticks)
+    {
+        Check.That(_state.IsUntouched && _state.Vote == _state.Self && _state.IsVoter);
+        Check.That(_state.StartingOver is null && !_state.Power.MayLackTail);
+        _state.Now = ticks + 1;
+        TakeOffice(isFirstLife: true);
+    }
+
     private void TakeOffice(bool isFirstLife)
     {
         _awakeSince = _state.Now;

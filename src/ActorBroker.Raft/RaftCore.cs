@@ -231,6 +231,48 @@ public sealed class RaftCore
         _state.IsQuiet = _state.Options.QuietTicks > 0 && !_state.IsLost(_state.Vote.Value);
     }
 
+    /// <summary>The ticks that this core has counted, for <see cref="ResumeLeading"/>.</summary>
+    public long Ticks => _state.Now;
+
+    /// <summary>
+    /// Continues the leadership of a core that this process has discarded, or begins that of an appointed leader. Call it right after
+    /// construction. The epoch and the log must be unchanged. It sends no heartbeat: call <see cref="Announce"/> or <see cref="Quiesce"/>.
+    /// </summary>
+    /// <param name="ticks">The discarded core's <see cref="Ticks"/>, so that late responses to it confirm no newer read.</param>
+    public void ResumeLeading(long ticks)
+    {
+        Check.That(Effects.IsEmpty);
+        Leadership.ResumeAfter(ticks);
+        _state.FlushHardState();
+    }
+
+    /// <summary>Continues as the follower that a discarded core was. Call it right after construction.</summary>
+    /// <param name="leader">The leader of the stored epoch, or null if unknown.</param>
+    /// <param name="isQuiet">That core was quiesced, and the leader's node has not been lost since.</param>
+    /// <param name="hearsLeader">False to vote without waiting for an election timeout, which voids the leader's lease.</param>
+    public void ResumeFollowing(ReplicaId? leader, bool isQuiet, bool hearsLeader)
+    {
+        Check.That(Effects.IsEmpty && _state.IsUntouched && leader != Self);
+        _state.Rest(leader);
+        _state.IsQuiet = isQuiet && leader is { } known && !_state.IsLost(known);
+        if (!hearsLeader)
+        {
+            _election.SteppedDown();
+        }
+    }
+
+    /// <summary>Leader: sends the last heartbeat now, so that a group whose replicas are in sync quiesces after one round trip.</summary>
+    public void Quiesce()
+    {
+        Check.That(Effects.IsEmpty);
+        if (Role == RaftRole.Leader)
+        {
+            Leadership.Wake();
+            Leadership.Replication.EndSoon();
+            Leadership.Announce();
+        }
+    }
+
     /// <summary>Transfers leadership to a voter: drains pending records, then has the voter start an election.</summary>
     public TransferOutcome TransferLeadership(ReplicaId target)
     {

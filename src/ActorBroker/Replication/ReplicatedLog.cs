@@ -123,6 +123,15 @@ internal sealed class ReplicatedLog
     /// <summary>See <see cref="RaftCore.AwaitLeader"/>. Before anything else.</summary>
     public void AwaitLeader() => Act(static core => core.AwaitLeader());
 
+    /// <summary>See <see cref="RaftCore.Ticks"/>.</summary>
+    public long Ticks => _core.Ticks;
+
+    /// <summary>The log as a new <see cref="RaftCore"/> would be given it.</summary>
+    public LogState LogState => new(_log.FirstBatch.Value, _log.Offsets.End.Value, LogEpochs.Of(_log));
+
+    /// <summary>Lets a replica that was passivated resume its role. Before anything else.</summary>
+    public void Resume(Action<RaftCore> resume) => Act(resume);
+
     /// <summary>Puts a batch at the log's end, stamped with its offsets and epoch.</summary>
     /// <param name="batch">One whole batch of no idempotent producer, up to a segment large.</param>
     /// <returns>The offset of its first record; −1 when this replica does not lead, or is about to hand over.</returns>
