@@ -17,4 +17,7 @@ public abstract class SourceConnector : Connector
     /// <summary>Cleans up at the source when the connector is deleted; may be called repeatedly. Create such resources only after the first
     /// batch.</summary>
     public virtual Task RemoveAsync(CancellationToken ct) => Task.CompletedTask;
+
+    /// <summary>Cleans up with the stored offsets at hand, which record what the connector created.</summary>
+    internal virtual Task RemoveAsync(IReadOnlyDictionary<string, string> positions, CancellationToken ct) => RemoveAsync(ct);
 }

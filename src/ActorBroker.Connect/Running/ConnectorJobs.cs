@@ -14,6 +14,7 @@ internal sealed class ConnectorJobs(WorkerSite site, ConnectorDescription descri
 {
     private const int ReasonLettersMax = 2000;
     private static readonly TimeSpan MeasureTimeout = TimeSpan.FromSeconds(30);
+    private readonly SourceResources _resources = new(site, description.Name);
 
     /// <summary>Works towards the description's goal.</summary>
     public async Task RunAsync(Action<Progressed> tell, CancellationToken ct)
@@ -21,11 +22,13 @@ internal sealed class ConnectorJobs(WorkerSite site, ConnectorDescription descri
         if (description.Goal == ConnectorGoal.Delete)
         {
             // One that has never stored a position has set up nothing, and may have settings that cannot be used.
-            if (!(await site.Catalog.ReadPositionsAsync(description, ct: ct)).IsEmpty)
+            var positions = await _resources.AddToAsync(await site.Catalog.ReadPositionsAsync(description, ct: ct), ct);
+            if (!positions.IsEmpty)
             {
-                await WithConnectorAsync((connector, _) => (connector as SourceConnector)?.RemoveAsync(ct) ?? Task.CompletedTask);
+                await WithConnectorAsync((connector, _) => (connector as SourceConnector)?.RemoveAsync(positions, ct) ?? Task.CompletedTask);
             }
 
+            if (positions.ContainsKey(SourceResources.Name)) await _resources.StoreAsync(null, ct);
             await site.Catalog.ForgetAsync(description, ct);
             return;
         }
@@ -35,7 +38,7 @@ internal sealed class ConnectorJobs(WorkerSite site, ConnectorDescription descri
             await using var log = new ConnectorLog(site, description, common, tell);
             await log.TakeOverAsync(ct);
             await (connector is SourceConnector source
-                ? SourceRun.RunAsync(source, common.Transforms, log, ct)
+                ? new SourceRun(source, common.Transforms, log, _resources).RunAsync(ct)
                 : new SinkRun(site, (SinkConnector)connector, common, log).RunAsync(ct));
         });
     }
@@ -45,7 +48,7 @@ internal sealed class ConnectorJobs(WorkerSite site, ConnectorDescription descri
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
         limit.CancelAfter(MeasureTimeout);
-        positions ??= await site.Catalog.ReadPositionsAsync(description, ct: limit.Token);
+        positions ??= await _resources.AddToAsync(await site.Catalog.ReadPositionsAsync(description, ct: limit.Token), limit.Token);
         Measured measured = null!;
         await WithConnectorAsync(async (connector, common) => measured = connector is SinkConnector sink
             ? new(await SinkRun.MeasureAsync(site.Client.Admin, common, positions, limit.Token), positions, sink.Batching.Linger)

@@ -36,11 +36,25 @@ internal sealed class ConnectorLog(WorkerSite site, ConnectorDescription descrip
     public async ValueTask<(int Partitions, long BytesMax)> TopicAsync(string topic, bool isFresh, CancellationToken ct)
     {
         if (!isFresh && _topics.TryGetValue(topic, out var known)) return known;
-        if (OwnNames.HasPrefix(topic)) throw new ConnectorException($"no connector writes to {topic}: names that begin with __ are reserved for internal topics");
+        RefuseInternal(topic);
         var found = await site.Client.Admin.EnsureTopicAsync(
             new NewTopic(topic, common.Partitions, Configs: new Dictionary<string, string> { [LimitSetting] = $"{RecordBytesMax}" }), ct);
         var limit = (await site.Client.Admin.DescribeConfigsAsync(topic, ct: ct)).FirstOrDefault(entry => entry.Name == LimitSetting)?.Value;
         return _topics[topic] = (found.Partitions.Length, limit is null ? ByteSizes.MiB : long.Parse(limit, CultureInfo.InvariantCulture));
+    }
+
+    /// <summary>Creates a missing topic with compaction. An existing topic is checked, never changed.</summary>
+    public async Task RequireCompactedAsync(string topic, CancellationToken ct)
+    {
+        const string Policy = "cleanup.policy";
+        RefuseInternal(topic);
+        var configs = new Dictionary<string, string> { [LimitSetting] = $"{RecordBytesMax}", [Policy] = "compact" };
+        await site.Client.Admin.EnsureTopicAsync(new NewTopic(topic, common.Partitions, Configs: configs), ct);
+        var policy = (await site.Client.Admin.DescribeConfigsAsync(topic, ct: ct)).FirstOrDefault(entry => entry.Name == Policy)?.Value;
+        if (policy?.Contains("compact", StringComparison.Ordinal) == false)
+        {
+            throw new ConnectorException($"topic {topic} exists with {Policy}={policy}: set it to compact, or remove the setting compact");
+        }
     }
 
     /// <param name="done">Records that the connector is further by.</param>
@@ -67,6 +81,12 @@ internal sealed class ConnectorLog(WorkerSite site, ConnectorDescription descrip
     }
 
     public ValueTask DisposeAsync() => _producer.DisposeAsync();
+
+    private static void RefuseInternal(string topic)
+    {
+        if (!OwnNames.HasPrefix(topic)) return;
+        throw new ConnectorException($"no connector writes to {topic}: names that begin with __ are reserved for internal topics");
+    }
 
     /// <summary>The producer waits for a topic that was deleted until its records time out. A new run makes it again, and knows that it is new.</summary>
     private async Task SendAsync(List<ProducerRecord<byte[], byte[]>> records, CancellationToken ct)

@@ -3,11 +3,11 @@ using ActorBroker.Client;
 namespace ActorBroker.Connect.Running;
 
 /// <summary>Takes the batches of a source to the log, one transaction each.</summary>
-internal static class SourceRun
+internal sealed class SourceRun(SourceConnector source, Transforms transforms, ConnectorLog log, SourceResources resources)
 {
-    public static async Task RunAsync(SourceConnector source, Transforms transforms, ConnectorLog log, CancellationToken ct)
+    public async Task RunAsync(CancellationToken ct)
     {
-        await foreach (var batch in source.ReadAsync(log.Positions, ct))
+        await foreach (var batch in source.ReadAsync(await resources.AddToAsync(log.Positions, ct), ct))
         {
             var records = new List<ProducerRecord<byte[], byte[]>>(batch.Records.Count);
             foreach (var record in batch.Records)
