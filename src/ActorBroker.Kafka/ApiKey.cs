@@ -91,6 +91,9 @@ public enum ApiKey : short
     WriteShareGroupState = 85,
     DeleteShareGroupState = 86,
     ReadShareGroupStateSummary = 87,
+    DescribeShareGroupOffsets = 90,
+    AlterShareGroupOffsets = 91,
+    DeleteShareGroupOffsets = 92,
 
     /// <summary>The first of the peer RPC keys, which are used only between nodes and are not advertised to clients.</summary>
     PeerHello = 30001,

@@ -133,4 +133,5 @@ public enum ErrorCode : short
     DuplicateVoter = 126,
     VoterNotFound = 127,
     InvalidRegularExpression = 128,
+    ShareSessionLimitReached = 133,
 }

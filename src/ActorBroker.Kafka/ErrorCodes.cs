@@ -35,5 +35,6 @@ public static class ErrorCodes
             or ErrorCode.InconsistentTopicId
             or ErrorCode.FetchSessionTopicIdError
             or ErrorCode.ShareSessionNotFound
+            or ErrorCode.ShareSessionLimitReached
             or ErrorCode.InvalidShareSessionEpoch;
 }

@@ -21,6 +21,9 @@ public static class EventKinds
     /// <summary>A node has begun to coordinate a group that has members.</summary>
     public const string Coordinator = "coordinator";
 
+    /// <summary>A share group's locks expired, records reached the delivery limit, or delivery is held up.</summary>
+    public const string Delivery = "delivery";
+
     /// <summary>Partitions changed leader or became leaderless.</summary>
     public const string Election = "election";
 
@@ -59,5 +62,6 @@ public static class EventKinds
     [
         MemberJoined, MemberLeft, Rebalance, PartitionsAssigned, PartitionsRevoked, Coordinator, Election, InSync, Move, Loss, Fence, TransactionAborted,
         Disconnect, Refusal, Throttle, Node, Gap,
+        Delivery,
     ];
 }

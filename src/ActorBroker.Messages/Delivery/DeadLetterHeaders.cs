@@ -22,4 +22,7 @@ public static class DeadLetterHeaders
 
     /// <summary>The consumer group that dead-lettered the record, if any.</summary>
     public const string Group = "dead-letter.group";
+
+    /// <summary>Present when the dead letter has no copy of the record, which a replay then reads from its origin.</summary>
+    public const string Reference = "dead-letter.reference";
 }
