@@ -69,9 +69,9 @@ internal sealed class Election
     public void OnRequest(VoteRequest request)
     {
         Check.That(request.ForEpoch == (request.IsPreVote ? request.Epoch + 1 : request.Epoch));
-        if (_state.IsQuiet && _state.Leader == request.From && request.ForEpoch > _state.Epoch)
+        if (_state.Leader == request.From && (_state.IsQuiet ? request.ForEpoch : request.Epoch) > _state.Epoch)
         {
-            // This replica waits for no heartbeat, so it is the leader itself who has to say that it leads no more.
+            // The leader has stepped down. A quiesced replica waits for no heartbeat, and would not notice that otherwise.
             _state.IsQuiet = false;
             _sinceLeader = _state.Options.ElectionTicksMin;
         }

@@ -273,6 +273,25 @@ public sealed class RaftCore
         }
     }
 
+    /// <summary>
+    /// Steps down and campaigns at once, so that the group continues in an epoch of at least <paramref name="epochMin"/>.
+    /// No effect unless this replica leads an earlier epoch and takes proposals.
+    /// </summary>
+    public void RaiseEpoch(int epochMin)
+    {
+        Check.That(Effects.IsEmpty);
+        if (TakesProposals && Epoch < epochMin)
+        {
+            _election.FollowEpoch(Math.Max(epochMin - 1, Epoch + 1));
+            if (_election.StandNow())
+            {
+                Leadership.Begin();
+            }
+
+            _state.FlushHardState();
+        }
+    }
+
     /// <summary>Transfers leadership to a voter: drains pending records, then has the voter start an election.</summary>
     public TransferOutcome TransferLeadership(ReplicaId target)
     {

@@ -96,7 +96,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         var (self, identity, disk, clock, interval) = (settings.NodeId, world.Identity, storage, storage.Clock, settings.RetentionCheckInterval);
         var (defaults, partitionSettings, cleaning, flushThreads) = (settings.TopicDefaults, settings.Partition, settings.Cleaning, settings.FlushThreads);
         Func<NodeId, NodeThrottle?> throttleOf = node => ThrottleOf(node, image);
-        var peers = new ReplicaPeers();
+        var peers = new ReplicaPeers(_image);
         var watch = Context.ActorOf(PeerWatchActor.Props(peers, world.NewId, settings.Partition.Timing.MissedNodeHeartbeatsMax), "peers");
         var partitions = Context.ActorOf(
             Props.Create(() => new PartitionHostActor(self, defaults, partitionSettings, cleaning, flushThreads, disk, directory, throttleOf, peers, watch)), "partitions");

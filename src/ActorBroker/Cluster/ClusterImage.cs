@@ -37,6 +37,9 @@ public sealed record ClusterImage(
     /// <summary>The groups that have settings of their own.</summary>
     internal ImmutableDictionary<string, GroupConfigured> GroupConfigs { get; init; } = ImmutableDictionary<string, GroupConfigured>.Empty;
 
+    /// <summary>The version of the latest <see cref="ClusterUpgraded"/>; 0 until all nodes have version 9. It never decreases.</summary>
+    internal int ClusterVersion { get; init; }
+
     /// <summary>The cluster's id as clients see it: 22 characters.</summary>
     public string ClusterIdText => TextOf(ClusterId);
 
@@ -99,6 +102,9 @@ public sealed record ClusterImage(
 
         return false;
     }
+
+    /// <summary>Whether every node, now and later, understands the peer messages and records of a version from 9 on.</summary>
+    internal bool Supports(int version) => ClusterVersion >= version;
 
     internal ClusterImage With(TopicImage topic) => this with
     {

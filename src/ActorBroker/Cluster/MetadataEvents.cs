@@ -147,6 +147,10 @@ public sealed record StoredCluster(
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal GroupConfigured[]? Groups { get; init; }
+
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal int ClusterVersion { get; init; }
 }
 
 /// <summary>A node of a <see cref="StoredCluster"/>.</summary>

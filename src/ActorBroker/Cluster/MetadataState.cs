@@ -17,7 +17,7 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
 
     /// <summary>Which events this version of the broker knows; rises when there are others, which are written only when all nodes know them. The data folder's
     /// format rises with it (Storage/DataFolder.cs): an older version could not read them.</summary>
-    public const int EventsVersion = WiderValuesSince;
+    public const int EventsVersion = 9;
 
     /// <summary>The first version that knows <see cref="ReplicasGivenUp"/>.</summary>
     public const int GivenUpSince = 1;
@@ -69,6 +69,7 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
             Users = (snapshot.Users ?? []).ToImmutableDictionary(user => user.Name, ImageOf),
             Access = snapshot.Access is { } rules ? new AccessBook([.. rules]) : AccessBook.Empty,
             GroupConfigs = (snapshot.Groups ?? []).ToImmutableDictionary(config => config.Group),
+            ClusterVersion = snapshot.ClusterVersion,
         };
         return new MetadataState(image, snapshot.ProducerIdsEnd, snapshot.MoveNumbersEnd, snapshot.DeletedEpochsEnd) { GivenUpFolders = [.. snapshot.GivenUpFolders ?? []] };
     }
@@ -82,6 +83,7 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
         Image.Access.Rules.IsEmpty ? null : [.. Image.Access.Rules])
     {
         Groups = Image.GroupConfigs.IsEmpty ? null : [.. Image.GroupConfigs.Values],
+        ClusterVersion = Image.ClusterVersion,
     };
 
     /// <summary>The state after the events of one record.</summary>
@@ -95,6 +97,7 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
     public MetadataState Apply(IMetadataEvent change) => change switch
     {
         ClusterCreated created => Image.ClusterId == Guid.Empty ? WithImage(Image with { ClusterId = created.ClusterId }) : this,
+        ClusterUpgraded upgraded => WithImage(Image with { ClusterVersion = Math.Max(Image.ClusterVersion, upgraded.Version) }),
         NodeRegistered registered => WithNode(Known(registered.Node) is { } known
             ? ImageOf(registered) with { IsDrained = known.IsDrained, Throttle = known.Throttle }
             : ImageOf(registered)),

@@ -17,6 +17,7 @@ public sealed class StateSerializer(ExtendedActorSystem system) : SerializerWith
     private static readonly (string Manifest, Type Type)[] Known =
     [
         ("cluster-created-1", typeof(ClusterCreated)),
+        ("cluster-upgraded-1", typeof(ClusterUpgraded)),
         ("node-registered-1", typeof(NodeRegistered)),
         ("node-status-changed-1", typeof(NodeStatusChanged)),
         ("node-throttled-1", typeof(NodeThrottled)),
@@ -81,6 +82,7 @@ public sealed class StateSerializer(ExtendedActorSystem system) : SerializerWith
 /// <remarks>A property that is added later needs a default value: files of before lack it.</remarks>
 [JsonSourceGenerationOptions(RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]
 [JsonSerializable(typeof(ClusterCreated))]
+[JsonSerializable(typeof(ClusterUpgraded))]
 [JsonSerializable(typeof(TopicCreated))]
 [JsonSerializable(typeof(TopicDeleted))]
 [JsonSerializable(typeof(PartitionsAdded))]

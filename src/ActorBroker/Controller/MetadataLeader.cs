@@ -73,7 +73,11 @@ internal sealed class MetadataLeader : IMetadataLeader
     {
         if (Tip.Image.ClusterId == Guid.Empty)
         {
-            Propose([new ClusterCreated(clusterId)]);
+            Propose([new ClusterCreated(clusterId), new ClusterUpgraded(MetadataState.EventsVersion)]);
+        }
+        else
+        {
+            _registry.RaiseClusterVersion();
         }
     }
 
@@ -186,6 +190,7 @@ internal sealed class MetadataLeader : IMetadataLeader
         _commands.OnTick();
         _progress.OnTick(Now);
         _registry.OnTick();
+        _registry.RaiseClusterVersion();
         _moves.OnTick();
         _losses.OnTick();
         _metadata.Do(replica =>

@@ -125,6 +125,6 @@ internal sealed class NodeRegistration(
         var node = context.Settings.Node;
         return new RegisterNode(
             node.Id.Value, node.FolderId, replica.ClusterId, replica.Incarnation, node.Host, node.Port, node.Rack, node.AkkaAddress,
-            node.Listeners);
+            node.Listeners, MetadataState.EventsVersion);
     }
 }

@@ -32,6 +32,12 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
             return;
         }
 
+        if (command.EventsVersion < image.ClusterVersion)
+        {
+            Reject(command, client, $"node {id} is too old for this cluster, which has metadata version {image.ClusterVersion}: upgrade it");
+            return;
+        }
+
         image.Nodes.TryGetValue(id, out var known);
         if (known is not null && known.AkkaAddress != command.AkkaAddress && leadership.Peers.IsReachable(known.AkkaAddress))
         {
@@ -75,6 +81,18 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
                 Accept(client, incarnation);
             }
         });
+    }
+
+    /// <summary>Offline nodes count too, because they may still run replicas on the other side of a network split.</summary>
+    public void RaiseClusterVersion()
+    {
+        const int Version = MetadataState.EventsVersion;
+        var (image, versions) = (leadership.Tip.Image, leadership.Peers.Versions);
+        if (!image.Supports(Version)
+            && image.Nodes.Keys.All(node => node == leadership.Settings.Node.Id || versions.GetValueOrDefault(node) >= Version))
+        {
+            leadership.Propose([new ClusterUpgraded(Version)]);
+        }
     }
 
     public void Drain(DrainNode command, CommandSender sender)

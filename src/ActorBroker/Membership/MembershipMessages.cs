@@ -7,9 +7,10 @@ namespace ActorBroker.Membership;
 /// <see cref="NodeRejected"/> or <see cref="AskElsewhere"/>, or not at all.</summary>
 /// <param name="ClusterId">The cluster that the node's data folder belongs to; empty: none yet.</param>
 /// <param name="Incarnation">Of the metadata in that folder.</param>
+/// <param name="EventsVersion">The node's <see cref="MetadataState.EventsVersion"/>; 0 before version 9.</param>
 internal sealed record RegisterNode(
     int Node, Guid FolderId, Guid ClusterId, int Incarnation, string Host, int Port, string? Rack, string AkkaAddress,
-    ListenerAddress[]? Listeners = null) : IPeerMessage;
+    ListenerAddress[]? Listeners = null, int EventsVersion = 0) : IPeerMessage;
 
 /// <summary>Reply of the metadata leader: the node is registered.</summary>
 /// <param name="Membership">The metadata log's group, for a node that begins to follow it.</param>

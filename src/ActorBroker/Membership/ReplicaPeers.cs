@@ -1,14 +1,17 @@
 using System.Collections.Immutable;
+using ActorBroker.Cluster;
 using ActorBroker.Replication;
 using Akka.Actor;
 
 namespace ActorBroker.Membership;
 
 /// <summary>The links to other nodes, for the partitions of this one.</summary>
-internal sealed class ReplicaPeers : IReplicaPeers
+internal sealed class ReplicaPeers(PublishedImage image) : IReplicaPeers
 {
     private ImmutableDictionary<int, IActorRef> _links = ImmutableDictionary<int, IActorRef>.Empty;
     private IActorRef? _transport;
+
+    public int ClusterVersion => image.Current.ClusterVersion;
 
     public void Send(ReplicaMail mail)
     {

@@ -3,6 +3,12 @@ namespace ActorBroker.Replication;
 /// <summary>The ways to the partitions' replicas on other nodes. Any thread.</summary>
 internal interface IReplicaPeers
 {
+    /// <summary>The first <see cref="ClusterVersion"/> in which Raft's control entries take no offsets.</summary>
+    const int ControlEntriesSince = 9;
+
+    /// <summary>The metadata version that every node understands; 0 while a node is older than version 9. It never decreases.</summary>
+    int ClusterVersion => ControlEntriesSince;
+
     /// <summary>Sends to the node of <c>Message.To</c>, or drops the mail (nobody there, too much waiting): Raft repeats itself. Takes over the records.</summary>
     void Send(ReplicaMail mail);
 

@@ -6,6 +6,9 @@ namespace ActorBroker.Replication;
 /// <summary>What a <see cref="ReplicatedLog"/> needs of the actor that owns it.</summary>
 internal interface IReplicatedLogHost
 {
+    /// <summary>Whether elections and membership changes take no offsets. Every replica of the group must support that.</summary>
+    bool StoresControlInHardState => false;
+
     /// <summary>Makes the state durable, then calls <see cref="ReplicatedLog.Persisted"/>; until then tells the log nothing else.</summary>
     void Persist(HardState state);
 

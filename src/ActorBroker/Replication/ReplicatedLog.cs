@@ -172,6 +172,9 @@ internal sealed class ReplicatedLog
         return outcome;
     }
 
+    /// <summary>See <see cref="RaftCore.RaiseEpoch"/>.</summary>
+    public void RaiseEpoch(int epochMin) => Act(core => core.RaiseEpoch(epochMin));
+
     public void Stand() => Act(core => core.Stand());
 
     /// <summary>See <see cref="RaftCore.PeerLost"/>.</summary>

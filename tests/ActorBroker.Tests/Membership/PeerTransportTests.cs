@@ -20,7 +20,7 @@ public sealed class PeerTransportTests : TestKit
     private const int Peer = LinkedNodes.Receiver;
 
     private readonly ControllerSerializer _serializer = new(null!) { IsForLinks = true };
-    private readonly ReplicaPeers _replicas = new();
+    private readonly ReplicaPeers _replicas = new(image: new());
     private readonly TestProbe _broker;
     private readonly TestProbe _controller;
     private readonly TestProbe _peer;

@@ -8,7 +8,7 @@ namespace ActorBroker.Tests.Membership;
 
 public sealed class ReplicaPeersTests() : TestKit("akka.loglevel = OFF")
 {
-    private readonly ReplicaPeers _peers = new();
+    private readonly ReplicaPeers _peers = new(image: new());
 
     [Fact]
     public void Mail_goes_to_the_link_of_its_node_and_by_the_transport_where_there_is_none_yet()

@@ -52,6 +52,8 @@ internal sealed class Replica : IReplicatedLogHost
 
     public int Ticks { get; private set; }
 
+    bool IReplicatedLogHost.StoresControlInHardState => Identity.Peers.ClusterVersion >= IReplicaPeers.ControlEntriesSince;
+
     private PartitionIdentity Identity => _actor.Identity;
 
     /// <summary>Any input to Raft can replace the state.</summary>
@@ -209,7 +211,7 @@ internal sealed class Replica : IReplicatedLogHost
         ReleaseReceived();
     }
 
-    void IReplicatedLogHost.Persist(HardState state) => _actor.PersistThen(Encode(state), () =>
+    void IReplicatedLogHost.Persist(HardState state) => _actor.PersistThen(ToStored(state), () =>
     {
         Raft.Persisted();
         Settle();
@@ -266,6 +268,8 @@ internal sealed class Replica : IReplicatedLogHost
     void IReplicatedLogHost.Woke() => ResumeTicks();
 
     private void Drive(Action<ReplicatedLog> input) => Drive(input, static (raft, input) => input(raft));
+
+    private IWholeState ToStored(HardState state) => _actor.HasPeers ? Encode(state) : new TermStarted(state.Epoch, Identity.Node.Value);
 
     private bool IsCatchingUp(ReplicaId follower) => _actor.State is LeaderState leader && !leader.InSync.Has(follower);
 

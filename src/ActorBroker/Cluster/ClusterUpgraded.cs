@@ -1,0 +1,5 @@
+namespace ActorBroker.Cluster;
+
+/// <summary>Event: every node understands the peer messages and records of this <see cref="MetadataState.EventsVersion"/>.
+/// Older nodes are refused from now on.</summary>
+internal sealed record ClusterUpgraded(int Version) : IMetadataEvent;
