@@ -110,6 +110,10 @@ public sealed class PartitionLog : IDisposable
     public static PartitionLog Open(ILogFiles files, string folder, LogSettings settings, TimeProvider clock) =>
         new(files, folder, settings, clock, new LogOpener(files, folder, settings, clock).Open());
 
+    /// <summary>Ignores producer state from before an offset: those batches were copied from a cluster with its own producer ids.</summary>
+    /// <param name="end">Not stored; zero ignores nothing.</param>
+    public void IgnoreProducersBefore(Offset end) => _producers.CopiedEnd = end;
+
     /// <summary>Whether the log still has state for this producer.</summary>
     public bool HasProducer(long producerId) => _producers.Has(producerId);
 

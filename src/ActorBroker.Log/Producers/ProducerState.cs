@@ -44,9 +44,13 @@ internal sealed class ProducerState(long producerId, short epoch)
         }
     }
 
+    /// <summary>Whether everything that is known about the producer comes from copied batches.</summary>
+    public bool IsBefore(Offset copiedEnd) => copiedEnd > Offset.Zero && TransactionStart == Offset.None && LastEndAt < copiedEnd
+        && (BatchCount == 0 || _batches[BatchCount - 1].BaseOffset < copiedEnd);
+
     /// <summary>Decides about a client's batch: the table of Kafka's idempotent producer.</summary>
     /// <param name="original">The batch that was sent before, for <see cref="AppendVerdict.Duplicate"/>.</param>
-    public AppendVerdict Judge(short epoch, int firstSequence, int lastSequence, out ProducerBatch original)
+    public AppendVerdict Judge(short epoch, int firstSequence, int lastSequence, out ProducerBatch original, Offset copiedEnd = default)
     {
         original = default;
         if (epoch < Epoch) return AppendVerdict.InvalidProducerEpoch;
@@ -55,19 +59,21 @@ internal sealed class ProducerState(long producerId, short epoch)
         for (var i = 0; i < BatchCount; i++)
         {
             if (_batches[i].FirstSequence != firstSequence || _batches[i].LastSequence != lastSequence) continue;
+            if (_batches[i].BaseOffset < copiedEnd) continue;
             original = _batches[i];
             return AppendVerdict.Duplicate;
         }
 
-        return firstSequence == Following(LastSequence) ? AppendVerdict.Appended : AppendVerdict.OutOfOrderSequence;
+        var last = BatchCount > 0 && _batches[BatchCount - 1].BaseOffset < copiedEnd ? NoSequence : LastSequence;
+        return firstSequence == Following(last) ? AppendVerdict.Appended : AppendVerdict.OutOfOrderSequence;
     }
 
     /// <summary>Decides about the marker that is to end the producer's transaction.</summary>
     /// <param name="original">The marker that did, for <see cref="AppendVerdict.Duplicate"/>.</param>
-    public AppendVerdict Judge(short epoch, TransactionEnd end, out ProducerBatch original)
+    public AppendVerdict Judge(short epoch, TransactionEnd end, out ProducerBatch original, Offset copiedEnd = default)
     {
         original = new ProducerBatch(NoSequence, NoSequence, LastEndAt, LastEndAt, -1);
-        return end.Number >= 0 && end.Number <= LastEnd ? AppendVerdict.Duplicate
+        return end.Number >= 0 && end.Number <= LastEnd && LastEndAt >= copiedEnd ? AppendVerdict.Duplicate
             : epoch < Epoch ? AppendVerdict.InvalidProducerEpoch
             : AppendVerdict.Appended;
     }
@@ -94,7 +100,11 @@ internal sealed class ProducerState(long producerId, short epoch)
     public void EndTransaction(short epoch, long number, Offset at)
     {
         StartEpoch(epoch);
-        (TransactionStart, LastEnd, LastEndAt) = (Offset.None, Math.Max(LastEnd, number), at);
+        TransactionStart = Offset.None;
+        if (number >= 0 || LastEnd < 0)
+        {
+            (LastEnd, LastEndAt) = (number, at);    // a leader writes a lower number only after copied markers
+        }
     }
 
     /// <summary>Puts back what a snapshot says.</summary>

@@ -27,7 +27,10 @@ internal sealed class ProducerTable(AbortedTransactions? aborted = null)
     /// <summary>First offset of the oldest open transaction; <see cref="Offset.None"/> when none is open.</summary>
     public Offset FirstOpenTransaction => _open is { Count: > 0 } open ? new Offset(open.Min) : Offset.None;
 
-    public bool Has(long producerId) => _producers.ContainsKey(producerId);
+    /// <summary>See <see cref="PartitionLog.IgnoreProducersBefore"/>.</summary>
+    public Offset CopiedEnd { get; set; }
+
+    public bool Has(long producerId) => _producers.TryGetValue(producerId, out var state) && !state.IsBefore(CopiedEnd);
 
     /// <summary>Last offset of the batch that each producer wrote last.</summary>
     public HashSet<Offset> LastOffsets() => [.. _producers.Values.Where(producer => producer.BatchCount > 0).Select(producer => producer[producer.BatchCount - 1].LastOffset)];
@@ -37,14 +40,14 @@ internal sealed class ProducerTable(AbortedTransactions? aborted = null)
     {
         original = default;
         if (batch.ProducerId < 0) return AppendVerdict.Appended;
-        if (!_producers.TryGetValue(batch.ProducerId, out var state) || IsExpired(state, nowMs, expiry))
+        if (!_producers.TryGetValue(batch.ProducerId, out var state) || IsExpired(state, nowMs, expiry) || state.IsBefore(CopiedEnd))
         {
             return isAfterUnwritten ? AppendVerdict.OutOfOrderSequence : AppendVerdict.Appended;
         }
 
-        if (batch.IsControl) return state.Judge(batch.ProducerEpoch, TransactionEnd.Of(batch), out original);
+        if (batch.IsControl) return state.Judge(batch.ProducerEpoch, TransactionEnd.Of(batch), out original, CopiedEnd);
         if (!batch.IsTransactional && state.TransactionStart != Offset.None) return AppendVerdict.OutsideOfTransaction;
-        return state.Judge(batch.ProducerEpoch, batch.BaseSequence, batch.LastSequence, out original);
+        return state.Judge(batch.ProducerEpoch, batch.BaseSequence, batch.LastSequence, out original, CopiedEnd);
     }
 
     /// <summary>Remembers a batch that has its offsets: one just staged, or one found in the log.</summary>

@@ -16,7 +16,7 @@ namespace ActorBroker.Log;
 /// <param name="Seen">The leader had read the log up to here when it chose them.</param>
 internal readonly record struct ReleaseNote(Destination Destination, WaitingRecord Last, Offset Seen)
 {
-    private const int Bytes = 31;
+    public const int Bytes = 31;
 
     public static ReleaseNote Read(ReadOnlySpan<byte> value) => new(
         (Destination)value[2],

@@ -8,6 +8,7 @@ request AlterUserScramCredentialsRequest key=51 versions=0 flexible=0+
     Iterations int32 0+
     Salt bytes 0+
     SaltedPassword bytes 0+
+    Verifier string 0+ null=0+ tag=1000:0+ default=null
 
 response AlterUserScramCredentialsResponse key=51 versions=0 flexible=0+
   ThrottleTimeMs int32 0+

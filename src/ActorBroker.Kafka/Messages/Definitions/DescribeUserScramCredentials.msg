@@ -1,6 +1,7 @@
 request DescribeUserScramCredentialsRequest key=50 versions=0 flexible=0+
   Users []UserName 0+ null=0+
     Name string 0+
+  IncludeVerifiers bool 0+ tag=1000:0+ default=false
 
 response DescribeUserScramCredentialsResponse key=50 versions=0 flexible=0+
   ThrottleTimeMs int32 0+
@@ -13,3 +14,4 @@ response DescribeUserScramCredentialsResponse key=50 versions=0 flexible=0+
     CredentialInfos []CredentialInfo 0+
       Mechanism int8 0+
       Iterations int32 0+
+      Verifier string 0+ null=0+ tag=1000:0+ default=null

@@ -26,6 +26,7 @@ request FetchRequest key=1 versions=0-17 flexible=12+
     TopicId uuid 13+
     Partitions []int32 7+
   RackId string 11+
+  DelayedRecords int8 12+ tag=1000:12+ default=0
 
 response FetchResponse key=1 versions=0-17 flexible=12+
   ThrottleTimeMs int32 1+

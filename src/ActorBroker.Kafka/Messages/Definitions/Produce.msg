@@ -7,6 +7,12 @@ request ProduceRequest key=0 versions=0-12 flexible=9+
     PartitionData []PartitionProduceData 0+
       Index int32 0+
       Records records 0+ null=0+
+      Copy CopyRange 9+ tag=1000:9+
+        Source string 9+
+        From int64 9+ default=-1
+        End int64 9+ default=-1
+        LogStartOffset int64 9+
+        LeaderEpochMin int32 9+
 
 response ProduceResponse key=0 versions=0-12 flexible=9+
   Responses []TopicProduceResponse 0+

@@ -125,6 +125,8 @@ public sealed class AlterUserScramCredentialsRequest : IRequest
 
         public ReadOnlyMemory<byte> SaltedPassword { get; set; }
 
+        public string? Verifier { get; set; }
+
         public static ScramCredentialUpsertion Read(ref WireReader reader, short version)
         {
             var message = new ScramCredentialUpsertion();
@@ -138,7 +140,22 @@ public sealed class AlterUserScramCredentialsRequest : IRequest
 
             message.SaltedPassword = reader.ReadBytes(true);
 
-            reader.SkipTags();
+            var tags = reader.ReadTagCount();
+            var tag = -1;
+            for (var i = 0; i < tags && reader.Error == WireError.None; i++)
+            {
+                tag = reader.ReadTag(tag, out var end);
+                switch (tag)
+                {
+                    case 1000:
+                        message.Verifier = reader.ReadNullableString(true);
+                        reader.ExpectAt(end);
+                        break;
+                    default:
+                        reader.SkipTo(end);
+                        break;
+                }
+            }
 
             return message;
         }
@@ -155,7 +172,21 @@ public sealed class AlterUserScramCredentialsRequest : IRequest
 
             writer.WriteBytes(SaltedPassword, true);
 
-            writer.WriteUnsignedVarInt(0);
+            var tags = 0u;
+            if (Verifier is not null)
+            {
+                tags++;
+            }
+
+            writer.WriteUnsignedVarInt(tags);
+            if (Verifier is not null)
+            {
+                writer.WriteTag(1000, (Message: this, Version: version), static (inner, state) =>
+                {
+                    inner.WriteNullableString(state.Message.Verifier, true);
+                });
+            }
+
 
         }
     }

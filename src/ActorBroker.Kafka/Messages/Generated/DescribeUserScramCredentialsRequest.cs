@@ -15,6 +15,8 @@ public sealed class DescribeUserScramCredentialsRequest : IRequest
 
     public List<UserName>? Users { get; set; } = [];
 
+    public bool IncludeVerifiers { get; set; }
+
     public static DescribeUserScramCredentialsRequest Read(ref WireReader reader, short version)
     {
         if (version < 0 || version > 0)
@@ -41,7 +43,22 @@ public sealed class DescribeUserScramCredentialsRequest : IRequest
             }
         }
 
-        reader.SkipTags();
+        var tags = reader.ReadTagCount();
+        var tag = -1;
+        for (var i = 0; i < tags && reader.Error == WireError.None; i++)
+        {
+            tag = reader.ReadTag(tag, out var end);
+            switch (tag)
+            {
+                case 1000:
+                    message.IncludeVerifiers = reader.ReadBool();
+                    reader.ExpectAt(end);
+                    break;
+                default:
+                    reader.SkipTo(end);
+                    break;
+            }
+        }
 
         return message;
     }
@@ -61,7 +78,21 @@ public sealed class DescribeUserScramCredentialsRequest : IRequest
             }
         }
 
-        writer.WriteUnsignedVarInt(0);
+        var tags = 0u;
+        if (IncludeVerifiers)
+        {
+            tags++;
+        }
+
+        writer.WriteUnsignedVarInt(tags);
+        if (IncludeVerifiers)
+        {
+            writer.WriteTag(1000, (Message: this, Version: version), static (inner, state) =>
+            {
+                inner.WriteBool(state.Message.IncludeVerifiers);
+            });
+        }
+
 
     }
 

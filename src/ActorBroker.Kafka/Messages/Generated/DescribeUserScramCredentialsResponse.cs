@@ -143,6 +143,8 @@ public sealed class DescribeUserScramCredentialsResponse : IResponse
 
         public int Iterations { get; set; }
 
+        public string? Verifier { get; set; }
+
         public static CredentialInfo Read(ref WireReader reader, short version)
         {
             var message = new CredentialInfo();
@@ -150,7 +152,22 @@ public sealed class DescribeUserScramCredentialsResponse : IResponse
 
             message.Iterations = reader.ReadInt32();
 
-            reader.SkipTags();
+            var tags = reader.ReadTagCount();
+            var tag = -1;
+            for (var i = 0; i < tags && reader.Error == WireError.None; i++)
+            {
+                tag = reader.ReadTag(tag, out var end);
+                switch (tag)
+                {
+                    case 1000:
+                        message.Verifier = reader.ReadNullableString(true);
+                        reader.ExpectAt(end);
+                        break;
+                    default:
+                        reader.SkipTo(end);
+                        break;
+                }
+            }
 
             return message;
         }
@@ -161,7 +178,21 @@ public sealed class DescribeUserScramCredentialsResponse : IResponse
 
             writer.WriteInt32(Iterations);
 
-            writer.WriteUnsignedVarInt(0);
+            var tags = 0u;
+            if (Verifier is not null)
+            {
+                tags++;
+            }
+
+            writer.WriteUnsignedVarInt(tags);
+            if (Verifier is not null)
+            {
+                writer.WriteTag(1000, (Message: this, Version: version), static (inner, state) =>
+                {
+                    inner.WriteNullableString(state.Message.Verifier, true);
+                });
+            }
+
 
         }
     }

@@ -37,6 +37,8 @@ public sealed class FetchRequest : IRequest
 
     public string RackId { get; set; } = "";
 
+    public sbyte DelayedRecords { get; set; }
+
     public static FetchRequest Read(ref WireReader reader, short version)
     {
         if (version < 0 || version > 17)
@@ -135,6 +137,10 @@ public sealed class FetchRequest : IRequest
                         message.ReplicaState = ReplicaStateData.Read(ref reader, version);
                         reader.ExpectAt(end);
                         break;
+                    case 1000 when version >= 12:
+                        message.DelayedRecords = reader.ReadInt8();
+                        reader.ExpectAt(end);
+                        break;
                     default:
                         reader.SkipTo(end);
                         break;
@@ -209,6 +215,11 @@ public sealed class FetchRequest : IRequest
                 tags++;
             }
 
+            if (version >= 12 && DelayedRecords != 0)
+            {
+                tags++;
+            }
+
             writer.WriteUnsignedVarInt(tags);
             if (version >= 12 && ClusterId is not null)
             {
@@ -230,6 +241,14 @@ public sealed class FetchRequest : IRequest
                 writer.WriteTag(1, (Message: this, Version: version), static (inner, state) =>
                 {
                     state.Message.ReplicaState!.Write(inner, state.Version);
+                });
+            }
+
+            if (version >= 12 && DelayedRecords != 0)
+            {
+                writer.WriteTag(1000, (Message: this, Version: version), static (inner, state) =>
+                {
+                    inner.WriteInt8(state.Message.DelayedRecords);
                 });
             }
 

@@ -156,12 +156,105 @@ public sealed class ProduceRequest : IRequest
 
         public ReadOnlyMemory<byte>? Records { get; set; }
 
+        public CopyRange? Copy { get; set; }
+
         public static PartitionProduceData Read(ref WireReader reader, short version)
         {
             var message = new PartitionProduceData();
             message.Index = reader.ReadInt32();
 
             message.Records = reader.ReadNullableBytes(version >= 9);
+
+            if (version >= 9)
+            {
+                var tags = reader.ReadTagCount();
+                var tag = -1;
+                for (var i = 0; i < tags && reader.Error == WireError.None; i++)
+                {
+                    tag = reader.ReadTag(tag, out var end);
+                    switch (tag)
+                    {
+                        case 1000 when version >= 9:
+                            message.Copy = CopyRange.Read(ref reader, version);
+                            reader.ExpectAt(end);
+                            break;
+                        default:
+                            reader.SkipTo(end);
+                            break;
+                    }
+                }
+            }
+
+            return message;
+        }
+
+        public void Write(WireWriter writer, short version)
+        {
+            writer.WriteInt32(Index);
+
+            writer.WriteNullableBytes(Records, version >= 9);
+
+            if (version >= 9)
+            {
+                var tags = 0u;
+                if (version >= 9 && Copy is not null)
+                {
+                    tags++;
+                }
+
+                writer.WriteUnsignedVarInt(tags);
+                if (version >= 9 && Copy is not null)
+                {
+                    writer.WriteTag(1000, (Message: this, Version: version), static (inner, state) =>
+                    {
+                        state.Message.Copy!.Write(inner, state.Version);
+                    });
+                }
+
+            }
+
+        }
+    }
+
+    public sealed class CopyRange
+    {
+        public string Source { get; set; } = "";
+
+        public long From { get; set; } = -1;
+
+        public long End { get; set; } = -1;
+
+        public long LogStartOffset { get; set; }
+
+        public int LeaderEpochMin { get; set; }
+
+        public static CopyRange Read(ref WireReader reader, short version)
+        {
+            var message = new CopyRange();
+            if (version >= 9)
+            {
+                message.Source = reader.ReadString(version >= 9);
+            }
+
+            if (version >= 9)
+            {
+                message.From = reader.ReadInt64();
+            }
+
+            if (version >= 9)
+            {
+                message.End = reader.ReadInt64();
+            }
+
+            if (version >= 9)
+            {
+                message.LogStartOffset = reader.ReadInt64();
+            }
+
+            if (version >= 9)
+            {
+                message.LeaderEpochMin = reader.ReadInt32();
+            }
 
             if (version >= 9)
             {
@@ -173,9 +266,30 @@ public sealed class ProduceRequest : IRequest
 
         public void Write(WireWriter writer, short version)
         {
-            writer.WriteInt32(Index);
+            if (version >= 9)
+            {
+                writer.WriteString(Source, version >= 9);
+            }
 
-            writer.WriteNullableBytes(Records, version >= 9);
+            if (version >= 9)
+            {
+                writer.WriteInt64(From);
+            }
+
+            if (version >= 9)
+            {
+                writer.WriteInt64(End);
+            }
+
+            if (version >= 9)
+            {
+                writer.WriteInt64(LogStartOffset);
+            }
+
+            if (version >= 9)
+            {
+                writer.WriteInt32(LeaderEpochMin);
+            }
 
             if (version >= 9)
             {

@@ -1,0 +1,106 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using static ActorBroker.Log.BatchHeaderLayout;
+
+namespace ActorBroker.Log;
+
+/// <summary>Prepares and checks batches that are copied from one log to the same offsets of another.</summary>
+public static class CopiedBatches
+{
+    /// <summary>Whether a log can store the batch. Its records are not examined: they are history, which no rule may refuse.</summary>
+    /// <param name="batch">Whole, with a valid checksum.</param>
+    public static bool IsStorable(BatchView batch)
+    {
+        if (batch.Codec > CompressionCodec.Zstd || (batch.IsTransactional && batch.ProducerId < 0))
+        {
+            return false;
+        }
+
+        // The broker itself interprets control batches.
+        return !batch.IsControl || (batch.Codec == CompressionCodec.None && batch.IsTransactional == batch.ProducerId >= 0
+            && (!WaitingBatch.TryRead(batch, out var delayed) || IsWellFormed(delayed)));
+    }
+
+    /// <summary>Whether the batch holds or releases delayed records.</summary>
+    /// <param name="batch">Whole.</param>
+    /// <param name="producerId">The producer whose transaction the held records belong to, or −1.</param>
+    public static bool IsDelayed(BatchView batch, out long producerId)
+    {
+        var isDelayed = WaitingBatch.TryRead(batch, out var delayed);
+        producerId = isDelayed && delayed.Type == ControlType.Held ? delayed.ProducerId : -1;
+        return isDelayed;
+    }
+
+    /// <summary>Removes the producer and the transaction from a committed data batch, for a copy that has no markers.</summary>
+    public static void RemoveProducer(Span<byte> batch) =>
+        BatchView.StampCleaned(batch, BatchView.Trust(batch).LastOffsetDelta, keepsProducer: false);
+
+    /// <summary>An empty batch that covers at most 2^31 − 1 offsets for which the source has no records.</summary>
+    public static byte[] Gap(Offset from, Offset end, LeaderEpoch epoch) =>
+        new BatchWriter { BaseOffset = from, LastOffsetDelta = checked((int)(end - from - 1)), Epoch = epoch, IsControl = true }.ToArray();
+
+    /// <summary>Like <see cref="OwnRecords.Without"/>, but keeps the batches that hold and release delayed records.</summary>
+    /// <remarks>Such a batch may count only if the next one has the same epoch. A copy has other epochs, so that is decided here.</remarks>
+    /// <param name="batches">Whole, committed batches; disposed.</param>
+    /// <param name="log">The log that they were read from.</param>
+    /// <returns>Null if the first batch cannot be decided until more is committed.</returns>
+    public static BatchLease? WithDelayed(BatchLease batches, PartitionLog log)
+    {
+        using var given = batches;
+        using var output = new OutputBuffer(Array.MaxLength, given.Length);
+        var at = 0;
+        while (BatchView.ReadHeader(given.Bytes.Span[at..], int.MaxValue, out var batch) == BatchError.None)
+        {
+            var isDelayed = WaitingBatch.TryRead(batch, out var delayed);
+            if (isDelayed && delayed.IsFollowed)
+            {
+                if (batch.NextOffset >= log.Offsets.HighWatermark)
+                {
+                    break;
+                }
+
+                isDelayed = log.EpochAt(batch.NextOffset) == batch.Epoch;
+                MakeUnconditional(given.Bytes.Span.Slice(at, batch.SizeInBytes), delayed);
+            }
+
+            output.Write(isDelayed || !OwnRecords.IsOwn(batch) ? batch.Bytes : Gap(batch.BaseOffset, batch.NextOffset, batch.Epoch));
+            at += batch.SizeInBytes;
+        }
+
+        return at == 0 ? null : output.ToLease();
+    }
+
+    private static void MakeUnconditional(Span<byte> batch, WaitingBatch delayed)
+    {
+        Check.That(batch.Overlaps(delayed.Value, out var valueAt));
+        batch[valueAt + 1] = 0;
+        BinaryPrimitives.WriteUInt32BigEndian(batch[CrcAt..], Crc32C.Of(batch[CrcFrom..]));
+    }
+
+    private static bool IsWellFormed(WaitingBatch delayed)
+    {
+        if (delayed.Value is not [0, 0, ..])    // version 0, and unconditional
+        {
+            return false;
+        }
+
+        if (delayed.Type == ControlType.Released)
+        {
+            return delayed.Value.Length == ReleaseNote.Bytes && ReleaseNote.Read(delayed.Value).Destination < Destination.Nowhere;
+        }
+
+        for (var rest = delayed.Entries; !rest.IsEmpty;)
+        {
+            var end = HeldEntry.FrontBytes;
+            if (rest.Length <= end || !RecordLayout.TryRead(rest, ref end, out _)
+                || new HeldEntry(rest) is { Hold.Destination: > Destination.Nowhere } or { Codec: > CompressionCodec.Zstd })
+            {
+                return false;
+            }
+
+            rest = rest[end..];
+        }
+
+        return true;
+    }
+}
