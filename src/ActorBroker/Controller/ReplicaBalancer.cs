@@ -3,8 +3,8 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Controller;
 
-/// <summary>Says which replicas of partitions with several should go from full nodes to empty ones. The <see cref="Balancer"/> does it for partitions with one.</summary>
-/// <remarks>Each move makes two nodes more alike, and no topic's spread worse: carrying out what is planned, again and again, ends.</remarks>
+/// <summary>Spreads replicated partitions over racks, and evenly over nodes. <see cref="Balancer"/> moves single replicas.</summary>
+/// <remarks>Each move adds a rack to a partition, or evens out two nodes without losing one, so repeated planning terminates.</remarks>
 internal sealed class ReplicaBalancer
 {
     private readonly ClusterImage _image;
@@ -12,6 +12,8 @@ internal sealed class ReplicaBalancer
     private readonly int[] _loads;
     private readonly int[] _slots;
     private readonly double _tolerable;
+    private readonly int _racks;
+    private readonly bool _lacksRacks;
     private int _movesLeft;
 
     private ReplicaBalancer(ClusterImage image, int movesMax, int movesPerNodeMax)
@@ -20,9 +22,11 @@ internal sealed class ReplicaBalancer
         _loads = _nodes.Zeros();
         _slots = _nodes.Zeros();
         Array.Fill(_slots, movesPerNodeMax);
+        _racks = _nodes.Online.DistinctBy(place => _nodes.Nodes[place].Rack).Count();
         foreach (var partition in image.Topics.Values.SelectMany(topic => topic.Partitions))
         {
             _nodes.CountReplicas(partition, _loads);
+            _lacksRacks |= LacksRack(partition);
             if (partition.Move is { } move)
             {
                 _movesLeft--;
@@ -45,7 +49,7 @@ internal sealed class ReplicaBalancer
     private List<Balancer.PlannedMove> Plan()
     {
         List<Balancer.PlannedMove> moves = [];
-        if (_movesLeft <= 0 || IsEven)
+        if (_movesLeft <= 0 || (IsEven && !_lacksRacks))
         {
             return moves;
         }
@@ -61,7 +65,8 @@ internal sealed class ReplicaBalancer
 
             foreach (var partition in topic.Partitions)
             {
-                if (partition is { Move: null, Placed: null, Replicas.Length: > 1 } && _image.LeaderOf(partition) != NodeId.None && Find(partition, inTopic) is var (from, to))
+                if (partition is { Move: null, Placed: null, Replicas.Length: > 1 } && _image.LeaderOf(partition) != NodeId.None
+                    && (FindMissingRack(partition) ?? Find(partition, inTopic)) is var (from, to))
                 {
                     moves.Add(new Balancer.PlannedMove(new TopicPartition(topic.Name, partition.Number), _nodes.Nodes[from].Id, _nodes.Nodes[to].Id));
                     (_loads[from], _loads[to], inTopic[from], inTopic[to]) = (_loads[from] - 1, _loads[to] + 1, inTopic[from] - 1, inTopic[to] + 1);
@@ -76,6 +81,50 @@ internal sealed class ReplicaBalancer
 
         return moves;
     }
+
+    private bool LacksRack(PartitionImage partition)
+    {
+        if (_racks < 2 || partition.Placed is not null)
+        {
+            return false;
+        }
+
+        var racks = 0;
+        for (var index = 0; index < partition.Replicas.Length; index++)
+        {
+            racks += IndexOfRack(partition, RackOf(partition.Replicas[index])) == index ? 1 : 0;
+        }
+
+        return racks < Math.Min(_racks, partition.Replicas.Length);
+    }
+
+    /// <summary>Moves one of two replicas that share a rack, as they do after a rack was offline, to a rack that has none.</summary>
+    private (int From, int To)? FindMissingRack(PartitionImage partition)
+    {
+        if (!LacksRack(partition) || !partition.Replicas.All(_image.IsOnline))
+        {
+            return null;
+        }
+
+        var from = partition.Replicas.GroupBy(RackOf).MaxBy(rack => rack.Count())!.Select(_nodes.PlaceOf).MaxBy(place => _loads[place]);
+        var to = _nodes.Online.Where(place => IndexOfRack(partition, _nodes.Nodes[place].Rack) < 0).MinBy(place => _loads[place]);
+        return _slots[from] > 0 && _slots[to] > 0 ? (from, to) : null;
+    }
+
+    private int IndexOfRack(PartitionImage partition, string? rack)
+    {
+        for (var index = 0; index < partition.Replicas.Length; index++)
+        {
+            if (RackOf(partition.Replicas[index]) == rack)
+            {
+                return index;
+            }
+        }
+
+        return -1;
+    }
+
+    private string? RackOf(NodeId node) => _image.Nodes.GetValueOrDefault(node)?.Rack;
 
     /// <summary>From a follower's node where that helps, since a leader that goes has to be followed by another; then the nodes that differ most.</summary>
     private (int From, int To)? Find(PartitionImage partition, int[] inTopic)
@@ -104,11 +153,8 @@ internal sealed class ReplicaBalancer
         return best;
     }
 
-    private bool KeepsRacksApart(PartitionImage partition, int from, int to)
-    {
-        var (old, other) = (_nodes.Nodes[from].Rack, _nodes.Nodes[to].Rack);
-        return old == other || !partition.Replicas.Any(replica => replica != _nodes.Nodes[from].Id && _image.Nodes.GetValueOrDefault(replica)?.Rack == other);
-    }
+    private bool KeepsRacksApart(PartitionImage partition, int from, int to) =>
+        _nodes.Nodes[from].Rack == _nodes.Nodes[to].Rack || IndexOfRack(partition, _nodes.Nodes[to].Rack) < 0;
 
     private void TakeSlot(NodeId node)
     {

@@ -157,17 +157,20 @@ internal sealed class ReplicaPlanner(
     {
         var loads = _loads ??= Loads();
         var racks = partition.Replicas.Where(replica => replica != leaving).Select(replica => image.Nodes.GetValueOrDefault(replica)?.Rack).ToHashSet();
-        var best = -1;
+        var (best, hasFreeRack) = (-1, false);
         foreach (var place in _nodes.Online)
         {
             var node = _nodes.Nodes[place].Id;
-            if (!partition.Replicas.Contains(node) && !_leaving.Contains(node) && mayTake(node) && (best < 0 || Rank(place).CompareTo(Rank(best)) < 0))
+            var isEligible = !partition.Replicas.Contains(node) && !_leaving.Contains(node);
+            hasFreeRack |= isEligible && !Rank(place).SharesRack;
+            if (isEligible && mayTake(node) && (best < 0 || Rank(place).CompareTo(Rank(best)) < 0))
             {
                 best = place;
             }
         }
 
-        if (best < 0)
+        // A busy node in a rack of its own is worth the wait: the replica would have to move there later.
+        if (best < 0 || (hasFreeRack && Rank(best).SharesRack))
         {
             return null;
         }
@@ -175,7 +178,7 @@ internal sealed class ReplicaPlanner(
         loads[best]++;
         return _nodes.Nodes[best].Id;
 
-        (bool, int) Rank(int place) => (racks.Contains(_nodes.Nodes[place].Rack), loads[place]);
+        (bool SharesRack, int Load) Rank(int place) => (racks.Contains(_nodes.Nodes[place].Rack), loads[place]);
     }
 
     private int[] Loads()

@@ -5,18 +5,17 @@ using ActorBroker.Replication;
 
 namespace ActorBroker.Controller;
 
-/// <summary>Chooses, while this node leads the metadata log, who keeps it with a vote: up to five nodes that are there, one change at a time.</summary>
+/// <summary>On the metadata leader, chooses up to five online nodes as voters, one change at a time.</summary>
 internal sealed class VoterKeeper(IMetadataLeader leadership)
 {
     public const int VotersMax = 5;
 
-    /// <summary>A voter that is gone for so long is replaced, when there is somebody to take its place.</summary>
+    /// <summary>A voter that is offline for this long is replaced, if a learner has caught up.</summary>
     private static readonly TimeSpan ReplacedAfter = TimeSpan.FromSeconds(10);
 
     private readonly Dictionary<int, TimeSpan> _missingSince = [];
 
-    /// <summary>The next change of the group, and the order in which they are looked for: who is too much goes, who is new learns, who has
-    /// caught up votes, who is lost is replaced.</summary>
+    /// <summary>The next change. In order of priority: removals, new learners, promotions, replacements, the spread over racks.</summary>
     public MembershipChange? Next(ReplicatedLog replica)
     {
         var image = leadership.Committed;
@@ -46,7 +45,8 @@ internal sealed class VoterKeeper(IMetadataLeader leadership)
             }
         }
 
-        return Leaving(replica, membership, image) ?? Promotion(replica, membership, image) ?? Replacement(replica, membership, image);
+        return Leaving(replica, membership, image) ?? Promotion(replica, membership, image) ?? Replacement(replica, membership, image)
+            ?? RackSpread(replica, membership, image);
     }
 
     /// <summary>The voter that should lead instead, when this node is about to end.</summary>
@@ -85,7 +85,7 @@ internal sealed class VoterKeeper(IMetadataLeader leadership)
     }
 
     private static MembershipChange? Promotion(ReplicatedLog replica, Raft.Membership membership, ClusterImage image) =>
-        membership.Voters.Length < VotersMax && Candidate(replica, membership, image) is { } candidate
+        membership.Voters.Length < new VoterRacks(membership, image).VotersWanted && Candidate(replica, membership, image) is { } candidate
             ? new MembershipChange(ChangeKind.Promote, candidate)
             : null;
 
@@ -108,18 +108,18 @@ internal sealed class VoterKeeper(IMetadataLeader leadership)
         return null;
     }
 
-    private static ReplicaId? Candidate(ReplicatedLog replica, Raft.Membership membership, ClusterImage image)
-    {
-        foreach (var follower in replica.Followers)
-        {
-            if (membership.IsLearner(follower.Id) && IsThere(image, follower.Id) && follower.State == ProgressState.Replicate)
-            {
-                return follower.Id;
-            }
-        }
+    private static MembershipChange? RackSpread(ReplicatedLog replica, Raft.Membership membership, ClusterImage image) =>
+        membership.Voters.All(voter => IsThere(image, voter))
+            ? new VoterRacks(membership, image).Rebalance(replica.Self, Candidate(replica, membership, image))
+            : null;
 
-        return null;
-    }
+    /// <summary>A learner that has caught up, from the rack with the fewest voters.</summary>
+    private static ReplicaId? Candidate(ReplicatedLog replica, Raft.Membership membership, ClusterImage image) => replica.Followers
+        .Where(follower => membership.IsLearner(follower.Id) && IsThere(image, follower.Id) && follower.State == ProgressState.Replicate)
+        .Select(follower => follower.Id)
+        .OrderBy(new VoterRacks(membership, image).VotersInRackOf)
+        .Cast<ReplicaId?>()
+        .FirstOrDefault();
 
     private static bool IsThere(ClusterImage image, ReplicaId replica) =>
         image.Nodes.TryGetValue(new NodeId(replica.Node), out var node) && node.Incarnation == replica.Incarnation && node.IsOnline && !node.IsLeaving;

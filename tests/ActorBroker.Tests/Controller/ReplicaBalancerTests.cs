@@ -46,6 +46,17 @@ public sealed class ReplicaBalancerTests
     }
 
     [Fact]
+    public void Every_partition_gets_a_replica_in_a_new_rack()
+    {
+        var image = Images.Of(Images.Node(1, "a"), Images.Node(2, "a"), Images.Node(3, "b"), Images.Node(4, "b"))
+            .WithPlacedTopic("orders", 12, 3).With(Images.Node(5, "c"));
+
+        image = ReplicaBalancer.Plan(image, 100, 100).Aggregate(image, Carry);
+
+        Assert.All(image.Partitions(), each => Assert.Equal(["a", "b", "c"], each.Replicas.Select(node => image.Nodes[node].Rack).Order()));
+    }
+
+    [Fact]
     public void Carrying_out_what_is_planned_ends_with_nodes_that_hold_as_much() => Images.Holds(
         Gen.Choose(3, 6).Zip(Gen.Choose(1, 4)).Zip(Gen.Choose(1, 30)), input =>
         {

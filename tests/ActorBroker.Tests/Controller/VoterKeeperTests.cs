@@ -36,6 +36,20 @@ public sealed class VoterKeeperTests
         Assert.Null(_voters.Next(Leader.Log.Replica));
     }
 
+    [Theory]
+    [InlineData("aaaaabc", "abc")]
+    [InlineData("aaaabbc", "aabbc")]
+    [InlineData("aaabcde", "abcde")]
+    [InlineData("aaaaaab", "aaaab")]
+    public void Voters_are_spread_over_racks(string nodeRacks, string voterRacks)
+    {
+        Settle();
+        _leadership.Have([.. nodeRacks.Select((rack, index) => FakeMetadataLeader.Registered(index + 1) with { Rack = $"{rack}" })]);
+        Settle();
+
+        Assert.Equal(voterRacks, string.Concat(Group.Voters.Select(voter => nodeRacks[voter.Node - 1]).Order()));
+    }
+
     [Fact]
     public void A_voter_that_is_gone_is_replaced_after_ten_seconds()
     {
