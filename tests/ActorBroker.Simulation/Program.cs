@@ -10,16 +10,16 @@ internal static class Program
     private const int ExitFound = 1;
     private const int ExitUsage = 2;
     private const int ProblemsShown = 10;
-    private const string Usage = """
+    private static string Usage => $"""
         usage: ActorBroker.Simulation [--seed N] [--nodes C] [--minutes M] [--lives K] [--seconds S] [--trace FILE] [--lie WHAT]
                                       [--scenario NAME] [--then OPTIONS]
           --seed      of the first life (1); each further one has the next
-          --nodes     of the cluster, 1 to 7 (3)
+          --nodes     of the cluster, 1 to 7 (3); for the scenario growth, 6 to 50
           --minutes   of virtual time that each life lasts (1)
           --lives     how many there are (1)
           --seconds   of real time, after which no further life begins
-          --scenario  faults (the default); on 3 nodes or more also time-limits, slow-opens, delete-records, stale-markers,
-                      admin-failover, long-timeouts or controller-failure
+          --scenario  faults (the default); on 3 nodes or more also
+                      {string.Join(", ", Scenarios.Keys)}
           --then      begins another set of options, which runs in the same process
           --trace     writes all that happens to this file; of several lives, the last
           --lie       a promise that is broken on purpose, and the run ends when it has found that: UnflushedRecords, UnflushedVotes, ForgottenEpochs, CutLogs,
@@ -33,6 +33,7 @@ internal static class Program
     private static readonly Dictionary<string, Func<int, int, Trace, IScenario>> Scenarios = new()
     {
         ["time-limits"] = (seed, nodes, trace) => new TimeLimits(seed, nodes, trace),
+        ["growth"] = (seed, nodes, trace) => new ClusterGrowth(seed, nodes, trace),
         ["slow-opens"] = (seed, nodes, trace) => new SlowOpens(seed, nodes, trace),
         ["delete-records"] = (seed, nodes, trace) => new RecordDeletions(seed, nodes, trace),
         ["stale-markers"] = (seed, nodes, trace) => new StaleMarkers(seed, nodes, trace),

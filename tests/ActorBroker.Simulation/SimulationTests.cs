@@ -68,6 +68,7 @@ public sealed class SimulationTests(ITestOutputHelper output)
         (string Name, int Seeds)[] scenarios =
         [
             ("stale-markers", 2),
+            ("growth --nodes 6", 1),
             ("slow-opens", 5),
             ("admin-failover", 3),
             ("delete-records", 3),

@@ -16,5 +16,8 @@ internal sealed class Host(string name)
     /// <summary>Null: connections are refused.</summary>
     public Listener? Listener { get; set; }
 
+    /// <summary>Socket writes and Akka.Remote messages.</summary>
+    public long MessagesSent { get; set; }
+
     public override string ToString() => Name;
 }

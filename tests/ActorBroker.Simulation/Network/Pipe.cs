@@ -29,6 +29,7 @@ internal sealed class Pipe(VirtualWorld world, VirtualNetwork network, string na
             return;
         }
 
+        from.MessagesSent++;
         if (bytes.Length > 1 && world.Random.Next(8) == 0)
         {
             var first = world.Random.Next(1, bytes.Length);

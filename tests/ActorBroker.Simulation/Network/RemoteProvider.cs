@@ -14,6 +14,7 @@ internal sealed class RemoteSetup(VirtualWorld world, VirtualNetwork network, Ho
     /// <summary>Messages arrive late, and in order; where the way is cut, or nobody runs, they are lost.</summary>
     public void Send(Host to, Action<RemoteProvider> deliver)
     {
+        Self.MessagesSent++;
         var arrival = world.Now + network.Delay();
         var last = _lastArrivals.GetValueOrDefault(to);
         _lastArrivals[to] = arrival = arrival > last ? arrival : last;

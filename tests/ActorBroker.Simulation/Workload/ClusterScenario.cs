@@ -27,6 +27,9 @@ internal abstract class ClusterScenario(int seed, int nodeCount, Trace trace, st
 
     protected Node AnyNode => Nodes[World.Random.Next(Nodes.Length)];
 
+    /// <summary>How many of the nodes run from the start.</summary>
+    protected virtual int InitialNodes => nodeCount;
+
     /// <summary>What the run did, for its line of output.</summary>
     protected abstract string Summary { get; }
 
@@ -35,6 +38,8 @@ internal abstract class ClusterScenario(int seed, int nodeCount, Trace trace, st
     public override string ToString() => $"seed {seed}: {Summary}, {World.Steps} steps, {_problems.Count} problems";
 
     protected abstract Task RunAsync();
+
+    protected virtual string RackOf(int node) => $"rack-{node}";
 
     protected void Report(string problem) => _problems.Add(problem);
 
@@ -67,7 +72,7 @@ internal abstract class ClusterScenario(int seed, int nodeCount, Trace trace, st
         return () => links.ForEach(link => Network.Mend(link.From, link.To));
     }
 
-    /// <summary>Waits until all nodes are online, and enough of them are voters to survive the loss of one.</summary>
+    /// <summary>Waits until the initial nodes are online, and enough of them are voters to survive the loss of one.</summary>
     protected async Task SettleAsync()
     {
         var end = World.Now + TimeSpan.FromMinutes(1);
@@ -79,21 +84,23 @@ internal abstract class ClusterScenario(int seed, int nodeCount, Trace trace, st
                 throw new TimeoutException("the cluster has not settled after a minute");
             }
         }
-        while (!Nodes.All(node => IsComplete(node.Metadata))
+        while (!Nodes.Take(InitialNodes).All(node => IsComplete(node.Metadata))
             || (await Client.Admin.DescribeQuorumAsync()).Members.Count(member => member.IsVoter) < Math.Min(Nodes.Length, 3));
 
-        bool IsComplete(PublishedImage seen) => seen.Leader != NodeId.None && seen.Current.OnlineNodes.Count() == Nodes.Length;
+        bool IsComplete(PublishedImage seen) => seen.Leader != NodeId.None && seen.Current.OnlineNodes.Count() == InitialNodes;
     }
 
     private async Task StartAsync()
     {
         Network = new VirtualNetwork(World);
         var gossip = new Gossip(World, Network);
-        Nodes = [.. Enumerable.Range(1, nodeCount).Select(id => new Node(World, Network, gossip, new NodeId(id), settings, Lie.None))];
-        Array.ForEach(Nodes, node => node.Start());
+        Nodes = [.. Enumerable.Range(1, nodeCount)
+            .Select(id => new Node(World, Network, gossip, new NodeId(id), settings, Lie.None) { Rack = RackOf(id) })];
+        var started = Nodes[..InitialNodes];
+        Array.ForEach(started, node => node.Start());
         gossip.Begin(Nodes);
-        await Task.WhenAll(Nodes.Select(node => node.ReadyAsync()));
-        (var host, Client) = ClientHost.Start(World, Network, Nodes);
+        await Task.WhenAll(started.Select(node => node.ReadyAsync()));
+        (var host, Client) = ClientHost.Start(World, Network, started);
         Calls = new NodeCalls(World, new HostNetwork(Network, host), nodeCount);
         await SettleAsync();
         await RunAsync();

@@ -40,9 +40,12 @@ internal sealed class Gossip(VirtualWorld world, VirtualNetwork network)
 
         Hear();
         Part();
+        var suspicions = _members.SelectMany(_ => _members, (by, who) => (By: by, Who: who))
+            .Where(pair => !Hears(pair.By, pair.Who, Unreachable))
+            .ToLookup(pair => pair.Who, pair => pair.By);
         foreach (var (node, listener) in _listeners)
         {
-            listener.Hear(world, SeenBy(node));
+            listener.Hear(world, SeenBy(node, suspicions));
         }
 
         world.After(Heartbeat, null, () => Begin(nodes));
@@ -116,14 +119,15 @@ internal sealed class Gossip(VirtualWorld world, VirtualNetwork network)
     }
 
     /// <summary>What one member says of another, all believe that hear it.</summary>
-    private ImmutableArray<ClusterMember> SeenBy(Node node)
+    /// <param name="suspicions">For each member, the members that find it unreachable.</param>
+    private ImmutableArray<ClusterMember> SeenBy(Node node, ILookup<Member, Member> suspicions)
     {
         var self = _members.Find(member => member.Node == node);
         return self is null ? [] : [.. _members.Select(who => new ClusterMember(
             RemoteProvider.AddressOf(who.Node.Host.Name),
             who.Node.Id,
             MemberStatus.Up,
-            who == self || !_members.Exists(by => Hears(self, by, Unreachable) && !Hears(by, who, Unreachable))))];
+            who == self || !suspicions[who].Any(by => Hears(self, by, Unreachable))))];
     }
 
     private sealed class Member(Node node, Machine machine)

@@ -28,6 +28,8 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
 
     public NodeId Id { get; } = id;
 
+    public string Rack { get; init; } = $"rack-{id}";
+
     public Host Host { get; } = network.Add($"node-{id}");
 
     public MemoryDisk Disk { get; } = new();
@@ -79,7 +81,7 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
 
         NodeStorage.Register(machine.System, storage);
         IReadOnlyList<IClientListener> listeners = [Host.Listener!];
-        var image = new NodeImage(Id, Host.Name, Port, $"rack-{Id}", RemoteProvider.AddressOf(Host.Name).ToString(), FolderId: new Guid(Id.Value, (short)_folders, 0, new byte[8]));
+        var image = new NodeImage(Id, Host.Name, Port, Rack, RemoteProvider.AddressOf(Host.Name).ToString(), FolderId: new Guid(Id.Value, (short)_folders, 0, new byte[8]));
         (Metadata, Directory) = (new(), new());
         var views = new NodeViews(Metadata, Directory, null);
         var secret = new byte[PeerKey.Bytes];

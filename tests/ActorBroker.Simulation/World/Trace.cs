@@ -1,26 +1,25 @@
+using System.IO.Hashing;
 using System.Runtime.InteropServices;
-using System.Security.Cryptography;
 
 namespace ActorBroker.Simulation.World;
 
-/// <summary>All that happens in a life, line by line. Two lives are the same when their hashes are.</summary>
-/// <param name="file">Also written there; null: nowhere. Where two runs of one seed differ, the first line that differs names the culprit.</param>
+/// <summary>Every event of a run. Two runs are the same when their hashes are.</summary>
+/// <param name="file">Gets one line per event; null for no file.</param>
 internal sealed class Trace(string? file) : IDisposable
 {
-    private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+    private readonly XxHash128 _hash = new();
     private readonly StreamWriter? _writer = file is null ? null : new StreamWriter(file);
 
-    public void Add(string line)
+    /// <param name="detail">Formatted for the file only, because formatting costs more than most events.</param>
+    public void Add(long ticks, string source, string text, object? detail)
     {
-        _hash.AppendData(MemoryMarshal.AsBytes(line.AsSpan()));
-        _writer?.WriteLine(line);
+        _hash.Append(MemoryMarshal.AsBytes(new ReadOnlySpan<long>(in ticks)));
+        _hash.Append(MemoryMarshal.AsBytes(source.AsSpan()));
+        _hash.Append(MemoryMarshal.AsBytes(text.AsSpan()));
+        _writer?.WriteLine(detail is null ? $"{ticks} {source} {text}" : $"{ticks} {source} {text} < {detail}");
     }
 
-    public string Hash() => Convert.ToHexString(_hash.GetCurrentHash())[..32];
+    public string Hash() => Convert.ToHexString(_hash.GetCurrentHash());
 
-    public void Dispose()
-    {
-        _hash.Dispose();
-        _writer?.Dispose();
-    }
+    public void Dispose() => _writer?.Dispose();
 }

@@ -51,7 +51,9 @@ internal sealed class VirtualDispatcher : MessageDispatcher
     {
         if (_machine.IsUp)
         {
-            _machine.World.Note(_machine.Name, $"{cell.Self.Path.ToStringWithoutAddress()} < {(envelope.Message is ReplicaMail mail ? mail.Message : envelope.Message.GetType().Name)}");
+            var path = _names.GetValueOrDefault(cell.Mailbox!) ?? cell.Self.Path.ToStringWithoutAddress();
+            _machine.World.Note(_machine.Name, path, envelope.Message is ReplicaMail mail ? mail.Message : envelope.Message.GetType());
+            _machine.World.Observe?.Invoke(path, envelope.Message);
             if (_machine.World.Hear(envelope.Message) is { } heard)
             {
                 base.Dispatch(cell, heard == envelope.Message ? envelope : new Envelope(heard, envelope.Sender));

@@ -36,10 +36,13 @@ internal sealed class VirtualWorld(int seed, Trace trace) : IThreadPoolWorkItem
     /// <summary>What an actor hears of what it is told; null: nothing.</summary>
     public Func<object, object?> Hear { get; set; } = told => told;
 
+    /// <summary>Sees every message, with the path of its recipient.</summary>
+    public Action<string, object>? Observe { get; set; }
+
     /// <summary>The life is over.</summary>
     public bool IsOver { get; set; }
 
-    public void Note(string who, string what) => trace.Add($"{Now.Ticks} {who} {what}");
+    public void Note(string who, string what, object? detail = null) => trace.Add(Now.Ticks, who, what, detail);
 
     /// <param name="machine">Must be up then, and the same as now; null: it happens in any case.</param>
     public void After(TimeSpan delay, Machine? machine, Action act) =>
