@@ -160,6 +160,7 @@ public sealed class BrokerNode : IAsyncDisposable
             }
 
             system = security.CreateSystem(NodeConfig.WithPeers(config, settings.NodeId, PeersFile.Read(options.Files!, data.Path)));
+            RemoteCaches.ReleaseWhenTerminated(system);
             foreach (var warning in warnings)
             {
                 system.Log.Warning("{0}", warning);
