@@ -12,6 +12,9 @@ internal sealed record FirePlan(TimeSpan Time, int Seed)
     /// <summary>Part of the name of the faults that happen, to look for the cause of one thing; empty: all.</summary>
     public string Only { get; init; } = "";
 
+    /// <summary>Divides the rate of every load. At 1, the run keeps two cores busy.</summary>
+    public int Slowdown { get; init; } = 1;
+
     /// <summary>Nothing happens for so long, before and after, so that the nodes can be compared with themselves.</summary>
     public TimeSpan Calm { get; init; } = TimeSpan.FromSeconds(45);
 
@@ -43,6 +46,9 @@ internal sealed record FirePlan(TimeSpan Time, int Seed)
                 case "--seed":
                     plan = plan with { Seed = number };
                     break;
+                case "--slowdown" when number > 0:
+                    plan = plan with { Slowdown = number };
+                    break;
                 default:
                     return null;
             }
@@ -51,5 +57,7 @@ internal sealed record FirePlan(TimeSpan Time, int Seed)
         return plan;
     }
 
-    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"--minutes {Time.TotalMinutes:0} --seed {Seed}{(Only.Length == 0 ? "" : $" --only {Only}")}");
+    public override string ToString() => string.Create(
+        CultureInfo.InvariantCulture,
+        $"--minutes {Time.TotalMinutes:0} --seed {Seed} --slowdown {Slowdown}{(Only.Length == 0 ? "" : $" --only {Only}")}");
 }

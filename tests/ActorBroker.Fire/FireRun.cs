@@ -21,6 +21,7 @@ internal sealed class FireRun(NodeCluster cluster, SmallDisk? disk, FirePlan pla
 {
     private static readonly TimeSpan EndedWithin = TimeSpan.FromMinutes(10);
     private static readonly string[] Lasting = [OrdersLoad.Topic, PipelineLoad.Topic, StateLoad.Topic, RemindersLoad.Topic, TallyLoad.Topic, ConnectorsLoad.Topic];
+    private readonly MemoryTrend _memory = new();
 
     public async Task RunAsync(CancellationToken end)
     {
@@ -32,13 +33,14 @@ internal sealed class FireRun(NodeCluster cluster, SmallDisk? disk, FirePlan pla
         await closed.LetInAsync(end);
         await using var application = closed.LogIn(ClosedCluster.Application);
         await using var administration = closed.LogIn(ClosedCluster.Administrator);
-        await using var orders = new OrdersLoad(application.Client);
-        var connectors = new ConnectorsLoad(administration.Client, files);
+        await using var orders = new OrdersLoad(application.Client, plan.Slowdown);
+        var connectors = new ConnectorsLoad(administration.Client, files, plan.Slowdown);
         await connectors.DescribeAsync(end);
         IFireLoad[] loads =
         [
-            orders, new PipelineLoad(closed, application.Client, orders), new StateLoad(application.Client), new VisitorsLoad(closed, orders, plan.Seed),
-            new RemindersLoad(application.Client, plan.Seed), new TallyLoad(application, orders), connectors,
+            orders, new PipelineLoad(closed, application.Client, orders), new StateLoad(application.Client, plan.Slowdown),
+            new VisitorsLoad(closed, orders, plan.Seed),
+            new RemindersLoad(application.Client, plan.Seed, plan.Slowdown), new TallyLoad(application, orders), connectors,
             .. await RoundsAsync(string.Join(',', cluster.Nodes.Select(node => $"127.0.0.1:{node.KafkaPort}"))),
         ];
         using var enough = CancellationTokenSource.CreateLinkedTokenSource(end);
@@ -52,6 +54,7 @@ internal sealed class FireRun(NodeCluster cluster, SmallDisk? disk, FirePlan pla
         [
             .. loads.Select(load => (Func<Task>)(async () => output.WriteLine(await load.VerifyAsync(end)))),
             () => Task.Run(() => NodeUse.Compare(first, last, output), end),
+            () => Task.Run(() => _memory.Check(output), end),
             () => Task.WhenAll(cluster.Nodes.Select(node => cluster.StopAsync(node.Id))),
             () => Task.Run(() => NodeLogs.Check(cluster.Nodes.Select(node => node.Folder), output), end),
         ]);
@@ -87,6 +90,13 @@ internal sealed class FireRun(NodeCluster cluster, SmallDisk? disk, FirePlan pla
             cluster[FaultPlan.NodeWithSmallDisk].DataFolder = Path.Combine(disk.Path, "data");
         }
 
+        foreach (var node in cluster.Nodes.Where(node => plan.Slowdown > 1 && node.Id != FaultPlan.LastingNode))
+        {
+            // These restart every few minutes, and would spend a third of their processor time on compiling.
+            node.Process.Variables["DOTNET_TieredPGO"] = "0";
+            node.Process.Variables["DOTNET_TC_CallCountThreshold"] = "0x1000";
+        }
+
         cluster.KeepsEvents = true;
         foreach (var node in cluster.Nodes.ExceptBy(FaultPlan.NodesWithSteppedClocks, node => node.Id))
         {
@@ -114,7 +124,8 @@ internal sealed class FireRun(NodeCluster cluster, SmallDisk? disk, FirePlan pla
 
         var readers = here.Where(driver => driver != ClientDrivers.Kcat && driver != ClientDrivers.KafkaJs).ToArray();
         ClientDriver[] writers = [ClientDrivers.ConfluentPython, ClientDrivers.KafkaPython, ClientDrivers.KafkaJava];
-        return [.. writers.Where(here.Contains).Select((writer, i) => new RoundsLoad(brokers, writer, readers, plan.Seed + i, output))];
+        return [.. writers.Where(here.Contains)
+            .Select((writer, i) => new RoundsLoad(brokers, writer, readers, plan.Seed + i, output, plan.Slowdown))];
     }
 
     /// <returns>What each node needed before anything had happened.</returns>
@@ -132,7 +143,10 @@ internal sealed class FireRun(NodeCluster cluster, SmallDisk? disk, FirePlan pla
                 throw new InvalidOperationException("A load has ended before its time.");
             }
 
-            await HappenAsync(faults.Next(isLate: Stopwatch.GetElapsedTime(began) > plan.Time / 2), orders, end);
+            await HappenAsync(faults.Next(isLate: Stopwatch.GetElapsedTime(began) > plan.Time / 4), orders, end);
+            var use = MeasureNodes();
+            output.WriteLine($"resident memory: {string.Join(", ", use.Select(node => node.Megabytes))} MB");
+            _memory.Add(Stopwatch.GetElapsedTime(began), use[FaultPlan.LastingNode - 1].Megabytes);
         }
 
         await Pause.ForAsync(plan.Calm, end);

@@ -1,10 +1,10 @@
 using ActorBroker.Benchmarks;
 using ActorBroker.Fire;
 
-// usage: dotnet run -c Release --project tests/ActorBroker.Fire -- [--minutes N] [--seed N] [--only FAULT]
+// usage: dotnet run -c Release --project tests/ActorBroker.Fire -- [--minutes N] [--seed N] [--slowdown N] [--only FAULT]
 if (FirePlan.Parse(args) is not { } plan)
 {
-    Console.Error.WriteLine("usage: ActorBroker.Fire [--minutes N] [--seed N] [--only FAULT]");
+    Console.Error.WriteLine("usage: ActorBroker.Fire [--minutes N] [--seed N] [--slowdown N] [--only FAULT]");
     return 2;
 }
 

@@ -10,9 +10,8 @@ internal sealed record NodeUse(string Node, int Files, int Threads, int Megabyte
     /// <summary>So much more is no leak: partitions of internal topics that have come into use, and connections of clients that come and go.</summary>
     private const int FilesMore = 200;
 
-    /// <summary>Nor is this: code that is compiled later (40 MB), buffers that wait in .NET's pool (40 MB), and the collector's room, which is as much again as all that lives (90 MB).
-    /// That much was found in a dump of the lasting node after half an hour. A leak that stays within it is not seen here.</summary>
-    private const int MegabytesMore = 250;
+    /// <summary>Room for code that is compiled later, pooled buffers and uncollected garbage.</summary>
+    private const int MegabytesMore = 150;
 
     /// <summary>O_CLOEXEC, among the octal flags of proc_pid_fdinfo(5).</summary>
     private const int CloseOnExec = 0x80000;

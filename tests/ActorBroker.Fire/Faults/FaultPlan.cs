@@ -15,7 +15,7 @@ internal sealed class FaultPlan(NodeCluster cluster, SmallDisk? disk, int seed, 
     public static readonly int[] NodesWithSteppedClocks = [3, 4];
 
     /// <summary>Its process is killed with all others only, and not late: what it needs then shows whether anything grows.</summary>
-    private const int LastingNode = 5;
+    public const int LastingNode = 5;
 
     /// <summary>After 15 s the others expel a node that they do not hear; it begins again by itself.</summary>
     private const double LongSeconds = 25;

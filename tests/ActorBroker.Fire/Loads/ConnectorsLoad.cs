@@ -12,7 +12,7 @@ namespace ActorBroker.Fire.Loads;
 /// <summary>Numbered lines of a file that grows and is rotated, which connectors in the nodes bring to a topic, and from there to a table and a lake.</summary>
 /// <param name="client">Of an administrator.</param>
 /// <param name="folder">Which the workers reach.</param>
-internal sealed class ConnectorsLoad(BrokerClient client, GuardedFolder folder) : IFireLoad
+internal sealed class ConnectorsLoad(BrokerClient client, GuardedFolder folder, int slowdown) : IFireLoad
 {
     public const string Topic = "lines";
     public const int Partitions = 2;
@@ -45,7 +45,7 @@ internal sealed class ConnectorsLoad(BrokerClient client, GuardedFolder folder) 
                 File.Move(Growing, string.Create(CultureInfo.InvariantCulture, $"{Growing}.{_written / FileLines}"));
             }
 
-            await Pause.ForAsync(Pace, CancellationToken.None);
+            await Pause.ForAsync(Pace * slowdown, CancellationToken.None);
         }
     }
 

@@ -17,11 +17,11 @@ internal sealed class OrdersLoad : IFireLoad, IAsyncDisposable
     private readonly Producer<byte[], byte[]> _producer;
     private readonly Follower _follower;
 
-    public OrdersLoad(BrokerClient client)
+    public OrdersLoad(BrokerClient client, int slowdown)
     {
         _client = client;
         _producer = client.CreateProducer<byte[], byte[]>();
-        Writer = new PacedWriter(_producer, Topic, Partitions, RecordsPerSecond, runRecords: 1, RecordBytes);
+        Writer = new PacedWriter(_producer, Topic, Partitions, RecordsPerSecond / slowdown, runRecords: 1, RecordBytes);
         _follower = new Follower(client, Writer);
     }
 

@@ -6,7 +6,7 @@ using ActorBroker.Client;
 namespace ActorBroker.Fire.Loads;
 
 /// <summary>Numbered records that are to come some seconds later, so that hundreds wait whenever something happens.</summary>
-internal sealed class RemindersLoad(BrokerClient client, int seed) : IFireLoad
+internal sealed class RemindersLoad(BrokerClient client, int seed, int slowdown) : IFireLoad
 {
     public const string Topic = "reminders";
     public const int Partitions = 2;
@@ -27,7 +27,7 @@ internal sealed class RemindersLoad(BrokerClient client, int seed) : IFireLoad
                 // A time, and no delay: that would count from the clock of the leader, which may be an hour ahead just now.
                 var due = TimeProvider.System.GetUtcNow() + (DelayMax * random.NextDouble());
                 await producer.SendAsync(new ProducerRecord<int, int>(Topic, _written, _written).DeliverAt(due), CancellationToken.None);
-                await Pause.ForAsync(Pace, CancellationToken.None);
+                await Pause.ForAsync(Pace * slowdown, CancellationToken.None);
             }
         }
 

@@ -10,7 +10,8 @@ using Xunit.Abstractions;
 namespace ActorBroker.Fire.Loads;
 
 /// <summary>One client after the other creates a topic and writes to it, another one reads it in a group of its own, what came back is compared, and the topic is deleted.</summary>
-internal sealed class RoundsLoad(string brokers, ClientDriver writer, IReadOnlyList<ClientDriver> readers, int seed, ITestOutputHelper output) : IFireLoad
+internal sealed class RoundsLoad(
+    string brokers, ClientDriver writer, IReadOnlyList<ClientDriver> readers, int seed, ITestOutputHelper output, int slowdown) : IFireLoad
 {
     private const int Partitions = 3;
     private const int Records = 600;
@@ -44,6 +45,10 @@ internal sealed class RoundsLoad(string brokers, ClientDriver writer, IReadOnlyL
 
             await admin.DeleteTopicAsync(topic, timeout: Patience, ct: CancellationToken.None);
             _rounds++;
+            for (var skipped = 1; skipped < slowdown && !enough.IsCancellationRequested; skipped++)
+            {
+                await Pause.ForAsync(TimeSpan.FromSeconds(Records / RecordsPerSecond), CancellationToken.None);
+            }
         }
     }
 

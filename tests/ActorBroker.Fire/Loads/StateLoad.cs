@@ -6,7 +6,7 @@ using ActorBroker.Client;
 namespace ActorBroker.Fire.Loads;
 
 /// <summary>The last value of each of a few keys, in a compacted topic.</summary>
-internal sealed class StateLoad(BrokerClient client) : IFireLoad
+internal sealed class StateLoad(BrokerClient client, int slowdown) : IFireLoad
 {
     public const string Topic = "state";
     public const int Partitions = 2;
@@ -38,7 +38,7 @@ internal sealed class StateLoad(BrokerClient client) : IFireLoad
                 BinaryPrimitives.WriteInt64BigEndian(value, number);
                 await producer.SendAsync(new ProducerRecord<int, byte[]>(Topic, key, value), CancellationToken.None);
                 _written[key] = number;
-                await Pause.ForAsync(Pace, CancellationToken.None);
+                await Pause.ForAsync(Pace * slowdown, CancellationToken.None);
             }
         }
     }

@@ -36,6 +36,9 @@ public sealed class MultiNodeProcess(
 
     private Process Started => _process ?? throw new MultiNodeException($"{role} has not been started");
 
+    /// <summary>Environment variables of the next start.</summary>
+    public Dictionary<string, string> Variables { get; } = environment?.ToDictionary() ?? [];
+
     /// <summary>Starts the program, or starts it again after its end.</summary>
     public void Start()
     {
@@ -58,7 +61,7 @@ public sealed class MultiNodeProcess(
 
         // A process that is killed would leave its files for debuggers behind.
         start.Environment["DOTNET_EnableDiagnostics"] = "0";
-        foreach (var (name, value) in environment ?? new Dictionary<string, string>())
+        foreach (var (name, value) in Variables)
         {
             start.Environment[name] = value;
         }
