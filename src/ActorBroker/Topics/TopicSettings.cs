@@ -100,6 +100,8 @@ public sealed record TopicSettings(
 
     public DeliverySettings Delivery { get; init; } = DeliverySettings.Default;
 
+    internal LinkSettings Link { get; init; } = LinkSettings.None;
+
     /// <summary>A segment.bytes below the smallest <see cref="SegmentBytes"/>, which also limits the broker's own batches.</summary>
     internal int RollBytes { get; init; } = int.MaxValue;
 
