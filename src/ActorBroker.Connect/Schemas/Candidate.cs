@@ -38,9 +38,10 @@ internal sealed record Candidate(SchemaText Text, IParsedSchema Parsed)
         }
     }
 
-    public static IParsedSchema Parse(RegistryState state, SchemaText text)
+    public static IParsedSchema Parse(RegistryState state, SchemaText text) => ParseWith(text, ImportsOf(state, text));
+
+    public static IParsedSchema ParseWith(SchemaText text, IReadOnlyList<Import> imports)
     {
-        var imports = ImportsOf(state, text);
         try
         {
             return text.Type switch

@@ -3,13 +3,15 @@ using Akka.Actor;
 namespace ActorBroker.Connect.Schemas;
 
 /// <summary>An actor that does jobs one after the other, each to its end, and never on a thread that waits for sockets.</summary>
-internal sealed class Lane(ActorSystem system)
+/// <param name="system">Null for a single caller, whose jobs need no actor to take turns.</param>
+internal sealed class Lane(ActorSystem? system)
 {
-    private readonly IActorRef _actor = system.ActorOf(Props.Create(() => new LaneActor()));
+    private readonly IActorRef? _actor = system?.ActorOf(Props.Create(() => new LaneActor()));
 
     /// <param name="ct">A job that nobody waits for is not begun.</param>
     public Task<T> RunAsync<T>(Func<Task<T>> job, CancellationToken ct)
     {
+        if (_actor is null) return job();
         var done = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
         _actor.Tell(new Func<Task>(DoAsync), ActorRefs.NoSender);
         return done.Task.WaitAsync(ct);

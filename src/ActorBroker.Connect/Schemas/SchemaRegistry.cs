@@ -8,15 +8,20 @@ namespace ActorBroker.Connect.Schemas;
 
 /// <summary>A schema registry with Confluent's REST interface, for the cluster of an actor system's <see cref="BrokerClient"/>. Any number of them can serve one cluster.</summary>
 /// <remarks>Any thread. It ends with the system.</remarks>
-/// <param name="newId">Gives what nobody else has; null: <see cref="Guid.NewGuid"/>.</param>
-public sealed class SchemaRegistry(ActorSystem system, Func<Guid>? newId = null)
+public sealed class SchemaRegistry
 {
     /// <summary>Where all is kept; made by the first request.</summary>
     public const string Topic = OwnNames.Schemas;
 
     private const int SubjectLettersMax = 500;
     private static readonly string[] Types = [JsonSchema.Type, ProtobufSchema.Type, AvroSchema.Type];
-    private readonly SchemaStore _store = new(system, newId ?? Guid.NewGuid);
+    private readonly SchemaStore _store;
+
+    /// <param name="newId">Generates unique IDs; <see cref="Guid.NewGuid"/> by default.</param>
+    public SchemaRegistry(ActorSystem system, Func<Guid>? newId = null) => _store = new(BrokerClient.Get(system), system, newId ?? Guid.NewGuid);
+
+    /// <summary>A registry for one request at a time. It starts no actors, so it can simply be dropped.</summary>
+    internal SchemaRegistry(BrokerClient client) => _store = new(client, null, Guid.NewGuid);
 
     /// <summary>Refusals and failures are answers, too.</summary>
     /// <param name="ct">The time is up.</param>

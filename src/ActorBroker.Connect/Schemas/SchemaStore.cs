@@ -8,10 +8,10 @@ namespace ActorBroker.Connect.Schemas;
 
 /// <summary>The registry's topic. It needs no leader among the nodes: each writes what it has decided, reads on, and decides again if another one was first.</summary>
 /// <remarks>Any thread. It reads only when it is asked.</remarks>
-internal sealed class SchemaStore(ActorSystem system, Func<Guid> newId)
+internal sealed class SchemaStore(BrokerClient client, ActorSystem? system, Func<Guid> newId)
 {
     private static readonly TopicPartition Partition = new(SchemaRegistry.Topic, 0);
-    private readonly BrokerClient _client = BrokerClient.Get(system);
+    private readonly BrokerClient _client = client;
     private readonly Lane _reading = new(system);
     private readonly Lane _deciding = new(system);
 

@@ -66,15 +66,26 @@ public sealed class FormatTests
     [InlineData("AVRO", "{'type':'Unknown','doc':''}", "Unknown")]
     [InlineData("AVRO", "{'type':'record','name':'R'}", "fields")]
     [InlineData("JSON", "{'type':'text'}", "$.type")]
-    [InlineData("JSON", "{'$ref':'http://169.254.169.254/latest'}", "Nothing is fetched")]
-    [InlineData("JSON", "{'$ref':'file:///etc/passwd'}", "Nothing is fetched")]
     [InlineData("PROTOBUF", Proto3 + "import 'actorbroker-node.deps.json';", "No file is read")]
-    [InlineData("PROTOBUF", Proto3 + "import '/etc/passwd';", "relative")]
     [InlineData("PROTOBUF", Proto3 + "import public 'default'; message M { N n = 1; }", "No file is read")]
     [InlineData("PROTOBUF", Proto3 + "message M { N n = 1; }", "line 1")]
     [InlineData("XML", "<a/>", "schemaType")]
     public void What_is_no_schema_or_reaches_outside_is_refused(string type, string text, string why) =>
         Assert.Contains(why, Assert.Throws<RegistryException>(() => Parse(type, text)).Message, StringComparison.Ordinal);
+
+    [Fact]
+    public async Task A_server_or_file_that_a_schema_names_is_not_read()
+    {
+        await using var server = await Http.WebServer.StartAsync(_ => new(200, "{}"));
+        using var folder = new TemporaryFolder();
+        var file = new Uri(Path.Combine(folder.Path, "part"));
+        File.WriteAllText(file.LocalPath, "{}");
+
+        What_is_no_schema_or_reaches_outside_is_refused("JSON", $"{{'$ref':'{server.Address}/part'}}", "Nothing is fetched");
+        What_is_no_schema_or_reaches_outside_is_refused("JSON", $"{{'$ref':'{file}'}}", "Nothing is fetched");
+        What_is_no_schema_or_reaches_outside_is_refused("PROTOBUF", $"{Proto3}import '{file.AbsolutePath}';", "relative");
+        Assert.Empty(server.Requests);
+    }
 
     [Theory]
     [InlineData("AVRO", "", "{'type':'array','items':", 100_000)]

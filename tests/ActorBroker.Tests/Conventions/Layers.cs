@@ -24,7 +24,7 @@ public static class Layers
     {
         ["ActorBroker.Cli"] = ["Output", "Input", "Administration", "Security", "Backup", "Bench", "Commands", "Connectors", "DeadLetters", "Doctor", "Top", "Completion"],
         ["ActorBroker.Client"] = ["Errors", "Serialization", "Groups", "Wire", "Cluster", "Admin", "DeadLetters", "Retrying", "Consuming", "Producing", "Processing", "Connectors"],
-        ["ActorBroker.Connect"] = ["Schemas", "Running", "Files", "Http", "Postgres", "Lake", "Mirror", "Search", "Sql", "Testing"],
+        ["ActorBroker.Connect"] = ["Schemas", "Rows", "Codecs", "Text", "Running", "Files", "Http", "Postgres", "Lake", "Mirror", "Search", "Sql", "Testing"],
         ["ActorBroker.Streams"] = ["Flows", "State", "Tasks", "Windows", "Queries", "Topologies", "Running", "Testing"],
         ["ActorBroker.WebConsole"] = ["Figures", "Http", "Records", "Api"],
     };

@@ -34,6 +34,11 @@ internal sealed class JsonSchema : IParsedSchema
 
     public string Canonical { get; }
 
+    public JsonNode Root => _root;
+
+    /// <returns>Null if the part has no <c>$ref</c>.</returns>
+    public JsonNode? TargetOf(JsonObject part) => _targets.GetValueOrDefault(part);
+
     public string? FindProblemReading(IParsedSchema writer, Effort effort)
     {
         var other = (JsonSchema)writer;

@@ -25,16 +25,8 @@ internal sealed class ProtobufDecoding(ProtobufSchema schema, BoundedJson json)
 
     /// <param name="bytes">They begin with the way to their message among those of the file.</param>
     /// <exception cref="FormatException">They are not what the schema describes.</exception>
-    public static void Write(ProtobufSchema schema, WireBytes bytes, BoundedJson json)
-    {
-        var steps = bytes.ZigZag();
-        var message = Among(schema.Own.MessageTypes, steps == 0 ? 0 : bytes.ZigZag());
-        for (var step = 1; step < steps; step++) message = Among(message.NestedTypes, bytes.ZigZag());
-        new ProtobufDecoding(schema, json).WriteMessage(message, bytes);
-    }
-
-    private static DescriptorProto Among(List<DescriptorProto> messages, long index) =>
-        index >= 0 && index < messages.Count ? messages[(int)index] : throw new FormatException($"It does not match its schema: message {index} of {messages.Count}.");
+    public static void Write(ProtobufSchema schema, WireBytes bytes, BoundedJson json) =>
+        new ProtobufDecoding(schema, json).WriteMessage(schema.Messages[schema.ReadMessageName(bytes)].Message, bytes);
 
     private static Value Read(WireType type, WireBytes bytes) => type switch
     {

@@ -6,7 +6,7 @@ using Proto::Google.Protobuf.Reflection;
 namespace ActorBroker.Connect.Schemas.Formats;
 
 /// <summary>A .proto as text, or its descriptor in base64, as serializers outside of Java send it.</summary>
-/// <remarks>The parser has no import path, and so opens no file: it knows the references, and Google's well-known types.</remarks>
+/// <remarks>The parser has no import path, and so opens no file: it knows the references, and Google's and Confluent's types.</remarks>
 internal sealed class ProtobufSchema : IParsedSchema
 {
     public const string Type = "PROTOBUF";
@@ -15,6 +15,7 @@ internal sealed class ProtobufSchema : IParsedSchema
     /// <summary>A name is looked for along every way through them.</summary>
     private const int PublicImportsMax = 16;
     private readonly FileDescriptorSet _files = new();
+    private readonly Dictionary<string, string> _syntaxes = [];
     private int _publicImports;
 
     public ProtobufSchema(string text, IEnumerable<Import> imports)
@@ -26,7 +27,7 @@ internal sealed class ProtobufSchema : IParsedSchema
         ThrowAtError();
 
         Serialized = Base64.IsValid(text) ? text : Serialize(Own);
-        foreach (var file in _files.Files) Collect(file.MessageTypes, file.EnumTypes, string.IsNullOrEmpty(file.Package) ? "" : $".{file.Package}", file == Own);
+        foreach (var file in _files.Files) Collect(file.MessageTypes, file.EnumTypes, ScopeOf(file), file);
         Canonical = Serialize(Own);
     }
 
@@ -45,15 +46,57 @@ internal sealed class ProtobufSchema : IParsedSchema
 
     public string? FindProblemReading(IParsedSchema writer, Effort effort) => new ProtobufEvolution(this, (ProtobufSchema)writer, effort).FindProblem();
 
-    private static string Serialize(FileDescriptorProto file)
+    public string SyntaxOf(string message) => _syntaxes[message];
+
+    /// <summary>Reads the indexes with which a record selects one of the file's messages.</summary>
+    public string ReadMessageName(WireBytes bytes)
+    {
+        var (steps, name, messages) = (bytes.ZigZag(), ScopeOf(Own), Own.MessageTypes);
+        for (var step = 0; step < Math.Max(steps, 1); step++)
+        {
+            var index = steps == 0 ? 0 : bytes.ZigZag();
+            if (index < 0 || index >= messages.Count) throw new FormatException($"It does not match its schema: message {index} of {messages.Count}.");
+            (name, messages) = ($"{name}.{messages[(int)index].Name}", messages[(int)index].NestedTypes);
+        }
+
+        return name;
+    }
+
+    /// <summary>The full name and the indexes of one of the file's messages.</summary>
+    /// <param name="name">With or without the package; null for the first message.</param>
+    public (string Name, int[] Path) FindMessage(string? name)
+    {
+        var all = Below(Own.MessageTypes, ScopeOf(Own), []).ToList();
+        var found = all.Find(each => name is null || each.Name == $".{name}" || each.Name == $"{ScopeOf(Own)}.{name}");
+        return found.Name is not null
+            ? found
+            : throw new FormatException($"the schema has no message {name}: it has [{string.Join(", ", all.Select(each => each.Name[1..]))}]");
+
+        static IEnumerable<(string Name, int[] Path)> Below(List<DescriptorProto> messages, string scope, int[] path) => messages.SelectMany(
+            (each, i) => Below(each.NestedTypes, $"{scope}.{each.Name}", [.. path, i]).Prepend(($"{scope}.{each.Name}", [.. path, i])));
+    }
+
+    public static string ScopeOf(FileDescriptorProto file) => string.IsNullOrEmpty(file.Package) ? "" : $".{file.Package}";
+
+    /// <summary>A descriptor, or a part of one, in Protobuf's encoding.</summary>
+    public static byte[] BytesOf<T>(T descriptor)
     {
         using var bytes = new MemoryStream();
-        FileDescriptorSet.Serializer.Serialize(bytes, file);
-        return Convert.ToBase64String(bytes.ToArray());
+        FileDescriptorSet.Serializer.Serialize(bytes, descriptor);
+        return bytes.ToArray();
     }
+
+    private static string Serialize(FileDescriptorProto file) => Convert.ToBase64String(BytesOf(file));
 
     /// <summary>It was added before, or is built in.</summary>
     private bool IsKnown(string name) => _files.Add(name, includeInOutput: false);
+
+    /// <summary>A reference with the name of one of Confluent's files takes precedence.</summary>
+    private bool Resolve(string name)
+    {
+        if (!IsKnown(name) && ConfluentProtos.Files.TryGetValue(name, out var text)) Add(name, text);
+        return IsKnown(name);
+    }
 
     /// <summary>A file imports only what was there before it: there are no circles.</summary>
     private FileDescriptorProto Add(string name, string schema)
@@ -68,7 +111,7 @@ internal sealed class ProtobufSchema : IParsedSchema
 
         var text = new ProtoText(schema);
         ProtoText.Limit(_publicImports += text.Imports.Count(import => import.IsPublic), PublicImportsMax, "public imports");
-        if (text.Imports.Find(import => import.Name.AsSpan().ContainsAny('\\', '"', '\'') || !IsKnown(import.Name)).Name is { } missing)
+        if (text.Imports.Find(import => import.Name.AsSpan().ContainsAny('\\', '"', '\'') || !Resolve(import.Name)).Name is { } missing)
         {
             throw new FormatException($"it imports {missing}, which is none of its references. No file is read: register it, and name it in references.");
         }
@@ -87,17 +130,18 @@ internal sealed class ProtobufSchema : IParsedSchema
     }
 
     /// <summary>Names for JSON that follow from those of the fields are taken out: some compilers write them, and some do not.</summary>
-    private void Collect(List<DescriptorProto> messages, List<EnumDescriptorProto> enums, string scope, bool isOwn)
+    private void Collect(List<DescriptorProto> messages, List<EnumDescriptorProto> enums, string scope, FileDescriptorProto file)
     {
         enums.ForEach(each => Enums[$"{scope}.{each.Name}"] = each);
         foreach (var message in messages)
         {
             var name = $"{scope}.{message.Name}";
             ProtoText.Limit(name.Length, ProtoText.NameLettersMax, "characters in the full name of a message");
-            if (!Messages.TryAdd(name, (message, isOwn))) throw new FormatException($"message {name[1..]} is there twice. Rename one.");
+            if (!Messages.TryAdd(name, (message, file == Own))) throw new FormatException($"message {name[1..]} is there twice. Rename one.");
             if (message.Fields.DistinctBy(field => field.Number).Count() < message.Fields.Count) throw new FormatException($"two fields of {name[1..]} have one number. Change one.");
             foreach (var field in message.Fields.Where(field => field.JsonName == JsonNameOf(field.Name))) field.ResetJsonName();
-            Collect(message.NestedTypes, message.EnumTypes, name, isOwn);
+            _syntaxes[name] = string.IsNullOrEmpty(file.Syntax) ? "proto2" : file.Syntax;
+            Collect(message.NestedTypes, message.EnumTypes, name, file);
         }
 
         static string JsonNameOf(string name) => string.Concat(name.Split('_').Select((word, i) => i == 0 || word.Length == 0 ? word : char.ToUpperInvariant(word[0]) + word[1..]));

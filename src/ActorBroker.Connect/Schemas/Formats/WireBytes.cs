@@ -1,3 +1,7 @@
+using System.Buffers.Binary;
+using System.Text;
+using System.Text.Unicode;
+
 namespace ActorBroker.Connect.Schemas.Formats;
 
 /// <summary>Bytes that are read from the front, as Avro and Protobuf write them.</summary>
@@ -8,12 +12,36 @@ internal sealed class WireBytes(ReadOnlyMemory<byte> bytes)
 
     public bool IsEmpty => _rest.IsEmpty;
 
+    public int Length => _rest.Length;
+
     public ReadOnlyMemory<byte> Take(long count)
     {
         if (count < 0 || count > _rest.Length) throw new FormatException($"It does not match its schema: {count} bytes are to come, and {_rest.Length} are left.");
         var taken = _rest[..(int)count];
         _rest = _rest[(int)count..];
         return taken;
+    }
+
+    public string Text(long count) => Take(count).Span is var text && Utf8.IsValid(text)
+        ? Encoding.UTF8.GetString(text)
+        : throw new FormatException("It does not match its schema: a string is not UTF-8.");
+
+    /// <summary>The rest as the fields of a Protobuf message. Each has either a number as its value, or bytes.</summary>
+    public IEnumerable<(ulong Number, ulong? Value, ReadOnlyMemory<byte> Bytes)> Fields()
+    {
+        while (!IsEmpty)
+        {
+            var tag = Varint();
+            ulong? value = (tag & 7) switch
+            {
+                0 => Varint(),
+                1 => BinaryPrimitives.ReadUInt64LittleEndian(Take(sizeof(ulong)).Span),
+                2 => null,
+                5 => BinaryPrimitives.ReadUInt32LittleEndian(Take(sizeof(uint)).Span),
+                _ => throw new FormatException($"It has wire type {tag & 7}, which is a group or invalid."),
+            };
+            yield return (tag >> 3, value, value is null ? Take((long)Varint()) : default);
+        }
     }
 
     public ulong Varint()

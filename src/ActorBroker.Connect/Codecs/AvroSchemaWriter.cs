@@ -1,0 +1,56 @@
+using System.Text.Json.Nodes;
+using ActorBroker.Connect.Rows;
+
+namespace ActorBroker.Connect.Codecs;
+
+/// <summary>Writes the Avro schema of a row type.</summary>
+internal sealed class AvroSchemaWriter
+{
+    private readonly Dictionary<DataType, string> _defined = [];
+    private readonly SchemaNames _names = new();
+
+    public static string Write(DataType type) => new AvroSchemaWriter().Of(type, "").ToJsonString(JsonText.Options);
+
+    private static JsonObject Marked(string type, string name, string property = "logicalType") => new() { ["type"] = type, [property] = name };
+
+    private JsonNode Of(DataType type, string space) => type.IsNullable ? new JsonArray("null", Of(type.OrNull(false), space)) : type.Kind switch
+    {
+        DataKind.Boolean => (JsonNode)"boolean",
+        DataKind.Int16 => Marked("int", "int16", "connect.type"),
+        DataKind.Int32 => "int",
+        DataKind.Int64 => "long",
+        DataKind.Float32 => "float",
+        DataKind.Float64 => "double",
+        DataKind.Decimal when type.Precision == 0 => Marked("string", "decimal", LogicalType.TypeProperty),
+        DataKind.Decimal =>
+            new JsonObject { ["type"] = "bytes", ["logicalType"] = "decimal", ["precision"] = type.Precision, ["scale"] = type.Scale },
+        DataKind.String => "string",
+        DataKind.Bytes => "bytes",
+        DataKind.Date => Marked("int", "date"),
+        DataKind.Time => Marked("long", "time-micros"),
+        DataKind.Timestamp => Marked("long", "local-timestamp-micros"),
+        DataKind.TimestampTz => Marked("long", "timestamp-micros"),
+        DataKind.Uuid => Marked("string", "uuid"),
+        DataKind.Json => Marked("string", LogicalType.Json, "connect.name"),
+        DataKind.Array => new JsonObject { ["type"] = "array", ["items"] = Of(type.Item!, space) },
+        DataKind.Row => Record(type, space),
+    };
+
+    private JsonNode Record(DataType type, string space)
+    {
+        if (_defined.TryGetValue(type, out var name)) return name;
+        name = SchemaNames.Qualified(type.Name);
+        name = _defined[type] = _names.Unique(name.Contains('.', StringComparison.Ordinal) ? name : space + name);
+        var (fields, names) = (new JsonArray(), new SchemaNames());
+        foreach (var field in type.Fields)
+        {
+            var adjusted = names.Field(field.Name);
+            var written = new JsonObject { ["name"] = adjusted, ["type"] = Of(field.Type, name[..(name.LastIndexOf('.') + 1)]) };
+            if (field.Type.IsNullable) written["default"] = null;
+            if (adjusted != field.Name) written[LogicalType.NameProperty] = field.Name;
+            fields.Add(written);
+        }
+
+        return new JsonObject { ["type"] = "record", ["name"] = name, ["fields"] = fields };
+    }
+}

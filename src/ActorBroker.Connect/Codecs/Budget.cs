@@ -1,0 +1,48 @@
+using ActorBroker.Connect.Rows;
+
+namespace ActorBroker.Connect.Codecs;
+
+/// <summary>Bounds the work for one record or schema: a few bytes can claim endless empty items, or nest without end.</summary>
+internal sealed class Budget(long valuesMax)
+{
+    private const int DepthMax = 100;
+    private const int CharactersPerValue = 16;
+    private long _values;
+    private int _depth;
+
+    public static Budget ForSchema() => new(100_000);
+
+    public static Budget ForRecord(int bytes) => new(100_000 + (16L * bytes));
+
+    public void Count(int values)
+    {
+        if ((_values += values) > valuesMax) throw new FormatException($"it expands to more than {valuesMax} values");
+    }
+
+    public string Count(string text)
+    {
+        Count(text.Length / CharactersPerValue);
+        return text;
+    }
+
+    /// <summary>Counts a named type each time that it is used, as everything that walks the type will.</summary>
+    public void Count(DataType type)
+    {
+        Enter();
+        if (type.Item is { } item) Count(item);
+        foreach (var field in type.Fields) Count(field.Type);
+        Leave(type);
+    }
+
+    public void Enter(int values = 1)
+    {
+        Count(values);
+        if (++_depth > DepthMax) throw new FormatException($"it is nested more than {DepthMax} levels deep");
+    }
+
+    public T Leave<T>(T result)
+    {
+        _depth--;
+        return result;
+    }
+}

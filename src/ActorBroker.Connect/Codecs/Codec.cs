@@ -1,0 +1,32 @@
+using ActorBroker.Connect.Rows;
+using ActorBroker.Connect.Schemas.Formats;
+
+namespace ActorBroker.Connect.Codecs;
+
+/// <summary>Reads and writes the values of one type of a schema. Both throw <see cref="FormatException"/> for what does not fit.</summary>
+/// <remarks>The formats' libraries are not used for data: Avro's trusts claimed lengths, and Protobuf's needs generated classes.</remarks>
+internal sealed record Codec(DataType Type, Func<WireBytes, Budget, object?> Read, Action<WireOutput, object> Write)
+{
+    /// <summary>Null if the format has no encoding of null for this type.</summary>
+    public Action<WireOutput>? WriteNull { get; init; }
+
+    public static Codec Scalar<T>(DataKind kind, Func<WireBytes, T> read, Action<WireOutput, T> write) =>
+        new(DataType.Of(kind), (bytes, _) => read(bytes), (output, value) => write(output, (T)value));
+
+    /// <summary>A type that the row model has no place for, as JSON. It is looked up late, so it may contain itself.</summary>
+    public static Codec AsJson(Func<Codec> inner) => new(
+        DataType.Of(DataKind.Json),
+        (bytes, budget) => budget.Count(RowJson.ToJson(inner().Type, inner().Read(bytes, budget))),
+        (output, value) => inner().Put(output, RowJson.Read(inner().Type, RowJson.ElementOf((string)value), isInput: true)));
+
+    public void Put(WireOutput output, object? value)
+    {
+        if (value is not null && value != RowJson.Missing) Write(output, value);
+        else (WriteNull ?? throw Misfit.Null(Type))(output);
+    }
+
+    public Codec As(LogicalType? logical) => logical is null ? this : new(
+        logical.Type,
+        (bytes, budget) => Read(bytes, budget) is { } raw ? logical.FromRaw(raw) : null,
+        (output, value) => Write(output, logical.ToRaw(value)));
+}

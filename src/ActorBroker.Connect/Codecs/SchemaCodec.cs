@@ -1,0 +1,84 @@
+using System.Text.Json;
+using ActorBroker.Connect.Rows;
+using ActorBroker.Connect.Schemas;
+using ActorBroker.Connect.Schemas.Formats;
+
+namespace ActorBroker.Connect.Codecs;
+
+/// <summary>Decodes and encodes by one schema of a registry.</summary>
+/// <remarks>Not thread-safe. Methods throw <see cref="FormatException"/>.</remarks>
+internal sealed class SchemaCodec(int id, SchemaText text, IReadOnlyList<Import> imports)
+{
+    public const int PrefixBytes = 5;
+    private readonly IParsedSchema _schema = Candidate.ParseWith(text, imports);
+
+    /// <summary>By Protobuf message; Avro has one.</summary>
+    private readonly Dictionary<string, Codec> _codecs = [];
+    private JsonShape? _shape;
+
+    public bool IsJson => _schema is JsonSchema;
+
+    /// <param name="record">A key or value, with its prefix.</param>
+    public TypedValue Decode(ReadOnlyMemory<byte> record)
+    {
+        var budget = Budget.ForRecord(record.Length);
+        if (_schema is JsonSchema json) return (_shape ??= ShapeOf(json)).Decode(RowJson.ElementOf(record.Span[PrefixBytes..]), budget);
+        var bytes = new WireBytes(record[PrefixBytes..]);
+        var codec = CodecOf((_schema as ProtobufSchema)?.ReadMessageName(bytes) ?? "");
+        var value = codec.Read(bytes, budget);
+        return bytes.IsEmpty ? new(codec.Type, value) : throw new FormatException($"{bytes.Length} bytes are left after the value");
+    }
+
+    /// <summary>An encoder for the row type that this schema was written from.</summary>
+    public RecordEncoder EncoderOf(DataType type)
+    {
+        if (!IsJson) return new(id, type, BinaryWriter(null).Write);
+        var written = JsonSchemaWriter.Written(type);
+        return new(id, type, (output, value) =>
+        {
+            RequireValues(written, value);
+            using var json = new Utf8JsonWriter(output, RowJson.WriterOptions);
+            RowJson.Write(json, written, value);
+        });
+    }
+
+    private static JsonShape ShapeOf(JsonSchema schema)
+    {
+        var shape = new JsonSchemaCompiler(schema).Compile(schema.Root);
+        Budget.ForSchema().Count(shape.Type);
+        return shape;
+    }
+
+    private static void RequireValues(DataType type, object? value, string field = "")
+    {
+        if (value is null && !type.IsNullable) throw Misfit.InField(field, Misfit.Null(type));
+        if (type.Kind is not (DataKind.Row or DataKind.Array) || value is not object?[] parts) return;
+        for (var i = 0; i < parts.Length; i++)
+        {
+            RequireValues(type.Item ?? type.Fields[i].Type, parts[i], type.Item is null ? type.Fields[i].Name : field);
+        }
+    }
+
+    private (DataType Type, Action<WireOutput, object?> Write) BinaryWriter(string? message)
+    {
+        if (_schema is not ProtobufSchema protobuf) return (CodecOf("").Type, CodecOf("").Put);
+        var (name, path) = protobuf.FindMessage(message);
+        var codec = CodecOf(name);
+        int[] indexes = path is [0] ? path : [path.Length, .. path];
+        return (codec.Type, Write);
+
+        void Write(WireOutput output, object? value)
+        {
+            foreach (var index in indexes) output.ZigZag(index);
+            codec.Put(output, value);
+        }
+    }
+
+    private Codec CodecOf(string message)
+    {
+        if (_codecs.TryGetValue(message, out var codec)) return codec;
+        codec = _schema is ProtobufSchema file ? new ProtobufCompiler(file).Compile(message) : AvroCompiler.Compile(text.Schema, imports);
+        Budget.ForSchema().Count(codec.Type);
+        return _codecs[message] = codec;
+    }
+}

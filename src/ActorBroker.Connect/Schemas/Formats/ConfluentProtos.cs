@@ -1,0 +1,43 @@
+extern alias Proto;
+
+using System.Text;
+using Proto::Google.Protobuf.Reflection;
+
+namespace ActorBroker.Connect.Schemas.Formats;
+
+/// <summary>The files that Confluent's serializers import without registering them.</summary>
+internal static class ConfluentProtos
+{
+    public const int MetaNumber = 1088;
+
+    public static readonly IReadOnlyDictionary<string, string> Files = new Dictionary<string, string>
+    {
+        ["confluent/meta.proto"] = """
+            syntax = "proto3";
+            package confluent;
+            import "google/protobuf/descriptor.proto";
+            message Meta { string doc = 1; map<string, string> params = 2; repeated string tags = 3; }
+            """ + string.Concat(
+                new[] { ("File", "file"), ("Message", "message"), ("Field", "field"), ("Enum", "enum"), ("EnumValue", "enum_value") }
+                    .Select(each => $"\nextend google.protobuf.{each.Item1}Options {{ Meta {each.Item2}_meta = {MetaNumber}; }}")),
+        ["confluent/type/decimal.proto"] = """
+            syntax = "proto3";
+            package confluent.type;
+            message Decimal { bytes value = 1; uint32 precision = 2; int32 scale = 3; }
+            """,
+    };
+
+    /// <summary>The <c>params</c> of a field's <c>confluent.field_meta</c> option.</summary>
+    public static Dictionary<string, string> ParametersOf(FieldDescriptorProto field)
+    {
+        Dictionary<string, string> parameters = [];
+        var options = field.Options is null ? null : ProtobufSchema.BytesOf(field.Options);
+        foreach (var entry in Parts(options, MetaNumber).SelectMany(meta => Parts(meta, 2))) parameters[Text(entry, 1)] = Text(entry, 2);
+        return parameters;
+
+        static string Text(ReadOnlyMemory<byte> entry, uint number) => Encoding.UTF8.GetString(Parts(entry, number).LastOrDefault().Span);
+    }
+
+    private static IEnumerable<ReadOnlyMemory<byte>> Parts(ReadOnlyMemory<byte> message, uint number) =>
+        new WireBytes(message).Fields().Where(field => field.Number == number).Select(field => field.Bytes);
+}
