@@ -36,7 +36,7 @@ internal sealed class FollowerDuties(RaftState state, Election election)
             return;
         }
 
-        if (FindBrokenCommit(request) is { } what)
+        if ((FindBrokenCommit(request) ?? FindShiftedOffsets(request)) is { } what)
         {
             state.Violated(what);
             return;
@@ -80,28 +80,32 @@ internal sealed class FollowerDuties(RaftState state, Election election)
         }
 
         _install = request;
-        state.BeginStartOver(new StartOverPoint(start, request.Membership));
-        state.Emit(new StartOver(request.From, start, request.Epochs));
+        var point = new StartOverPoint(start, request.Membership) { ControlsBefore = request.ControlsBefore };
+        state.BeginStartOver(point);
+
+        // The entry before a log start is always a record. The offsets of earlier entries are known only if all of them are records.
+        var epochs = point.ControlsBefore == 0 ? request.Epochs : [new EpochStart(request.Epochs[^1].Epoch, point.FirstRecord - 1)];
+        state.Emit(new StartOver(request.From, point.FirstRecord, epochs));
         Answer(AppendOutcome.StartingOver, start, start);
     }
 
     /// <summary>The log has begun anew.</summary>
     public void OnStartedOver(long startOffset)
     {
-        Check.That(_install is not null && _install.StartOffset == startOffset);
+        Check.That(_install is not null && state.StartingOver?.FirstRecord == startOffset);
         var epochs = _install.Epochs;
         _install = null;
         state.FinishStartOver(epochs);
         _acknowledged = 0;
         if (state.Leader is not null && state.Role != RaftRole.Leader)
         {
-            AnswerMatched(startOffset);
+            AnswerMatched(state.Log.Start);
         }
     }
 
     public void OnStartOverFailed(long startOffset)
     {
-        Check.That(_install is not null && _install.StartOffset == startOffset);
+        Check.That(_install is not null && state.StartingOver?.FirstRecord == startOffset);
         _install = null;
         state.GiveUpStartOver();
     }
@@ -184,12 +188,29 @@ internal sealed class FollowerDuties(RaftState state, Election election)
             {
                 bringsMembership = true;
                 Check.That(entry.Offset < request.EndOffset && entry.Epoch == request.EntriesEpoch);
+                if (request.Controls.Contains(entry.Offset))
+                {
+                    state.Emit(new FlushLog());
+                }
+
                 state.ChangeMembership(entry);
             }
         }
 
         state.Log.Append(request.EntriesEpoch, request.EndOffset);
-        state.Emit(new AppendReceived(from, request.EndOffset, request.EntriesEpoch, bringsMembership));
+        foreach (var index in request.Controls)
+        {
+            if (index >= from)
+            {
+                state.MarkControl(index);
+            }
+        }
+
+        if (state.Log.OffsetAt(from) < request.RecordsEnd)
+        {
+            state.Emit(new AppendReceived(state.Log.OffsetAt(from), request.RecordsEnd, request.EntriesEpoch, bringsMembership));
+        }
+
         return true;
     }
 
@@ -223,12 +244,27 @@ internal sealed class FollowerDuties(RaftState state, Election election)
             : null;
     }
 
+    /// <summary>Logs that agree up to an index have the same number of records before it.</summary>
+    private string? FindShiftedOffsets(AppendRequest request)
+    {
+        var from = EndOfSame(request);
+        var offset = from - request.ControlsBefore;
+        foreach (var index in request.Controls)
+        {
+            offset -= index < from ? 1 : 0;
+        }
+
+        return from < request.EndOffset && offset != state.Log.OffsetAt(from)
+            ? $"leader {request.From} has offset {offset} at index {from}, this replica has offset {state.Log.OffsetAt(from)}"
+            : null;
+    }
+
     private void FollowStart(long leaderStart)
     {
         if (leaderStart > state.Log.Start && leaderStart > _leaderStart && leaderStart <= state.Log.Commit)
         {
             _leaderStart = leaderStart;
-            state.Emit(new LeaderStartMoved(leaderStart));
+            state.Emit(new LeaderStartMoved(state.Log.OffsetAt(leaderStart)));
         }
     }
 

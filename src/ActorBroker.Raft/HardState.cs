@@ -5,13 +5,16 @@ namespace ActorBroker.Raft;
 /// <summary>The state that a replica must persist besides its log. It is small and rarely changes.</summary>
 /// <param name="Epoch">The latest epoch it took part in.</param>
 /// <param name="Vote">The candidate that it voted for in that epoch, or null.</param>
-/// <param name="CommitHint">Everything before it was committed and durable here. May be old.</param>
+/// <param name="CommitHint">Every entry before this index was committed and durable here. May be old.</param>
 /// <param name="Memberships">Rising by offset; the last whose entry is in the log is in force.</param>
 /// <param name="StartingOver">A pending log reset, with the membership that applies if the reset completed.</param>
 /// <param name="Power">Tracks possible data loss from power failures.</param>
 public sealed record HardState(
     int Epoch, ReplicaId? Vote, long CommitHint, ImmutableArray<MembershipAt> Memberships, StartOverPoint? StartingOver = null, PowerLoss Power = default)
 {
+    /// <summary>The log's entries that take no offset, see <see cref="RaftCore.StoresControlInHardState"/>.</summary>
+    public ControlEntries Controls { get; init; } = ControlEntries.None;
+
     /// <summary>The state of a replica that has just been created.</summary>
     /// <param name="membership">The group as it is created; for a learner that joins later, any membership of the group that is known:
     /// the leader tells the one in force.</param>
@@ -65,6 +68,13 @@ public sealed record HardState(
     public HardState AcceptLoss() => this with { Power = Power with { MayLackTail = false, Epoch = checked(Epoch + 1) } };
 }
 
-/// <summary>An offset before which everything is committed and held elsewhere (in a snapshot, or no more at all).</summary>
+/// <summary>An index before which everything is committed and held elsewhere (in a snapshot, or no more at all).</summary>
 /// <param name="Membership">In force for the record before <paramref name="StartOffset"/>.</param>
-public sealed record StartOverPoint(long StartOffset, MembershipAt Membership);
+public sealed record StartOverPoint(long StartOffset, MembershipAt Membership)
+{
+    /// <summary>The number of entries before that index that take no offset.</summary>
+    public long ControlsBefore { get; init; }
+
+    /// <summary>The offset at which the caller's log restarts.</summary>
+    internal long FirstRecord => StartOffset - ControlsBefore;
+}

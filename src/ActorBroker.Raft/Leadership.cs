@@ -39,8 +39,7 @@ internal sealed class Leadership
 
     public bool TakesProposals => !_transfer.IsUnderWay;
 
-    /// <summary>Takes office. Only a tail that is not known to be committed needs a record of this epoch behind it, so that users' offsets
-    /// stay contiguous when leaders change in an orderly way.</summary>
+    /// <summary>Takes office. Only a tail that is not known to be committed needs an entry of this epoch behind it.</summary>
     public void Begin()
     {
         Check.That(_state.Role == RaftRole.Candidate && _state.MayStand);
@@ -94,6 +93,7 @@ internal sealed class Leadership
         if (_state.Log.Commit < _state.Log.End)
         {
             AppendControl(null);
+            AdvanceCommit();
         }
     }
 
@@ -143,9 +143,9 @@ internal sealed class Leadership
         }
 
         Wake();
-        var baseOffset = _state.Log.End;
-        _state.Log.Append(_state.Epoch, baseOffset + recordCount);
-        _state.Emit(new AppendProposed(baseOffset, _state.Log.End, _state.Epoch));
+        var baseOffset = _state.Log.OffsetAt(_state.Log.End);
+        _state.Log.Append(_state.Epoch, _state.Log.End + recordCount);
+        _state.Emit(new AppendProposed(baseOffset, baseOffset + recordCount, _state.Epoch));
         _replication.SendNew();
         return new ProposeResult(ProposeOutcome.Accepted, baseOffset, _state.Epoch);
     }
@@ -211,6 +211,7 @@ internal sealed class Leadership
             {
                 AppendControl(null);
                 _replication.SendNew();
+                AdvanceCommit();
             }
 
             return ChangeOutcome.EpochNotCommitted;
@@ -271,14 +272,27 @@ internal sealed class Leadership
 
     private void AppendControl(Membership? membership)
     {
-        var offset = _state.Log.End;
+        var index = _state.Log.End;
         if (membership is not null)
         {
-            _state.ChangeMembership(new MembershipAt(offset, _state.Epoch, membership));
+            if (_state.StoresControlInHardState)
+            {
+                _state.Emit(new FlushLog());
+            }
+
+            _state.ChangeMembership(new MembershipAt(index, _state.Epoch, membership));
         }
 
-        _state.Log.Append(_state.Epoch, offset + 1);
-        _state.Emit(new AppendControl(offset, _state.Epoch, membership));
+        _state.Log.Append(_state.Epoch, index + 1);
+        if (_state.StoresControlInHardState)
+        {
+            _state.MarkControl(index);
+            _state.FlushHardState();
+        }
+        else
+        {
+            _state.Emit(new AppendControl(_state.Log.OffsetAt(index), _state.Epoch, membership));
+        }
     }
 
     /// <summary>Near the end, and past the record by which it knows that it is a member.</summary>

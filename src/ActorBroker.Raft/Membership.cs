@@ -59,8 +59,8 @@ public sealed record Membership
 }
 
 /// <summary>A membership and the entry that brought it.</summary>
-/// <param name="Offset">The entry's offset; −1 for what the group was created with.</param>
-/// <param name="Epoch">The entry's epoch. Together with the offset it tells this entry from every other.</param>
+/// <param name="Offset">The entry's index; −1 for what the group was created with.</param>
+/// <param name="Epoch">The entry's epoch. Together with the index it tells this entry from every other.</param>
 public sealed record MembershipAt(long Offset, int Epoch, Membership Membership)
 {
     /// <summary>The membership that a group is created with; the same for each of its first replicas.</summary>

@@ -42,17 +42,31 @@ public sealed class RaftCore
     /// <summary>The membership in force, committed or not.</summary>
     public MembershipAt Membership => _state.Memberships.InForce;
 
+    /// <summary>Whether the entry that brought <see cref="Membership"/> is known to be committed.</summary>
+    public bool IsMembershipCommitted => Membership.Offset < _state.Log.Commit;
+
+    /// <summary>
+    /// Whether this replica, as leader, puts no-ops and membership changes into <see cref="HardState.Controls"/>, where they take no
+    /// offset, instead of emitting <see cref="AppendControl"/>. Off by default. It may change at any time and differ between replicas,
+    /// once all their callers store and transmit control entries and handle <see cref="FlushLog"/>.
+    /// </summary>
+    public bool StoresControlInHardState
+    {
+        get => _state.StoresControlInHardState;
+        set => _state.StoresControlInHardState = value;
+    }
+
     /// <summary>Whether this replica is the leader and no leadership transfer is in progress.</summary>
     public bool TakesProposals => Role == RaftRole.Leader && Leadership.TakesProposals;
 
-    public long LogStart => _state.Log.Start;
+    public long LogStart => OffsetAt(_state.Log.Start);
 
     /// <summary>Everything before it is committed.</summary>
-    public long Commit => _state.Log.Commit;
+    public long Commit => OffsetAt(_state.Log.Commit);
 
-    public long LogEnd => _state.Log.End;
+    public long LogEnd => OffsetAt(_state.Log.End);
 
-    public long DurableEnd => _state.Log.Durable;
+    public long DurableEnd => OffsetAt(_state.Log.Durable);
 
     /// <summary>
     /// Whether the replica is quiesced: it sends nothing and needs no ticks. Any call may change this, but <see cref="Tick"/> can only set
@@ -307,7 +321,7 @@ public sealed class RaftCore
             return;
         }
 
-        _state.Log.DurableTo(end);
+        _state.Log.DurableTo(_state.Log.Controls.RecordIndexAt(end));
         if (Role == RaftRole.Leader)
         {
             Leadership.AdvanceCommit();
@@ -359,8 +373,8 @@ public sealed class RaftCore
             return;
         }
 
-        _state.Log.StartMovedTo(start);
-        _state.Memberships.DropBefore(start);
+        _state.Log.StartMovedTo(_state.Log.Controls.FirstIndexAt(start));
+        _state.Memberships.DropBefore(_state.Log.Start);
         if (Role == RaftRole.Leader)
         {
             Leadership.Replication.OnStartMoved();
@@ -395,13 +409,17 @@ public sealed class RaftCore
     /// Leader: the offset below which records are durable on the given number of voters, for writes that need more than a majority.
     /// </summary>
     /// <returns>0 when this replica does not lead, or there are not so many voters.</returns>
-    public long EndHeldBy(int voters) => Role == RaftRole.Leader ? Leadership.EndHeldBy(voters) : 0;
+    public long EndHeldBy(int voters) => Role == RaftRole.Leader ? OffsetAt(Leadership.EndHeldBy(voters)) : 0;
 
     /// <summary>
     /// Leader: the other voters and the learners; empty when this replica does not lead. While quiesced, only lost peers count as silent.
     /// </summary>
     public IReadOnlyList<FollowerStatus> Followers => Role != RaftRole.Leader ? [] : [.. Leadership.Replication.Followers.Select(
-        follower => new FollowerStatus(follower.Id, follower.State, follower.MatchEnd, IsQuiet && !_state.IsLost(follower.Id) ? 0 : _state.Now - follower.HeardAt))];
+        follower => new FollowerStatus(
+            follower.Id, follower.State, OffsetAt(follower.MatchEnd),
+            IsQuiet && !_state.IsLost(follower.Id) ? 0 : _state.Now - follower.HeardAt))];
+
+    private long OffsetAt(long index) => _state.Log.OffsetAt(index);
 
     private void SetPeer(int node, bool isLost)
     {
@@ -443,7 +461,7 @@ public sealed class RaftCore
             return;
         }
 
-        if (now.Commit == LogEnd && _state.Matched == LogEnd)
+        if (now.Commit == _state.Log.End && _state.Matched == _state.Log.End)
         {
             _state.CommitTo(now.Commit);
         }

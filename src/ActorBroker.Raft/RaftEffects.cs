@@ -33,6 +33,12 @@ public sealed record AppendControl(long Offset, int Epoch, Membership? Membershi
 /// <param name="BringsMembership">As with <see cref="AppendControl"/>, on the disk when it is reported as durable.</param>
 public sealed record AppendReceived(long FromOffset, long EndOffset, int Epoch, bool BringsMembership = false) : RaftEffect;
 
+/// <summary>
+/// A membership entry without an offset follows, and a power failure must not remove the records before it. If unflushed records are
+/// reported as durable, flush the log before the next effect is begun. Otherwise there is nothing to do.
+/// </summary>
+public sealed record FlushLog : RaftEffect;
+
 /// <summary>Cut the log's end off, durably before the next effect is begun: it was never committed. A flush that began earlier must no longer
 /// be reported by <see cref="RaftCore.Durable"/>.</summary>
 public sealed record TruncateLog(long EndOffset) : RaftEffect;

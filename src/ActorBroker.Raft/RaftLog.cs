@@ -13,14 +13,19 @@ public sealed record LogState(long Start, long End, ImmutableArray<EpochStart> E
     public static LogState Empty { get; } = new(0, 0, []);
 }
 
-/// <summary>What the core knows of its caller's log. Positions are exclusive ends; their order is checked again whenever one moves.</summary>
+/// <summary>The Raft log: the caller's records and the control entries between them.</summary>
+/// <remarks>Positions are indexes and exclusive ends. Their order is checked whenever one moves.</remarks>
 internal sealed class RaftLog
 {
-    public RaftLog(LogState recovered, long commitHint)
+    public RaftLog(LogState recovered, ControlEntries controls, long commitHint)
     {
-        (Start, Durable, End) = (recovered.Start, recovered.End, recovered.End);
+        // Compaction can merge the first batch with deleted records, whose indexes are no longer known.
+        var start = Math.Max(recovered.Start, controls.StartOffset);
+        Controls = controls.DropBefore(start);
+        Start = Controls.FirstIndexAt(start);
+        Durable = End = Controls.RecordIndexAt(recovered.End);
         Commit = Math.Max(Start, Math.Min(commitHint, End));
-        Epochs = new EpochHistory(recovered.Epochs);
+        Epochs = Controls.MergeEpochs(recovered.Epochs, start, recovered.End);
         Check.That(Epochs.LastEpoch == Epochs.EpochBefore(End));
         Verify();
     }
@@ -38,6 +43,22 @@ internal sealed class RaftLog
     public EpochHistory Epochs { get; }
 
     public int LastEpoch => Epochs.LastEpoch;
+
+    public ControlEntries Controls { get; private set; }
+
+    public long OffsetAt(long index) => Controls.OffsetAt(index);
+
+    /// <summary>Marks an entry that was just appended as taking no offset. It is durable as soon as the entries before it are,
+    /// because no effect can pass the hard state that holds it.</summary>
+    public void MarkControl(long index)
+    {
+        Check.That(Durable <= index && index < End);
+        Controls = Controls.Append(index, LastEpoch);
+        if (Durable == index)
+        {
+            Durable++;
+        }
+    }
 
     public void Append(int epoch, long end)
     {
@@ -70,6 +91,7 @@ internal sealed class RaftLog
         Check.That(end < End);
         (End, Durable) = (end, Math.Min(Durable, end));
         Epochs.TruncateTo(end);
+        Controls = Controls.TruncateTo(end);
         Verify();
     }
 
@@ -77,15 +99,18 @@ internal sealed class RaftLog
     {
         Check.That(Start <= start);
         Start = start;
-        Durable = Math.Max(Durable, start);
+        Controls = Controls.DropBefore(OffsetAt(start));
+        Durable = Math.Max(Durable, Controls.RecordIndexAt(OffsetAt(start)));
         Epochs.DropBefore(start);
         Verify();
     }
 
-    public void StartOverAt(long start, IEnumerable<EpochStart> epochs)
+    public void StartOverAt(StartOverPoint point, IEnumerable<EpochStart> epochs)
     {
+        var start = point.StartOffset;
         Check.That(Commit < start);
         (Start, Commit, Durable, End) = (start, start, start, start);
+        Controls = ControlEntries.At(point);
         Epochs.Replace(epochs);
         Verify();
     }

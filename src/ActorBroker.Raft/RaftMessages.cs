@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 namespace ActorBroker.Raft;
 
 /// <summary>A message between replicas. It may be lost, duplicated, delayed or reordered, but must not be altered.</summary>
+/// <remarks>Log positions in messages are Raft indexes. They equal offsets only in a log without <see cref="ControlEntries"/>.</remarks>
 /// <param name="Epoch">The epoch the sender is in.</param>
 public abstract record RaftMessage(ReplicaId From, ReplicaId To, int Epoch);
 
@@ -27,7 +28,7 @@ public sealed record VoteResponse(
 /// <paramref name="FromOffset"/>. Answered by <see cref="AppendResponse"/>, once what it brought is durable.</summary>
 /// <param name="FromOffset">Where the records begin, and the leader believes the follower's log to end.</param>
 /// <param name="PrevEpoch">Epoch of the leader's record before <paramref name="FromOffset"/>.</param>
-/// <param name="EndOffset">Where the records end. The caller carries the bytes of [from, end) along.</param>
+/// <param name="EndOffset">Where the entries end. The caller carries the bytes of the records among them.</param>
 /// <param name="EntriesEpoch">The one epoch of all these records.</param>
 /// <param name="Memberships">Which of the records bring a membership, and which one.</param>
 /// <param name="Commit">Committed as far as the leader knows.</param>
@@ -46,6 +47,21 @@ public sealed record AppendRequest(
 {
     public bool HasEntries => EndOffset > FromOffset;
 
+    /// <summary>The indexes of this request's entries that take no offset, ascending.</summary>
+    public ImmutableArray<long> Controls { get; init; } = [];
+
+    /// <summary>The number of earlier entries that take no offset. Set only if <see cref="HasEntries"/>.</summary>
+    public long ControlsBefore { get; init; }
+
+    /// <summary>Whether the bytes of [<see cref="RecordsFrom"/>, <see cref="RecordsEnd"/>) travel with this request.</summary>
+    public bool HasRecords => RecordsEnd > RecordsFrom;
+
+    /// <summary>The offset of the first record.</summary>
+    public long RecordsFrom => FromOffset - ControlsBefore;
+
+    /// <summary>The offset after the last record.</summary>
+    public long RecordsEnd => EndOffset - ControlsBefore - Controls.Length;
+
     /// <summary>A transport hint: the message does not depend on records in flight, so it need not queue behind them.</summary>
     public bool MayOvertake { get; init; }
 }
@@ -58,7 +74,11 @@ public sealed record AppendRequest(
 /// <param name="LossEpoch">The leader's <see cref="PowerLoss.Epoch"/>.</param>
 public sealed record InstallRequest(
     ReplicaId From, ReplicaId To, int Epoch, long StartOffset, ImmutableArray<EpochStart> Epochs, MembershipAt Membership, long SentAt, int LossEpoch = 0)
-    : RaftMessage(From, To, Epoch);
+    : RaftMessage(From, To, Epoch)
+{
+    /// <summary>The number of entries before the start that take no offset.</summary>
+    public long ControlsBefore { get; init; }
+}
 
 /// <summary>Answers <see cref="AppendRequest"/> and <see cref="InstallRequest"/>.</summary>
 /// <param name="RequestOffset">Offset of the request it answers: from where, or where to start.</param>

@@ -14,17 +14,20 @@ internal sealed class RaftState
         options.Verify();
         (Self, Options, Random) = (self, options, random);
         (Epoch, Vote) = (stored.Epoch, stored.Vote);
-        Log = new RaftLog(log, stored.CommitHint);
+        var point = stored.StartingOver?.FirstRecord <= log.Start ? stored.StartingOver : null;    // only if the restart was completed
+        var controls = point is null ? stored.Controls.Recover(log) : ControlEntries.At(point);
+        Log = new RaftLog(log, controls, stored.CommitHint);
         Check.That(Epoch >= 0);
         Check.AtMost(Log.LastEpoch, Epoch);
-        Memberships = stored.StartingOver is { } point && point.StartOffset <= log.Start
+        Memberships = point is not null
             ? new MembershipHistory([point.Membership, .. stored.Memberships.Where(entry => entry.Offset >= point.StartOffset)], Log)
             : new MembershipHistory(stored.Memberships, Log);
         Matched = Log.Commit;
         Power = log.MayLackTail ? stored.Power with { Cuts = checked(stored.Power.Cuts + 1), MayLackTail = true } : stored.Power;
         Role = RestingRole;
         // What the recovered log does not confirm must be forgotten for good, before its offset is used again.
-        _mustPersist = stored.StartingOver is not null || Memberships.All.Length != stored.Memberships.Length || log.MayLackTail;
+        _mustPersist = stored.StartingOver is not null || Memberships.All.Length != stored.Memberships.Length || log.MayLackTail
+            || controls != stored.Controls;
     }
 
     public ReplicaId Self { get; }
@@ -34,6 +37,8 @@ internal sealed class RaftState
     public Random Random { get; }
 
     public RaftFault Fault { get; set; }
+
+    public bool StoresControlInHardState { get; set; }
 
     public RaftEffects Effects { get; } = new();
 
@@ -69,7 +74,8 @@ internal sealed class RaftState
 
     /// <summary>What must not be forgotten. The commit hint tells only what is durable: after a crash, other records than those committed may
     /// stand behind it.</summary>
-    public HardState HardState => new(Epoch, Vote, Math.Min(Log.Commit, Log.Durable), Memberships.All, StartingOver, Power);
+    public HardState HardState =>
+        new(Epoch, Vote, Math.Min(Log.Commit, Log.Durable), Memberships.All, StartingOver, Power) { Controls = Log.Controls };
 
     /// <summary>May be elected. Whoever was a voter until an entry that is not known to be committed stays eligible: it may be the only one that
     /// has this entry, and then nobody else can be elected (Raft dissertation §4.2.2). Its own vote does not count.</summary>
@@ -103,7 +109,7 @@ internal sealed class RaftState
     public void Send(RaftMessage message)
     {
         Check.That(message.From == Self && message.To != Self);
-        Check.That(message is not AppendRequest { HasEntries: true });
+        Check.That(message is not AppendRequest { HasRecords: true });
         Check.That(message.Epoch == Epoch);
         Emit(new Send(message));
     }
@@ -146,7 +152,7 @@ internal sealed class RaftState
         {
             Log.ForgetCommit();
             Matched = Log.Start;
-            Emit(new CommitForgotten(Log.Start));
+            Emit(new CommitForgotten(Log.OffsetAt(Log.Start)));
         }
     }
 
@@ -211,9 +217,20 @@ internal sealed class RaftState
             return;
         }
 
+        var (before, offset) = (Log.OffsetAt(Log.Commit), Log.OffsetAt(end));
         Log.CommitTo(end);
         Matched = Math.Max(Matched, end);
-        Emit(new CommitMoved(end));
+        if (offset > before)
+        {
+            Emit(new CommitMoved(offset));
+        }
+    }
+
+    /// <summary>See <see cref="RaftLog.MarkControl"/>. If the entry brings a membership, that must be in force already.</summary>
+    public void MarkControl(long index)
+    {
+        Log.MarkControl(index);
+        _mustPersist = true;
     }
 
     /// <summary>The membership that an entry brings is in force from now on, and is durable before the entry is.</summary>
@@ -226,8 +243,15 @@ internal sealed class RaftState
     public void TruncateTo(long end)
     {
         Check.That(Matched <= end || Fault != RaftFault.None);
+        if (Log.OffsetAt(end) < Log.OffsetAt(Log.End))
+        {
+            // The records go first. If a crash kept them without the control entries between them, their indexes would change.
+            Emit(new TruncateLog(Log.OffsetAt(end)));
+        }
+
+        var controls = Log.Controls;
         Log.TruncateTo(end);
-        Emit(new TruncateLog(end));
+        _mustPersist |= Log.Controls != controls;
         if (Memberships.TruncateTo(end))
         {
             AfterMembershipChange();
@@ -252,12 +276,12 @@ internal sealed class RaftState
     {
         Check.That(StartingOver is not null);
         var point = StartingOver;
-        Log.StartOverAt(point.StartOffset, epochs);
+        Log.StartOverAt(point, epochs);
         Memberships.Replace(point.Membership);
         StartingOver = null;
         Matched = point.StartOffset;
         AfterMembershipChange();
-        Emit(new CommitMoved(point.StartOffset));
+        Emit(new CommitMoved(point.FirstRecord));
     }
 
     /// <summary>Stops for good: what happened cannot happen while all keep their promises.</summary>

@@ -112,7 +112,7 @@ internal sealed class Replication(RaftState state)
     }
 
     /// <returns>Whether what was read is sent.</returns>
-    public bool OnEntriesRead(long readId, long end, int bytes)
+    public bool OnEntriesRead(long readId, long endOffset, int bytes)
     {
         if (_followers.Find(follower => follower.IsReadingAs(readId)) is not { } follower)
         {
@@ -120,8 +120,8 @@ internal sealed class Replication(RaftState state)
         }
 
         var from = follower.ReadFrom;
-        Check.That(end >= from);
-        Check.AtMost(end, state.Log.End);
+        Check.That(endOffset >= state.Log.OffsetAt(from));
+        Check.AtMost(endOffset, state.Log.OffsetAt(state.Log.End));
         follower.EndRead();
         if (from != follower.Next)
         {
@@ -135,13 +135,14 @@ internal sealed class Replication(RaftState state)
             return false;
         }
 
-        if (end == from)
+        if (endOffset == state.Log.OffsetAt(from))
         {
             return false;    // the caller could not read; the next heartbeat's answer starts another try
         }
 
         var epoch = state.Log.Epochs.EpochAt(from);
-        Check.That(state.Log.Epochs.EpochAt(end - 1) == epoch);
+        var end = Math.Min(state.Log.Controls.RecordIndexAt(endOffset), state.Log.Epochs.EndOf(epoch, state.Log.End).EndOffset);
+        Check.That(state.Log.OffsetAt(end) == endOffset);
         var request = Append(follower, follower.Next, end, epoch);
         follower.Sent(end, bytes);
         state.Emit(new SendEntries(request, readId));
@@ -224,7 +225,10 @@ internal sealed class Replication(RaftState state)
             follower.Install(start);
             state.Send(new InstallRequest(
                 state.Self, follower.Id, state.Epoch, start, state.Log.Epochs.Before(start), state.Memberships.Before(start), state.Now,
-                state.Power.Epoch));
+                state.Power.Epoch)
+            {
+                ControlsBefore = state.Log.Controls.CountBefore(start),
+            });
             return;
         }
 
@@ -253,12 +257,25 @@ internal sealed class Replication(RaftState state)
         var epoch = state.Log.Epochs.EpochAt(follower.Next);
         var end = state.Log.Epochs.EndOf(epoch, state.Log.End);
         Check.That(end.Epoch == epoch);
+        var (fromOffset, endOffset) = (state.Log.OffsetAt(follower.Next), state.Log.OffsetAt(end.EndOffset));
+        if (fromOffset == endOffset)
+        {
+            state.Send(Append(follower, follower.Next, end.EndOffset, epoch));    // only control entries, so there is nothing to read
+            follower.Sent(end.EndOffset, bytes: 0);
+            ReadNext(follower);
+            return;
+        }
+
         follower.BeginRead(++_lastReadId);
-        state.Emit(new ReadEntries(_lastReadId, follower.Id, follower.Next, end.EndOffset, state.Options.AppendBytesMax));
+        state.Emit(new ReadEntries(_lastReadId, follower.Id, fromOffset, endOffset, state.Options.AppendBytesMax));
     }
 
     private AppendRequest Append(FollowerProgress follower, long from, long end, int entriesEpoch) => new(
         state.Self, follower.Id, state.Epoch, from, state.Log.Epochs.EpochBefore(from), end, entriesEpoch,
         state.Memberships.Between(from, end), state.Log.Commit, state.Log.Start, state.Now, follower.RegainedAfter, state.Power.Epoch,
-        IsLast: IsEnding && end == from);
+        IsLast: IsEnding && end == from)
+    {
+        Controls = state.Log.Controls.Between(from, end),
+        ControlsBefore = end > from ? state.Log.Controls.CountBefore(from) : 0,
+    };
 }

@@ -1,4 +1,4 @@
-/* Shared by both models: a group of three voters, and options. */
+/* Shared by the models: a group of three voters, and options. */
 
 #define N 3
 #define MAJORITY 2

@@ -74,7 +74,8 @@ internal static class StoredCheck
     private static string? ProblemOf(ReplicaState state)
     {
         IEnumerable<StoredMembership> memberships = state.StartingOver is { } over ? [.. state.Memberships, over.Membership] : state.Memberships;
-        return memberships.Select(ProblemOf).FirstOrDefault(IsProblem);
+        return state.Controls?.IsValid() == false ? "the control entries are incomplete or out of order"
+            : memberships.Select(ProblemOf).FirstOrDefault(IsProblem);
     }
 
     private static string? ProblemOf(StoredMembership? membership)

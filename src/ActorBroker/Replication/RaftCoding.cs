@@ -40,9 +40,12 @@ internal static class RaftCoding
             case AppendRequest m:
                 wire.Memberships = [.. m.Memberships.Select(ToWire)];
                 wire.AppendRequest = ToWire(m);
+                wire.ControlsBefore = m.ControlsBefore;
+                wire.Controls.AddRange(m.Controls.AsSpan());
                 break;
             case InstallRequest m:
                 wire.Memberships = [ToWire(m.Membership)];
+                wire.ControlsBefore = m.ControlsBefore;
                 wire.InstallRequest = new()
                 {
                     StartOffset = m.StartOffset,
@@ -90,9 +93,16 @@ internal static class RaftCoding
             { VoteResponse: { } m } => new VoteResponse(from, to, epoch, m.ForEpoch, m.IsPreVote, m.IsGranted, m.MayLackTail, m.LossEpoch),
             { AppendRequest: { } m } => new AppendRequest(
                 from, to, epoch, m.FromOffset, m.PrevEpoch, m.EndOffset, m.EntriesEpoch, [.. wire.Memberships.Select(FromWire)], m.Commit, m.LogStart, m.SentAt,
-                m.RegainedAfter, m.LossEpoch, m.IsLast),
+                m.RegainedAfter, m.LossEpoch, m.IsLast)
+            {
+                ControlsBefore = wire.ControlsBefore,
+                Controls = wire.Controls.Count == 0 ? [] : [.. wire.Controls],
+            },
             { InstallRequest: { } m, Memberships: [var membership] } => new InstallRequest(
-                from, to, epoch, m.StartOffset, [.. m.Epochs.Select(each => new EpochStart(each.Epoch, each.StartOffset))], FromWire(membership), m.SentAt, m.LossEpoch),
+                from, to, epoch, m.StartOffset, [.. m.Epochs.Select(each => new EpochStart(each.Epoch, each.StartOffset))], FromWire(membership), m.SentAt, m.LossEpoch)
+            {
+                ControlsBefore = wire.ControlsBefore,
+            },
             { AppendResponse: { } m } when Enum.IsDefined((AppendOutcome)m.Outcome) =>
                 new AppendResponse(from, to, epoch, (AppendOutcome)m.Outcome, m.RequestOffset, m.EndOffset, m.HintEpoch, m.SentAt, m.PowerCuts, m.IsQuiet),
             { TimeoutNow: { } m } => new TimeoutNow(from, to, epoch, m.Commit),
@@ -105,10 +115,28 @@ internal static class RaftCoding
     private static bool IsPossible(RaftMessage message) => message switch
     {
         VoteRequest m => m.ForEpoch == (m.IsPreVote ? m.Epoch + 1L : m.Epoch),
-        AppendRequest m => m.FromOffset >= 0 && m.EndOffset >= m.FromOffset && (m.Memberships.IsEmpty || m.Memberships.All(entry => IsPossible(m, entry))),
-        InstallRequest m => m.StartOffset > 0 && m.Epochs.Length > 0 && m.Membership.Offset < m.StartOffset,
+        AppendRequest m => m.FromOffset >= 0 && m.EndOffset >= m.FromOffset && HasPossibleControls(m)
+            && (m.Memberships.IsEmpty || m.Memberships.All(entry => IsPossible(m, entry))),
+        InstallRequest m => m.StartOffset > 0 && m.Epochs.Length > 0 && m.Membership.Offset < m.StartOffset
+            && m.ControlsBefore >= 0 && m.ControlsBefore < m.StartOffset,
         _ => true,
     };
+
+    private static bool HasPossibleControls(AppendRequest request)
+    {
+        var previous = request.FromOffset - 1;
+        foreach (var index in request.Controls)
+        {
+            if (index <= previous)
+            {
+                return false;
+            }
+
+            previous = index;
+        }
+
+        return previous < request.EndOffset && request.ControlsBefore >= 0 && request.ControlsBefore <= request.FromOffset;
+    }
 
     private static bool IsPossible(AppendRequest request, MembershipAt entry) =>
         entry.Offset >= request.FromOffset && entry.Offset < request.EndOffset && entry.Epoch == request.EntriesEpoch;

@@ -44,7 +44,7 @@ internal static class ReplicaMailCoding
             refusal = message.From.Node != from || message.To.Node != to ? $"a message from {message.From} to {message.To}, sent by node {from} to node {to}"
                 : mail.Partition < 0 ? $"a message for partition {mail.Partition}"
                 : mail.CleanedTo < 0 ? $"a log that is compacted up to offset {mail.CleanedTo}"
-                : mail.Records is not null != message is AppendRequest { HasEntries: true } ? $"{message.GetType().Name} and its records do not belong together"
+                : mail.Records is not null != message is AppendRequest { HasRecords: true } ? $"{message.GetType().Name} and its records do not belong together"
                 : "";
         }
         catch (SerializationException cause)

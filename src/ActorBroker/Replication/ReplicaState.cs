@@ -13,6 +13,10 @@ public sealed record ReplicaState(
     [property: JsonPropertyName("ClusterId")] Guid GroupId, int Incarnation, int Epoch, StoredReplica? Vote, long CommitHint, StoredMembership[] Memberships,
     StoredStartOver? StartingOver, string? Boot = null, StoredPowerLoss? Power = null) : IWholeState
 {
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal StoredControls? Controls { get; init; }
+
     public static ReplicaState Of(Guid groupId, int incarnation, HardState state, string? boot = null) => new(
         groupId,
         incarnation,
@@ -20,17 +24,23 @@ public sealed record ReplicaState(
         state.Vote is { } vote ? StoredReplica.Of(vote) : null,
         state.CommitHint,
         [.. state.Memberships.Select(StoredMembership.Of)],
-        state.StartingOver is { } over ? new StoredStartOver(over.StartOffset, StoredMembership.Of(over.Membership)) : null,
+        state.StartingOver is { } over ? StoredStartOver.Of(over) : null,
         boot,
-        state.Power == default ? null : StoredPowerLoss.Of(state.Power));
+        state.Power == default ? null : StoredPowerLoss.Of(state.Power))
+    {
+        Controls = StoredControls.Of(state.Controls),
+    };
 
     public HardState ToHardState() => new(
         Epoch,
         Vote?.ToReplica(),
         CommitHint,
         [.. Memberships.Select(membership => membership.ToMembership())],
-        StartingOver is { } over ? new StartOverPoint(over.StartOffset, over.Membership.ToMembership()) : null,
-        Power?.ToPowerLoss() ?? default);
+        StartingOver?.ToPoint(),
+        Power?.ToPowerLoss() ?? default)
+    {
+        Controls = Controls?.ToControls() ?? ControlEntries.None,
+    };
 }
 
 /// <summary>A <see cref="ReplicaId"/> on disk.</summary>
@@ -55,7 +65,17 @@ public sealed record StoredMembership(long Offset, int Epoch, StoredReplica[] Vo
 
 /// <summary>A <see cref="StartOverPoint"/> on disk.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StoredStartOver(long StartOffset, StoredMembership Membership);
+public sealed record StoredStartOver(long StartOffset, StoredMembership Membership)
+{
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal long ControlsBefore { get; init; }
+
+    internal static StoredStartOver Of(StartOverPoint point) =>
+        new(point.StartOffset, StoredMembership.Of(point.Membership)) { ControlsBefore = point.ControlsBefore };
+
+    internal StartOverPoint ToPoint() => new(StartOffset, Membership.ToMembership()) { ControlsBefore = ControlsBefore };
+}
 
 /// <summary>A <see cref="PowerLoss"/> on disk.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]

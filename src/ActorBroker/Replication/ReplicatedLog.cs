@@ -5,8 +5,8 @@ using ActorBroker.Raft;
 
 namespace ActorBroker.Replication;
 
-/// <summary>One replica of a log: carries out on a <see cref="PartitionLog"/> and between nodes what its <see cref="RaftCore"/> says. A Raft index is an
-/// offset, a Raft term the leader epoch of a batch, and the high watermark is what is committed. Produce path 6/7.</summary>
+/// <summary>One replica of a log: carries out on a <see cref="PartitionLog"/> and between nodes what its <see cref="RaftCore"/> says. A Raft
+/// term is the leader epoch of a batch, and the high watermark is what is committed. Produce path 6/7.</summary>
 /// <remarks>Owner: an actor, which owns the <see cref="PartitionLog"/>, too, and reads it as it likes; not thread-safe. A failure of the disk is an
 /// exception, and the end of this replica until its owner makes a new one from what is durable.</remarks>
 internal sealed class ReplicatedLog
@@ -52,7 +52,7 @@ internal sealed class ReplicatedLog
     public Raft.Membership Membership => _core.Membership.Membership;
 
     /// <summary>The change that brought the present members cannot be lost any more.</summary>
-    public bool IsMembershipCommitted => _core.Membership.Offset < _core.Commit;
+    public bool IsMembershipCommitted => _core.IsMembershipCommitted;
 
     public long Commit => _core.Commit;
 
@@ -103,8 +103,8 @@ internal sealed class ReplicatedLog
     /// <param name="records">Batches of an <see cref="AppendRequest"/>. Untouched for as long as this replica <see cref="IsBusy"/>.</param>
     public void Step(RaftMessage message, ReadOnlyMemory<byte> records)
     {
-        if (message is AppendRequest { HasEntries: true } append
-            && !AreBatches(records.Span, append.FromOffset, append.EndOffset, append.EntriesEpoch, records.Length))
+        if (message is AppendRequest { HasRecords: true } append
+            && !AreBatches(records.Span, append.RecordsFrom, append.RecordsEnd, append.EntriesEpoch, records.Length))
         {
             return;
         }
@@ -285,6 +285,7 @@ internal sealed class ReplicatedLog
     private void Act(Action<RaftCore> act)
     {
         Check.That(!_isPersisting && !_isActing);
+        _core.StoresControlInHardState = _host.StoresControlInHardState;
         act(_core);
         CarryOut();
     }
@@ -376,6 +377,9 @@ internal sealed class ReplicatedLog
                 Check.That(_log.Offsets.End.Value == append.EndOffset);
                 FlushMembership(append.BringsMembership);
                 break;
+            case FlushLog:
+                FlushMembership(true);
+                break;
             case TruncateLog truncate:
                 _flushGeneration++;
                 _log.TruncateTo(new Offset(truncate.EndOffset));
@@ -429,7 +433,7 @@ internal sealed class ReplicatedLog
         _log.WriteStaged();
     }
 
-    /// <summary>The record by which a new leader, or a change of the group, shows in the log.</summary>
+    /// <summary>A control entry that takes an offset: in the metadata log, and until all nodes are upgraded.</summary>
     private byte[] ControlBatch(Raft.Membership? membership) => ControlRecord.Batch(
         membership is null ? ControlType.LeaderChange : ControlType.RaftVoters,
         Encoding.UTF8.GetBytes(membership?.ToString() ?? ""),

@@ -37,7 +37,7 @@ public sealed class BackupOfOthersTests
         Assert.Equal(["kept", "left", "over", "plain"], (await node.ReadAsync("orders")).Select(record => record.ValueText));
     }
 
-    /// <summary>Each new leader writes a record of its own, of which clients see an empty batch.</summary>
+    /// <summary>In 1.0.0, a new leader writes a record of its own, of which clients see an empty batch.</summary>
     [Fact]
     public async Task Records_that_replicas_write_for_themselves_are_not_counted()
     {

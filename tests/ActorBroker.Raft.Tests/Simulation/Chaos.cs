@@ -95,6 +95,11 @@ internal sealed class Chaos(ChaosWorld world)
             StartLater(forgetful, 500);
         }
 
+        if (world.Controls != ControlStorage.Log && Random.Next(20) == 0 && Pick(node => node.Leads) is { } raising)
+        {
+            raising.RaiseEpoch(raising.Core.Epoch + Random.Next(4));
+        }
+
         // Whoever died between two effects comes back, too.
         foreach (var dead in world.Nodes)
         {

@@ -74,6 +74,8 @@ internal sealed class ChaosWorld : World
 
     public override bool FailsToStartOver => !_isCalm && Random.Next(5) == 0;
 
+    public ControlStorage Controls { get; init; }
+
     public Network Network { get; }
 
     public Links Links { get; }
@@ -85,6 +87,11 @@ internal sealed class ChaosWorld : World
     public string TraceText => string.Join('\n', _trace);
 
     public override bool DiesNow() => !_isCalm && Random.Next(3000) == 0;
+
+    public override bool DiesBetweenStores() => Controls != ControlStorage.Log && !_isCalm && Random.Next(30) == 0;
+
+    public override bool StoresControlInHardState(ReplicaId replica) =>
+        Controls == ControlStorage.HardState || (Controls == ControlStorage.Upgrading && Steps > 700 * replica.Node);
 
     public override Random ChanceOf(ReplicaId replica) => new(Random.Next());
 

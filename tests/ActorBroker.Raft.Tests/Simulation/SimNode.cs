@@ -137,6 +137,10 @@ internal sealed class SimNode
         {
             _stored = _stored with { Vote = null };
         }
+        else if (_world.HarnessFault == HarnessFault.ForgetsControlEntries)
+        {
+            _stored = _stored with { Controls = ControlEntries.None };
+        }
     }
 
     /// <summary>The machine loses power, with the process or after it: what the disk did not have yet is gone.</summary>
@@ -207,7 +211,7 @@ internal sealed class SimNode
     public void Receive(RaftMessage message, SimEntry[] entries)
     {
         _received = entries;
-        _receivedFrom = message is AppendRequest append ? append.FromOffset : 0;
+        _receivedFrom = message is AppendRequest append ? append.RecordsFrom : 0;
         Act(core => core.Step(message));
         _received = [];
     }
@@ -233,6 +237,8 @@ internal sealed class SimNode
         _world.Trace($"{Id} hands over to {target}: {outcome}");
     });
 
+    public void RaiseEpoch(int epochMin) => Act(core => core.RaiseEpoch(epochMin));
+
     public void Stand() => Act(core => core.Stand());
 
     public void MoveLogStart(long start) => Act(core =>
@@ -256,6 +262,7 @@ internal sealed class SimNode
 
         _world.CountStep();
         var wasQuiet = core.IsQuiet;
+        core.StoresControlInHardState = _world.StoresControlInHardState(Id);
         input(core);
         while (IsAlive && core.Effects.TryTake(out var effect))
         {
@@ -267,6 +274,10 @@ internal sealed class SimNode
 
             _world.Count(effect.GetType().Name);
             Carry(core, effect);
+            if (effect is TruncateLog or PersistHardState && _world.DiesBetweenStores())
+            {
+                Crash();
+            }
         }
 
         if (IsAlive)
@@ -293,7 +304,7 @@ internal sealed class SimNode
                 break;
             case SendEntries send:
                 _read.Remove(send.ReadId, out var entries);
-                Checker.Require(entries!.Length == send.Message.EndOffset - send.Message.FromOffset, this, $"sends {send.Message.FromOffset}..{send.Message.EndOffset}, read {entries.Length}");
+                Checker.Require(entries!.Length == send.Message.RecordsEnd - send.Message.RecordsFrom, this, $"sends {send.Message.FromOffset}..{send.Message.EndOffset}, read {entries.Length}");
                 _world.Send(send.Message, entries);
                 break;
             case ReadEntries read:
@@ -303,9 +314,11 @@ internal sealed class SimNode
                 Checker.Require(append.Epoch == _proposedEpoch, this, $"proposal of epoch {_proposedEpoch} appended as {append.Epoch}");
                 AppendOwn(core, append.BaseOffset, append.EndOffset, append.Epoch, sign: 1);
                 break;
+            case FlushLog when _world.AcknowledgesUnflushed:
+                Log.SecureTo(Log.End);
+                break;
             case AppendControl control:
-                _world.Trace($"{Id} appends its own record {control.Offset} of epoch {control.Epoch}");
-                AppendOwn(core, control.Offset, control.Offset + 1, control.Epoch, sign: -1, control.Membership is not null);
+                AppendControl(core, control);
                 break;
             case AppendReceived received:
                 AppendReceived(core, received);
@@ -397,6 +410,13 @@ internal sealed class SimNode
         {
             _read.Remove(read.ReadId);
         }
+    }
+
+    private void AppendControl(RaftCore core, AppendControl control)
+    {
+        Checker.Require(!core.StoresControlInHardState, this, $"a control entry takes offset {control.Offset}");
+        _world.Trace($"{Id} appends its own record {control.Offset} of epoch {control.Epoch}");
+        AppendOwn(core, control.Offset, control.Offset + 1, control.Epoch, sign: -1, control.Membership is not null);
     }
 
     private void AppendOwn(RaftCore core, long from, long end, int epoch, int sign, bool isMembership = false)

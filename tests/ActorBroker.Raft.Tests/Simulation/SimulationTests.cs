@@ -26,13 +26,21 @@ public sealed class SimulationTests(ITestOutputHelper output)
     ];
 
     [Fact]
-    public void Millions_of_steps_of_trouble_break_no_promise()
+    public void Millions_of_steps_of_trouble_break_no_promise() => RunWorlds(ControlStorage.HardState);
+
+    [Theory]
+    [InlineData(ControlStorage.Log)]
+    [InlineData(ControlStorage.Upgrading)]
+    [Trait(Tier.Name, Tier.Integration)]
+    public void Millions_of_steps_with_control_records_break_no_promise(ControlStorage controls) => RunWorlds(controls);
+
+    private void RunWorlds(ControlStorage controls)
     {
         var counts = new Dictionary<string, long>();
         long steps = 0;
         for (var seed = FirstSeed; steps < StepsWanted; seed++)
         {
-            var world = RunWorld(seed);
+            var world = RunWorld(seed, controls);
             steps += world.Steps;
             foreach (var (what, count) in world.Counts) counts[what] = counts.GetValueOrDefault(what) + count;
         }
@@ -43,7 +51,7 @@ public sealed class SimulationTests(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(Regressions))]
-    public void A_seed_that_once_failed_does_not_fail(int seed) => RunWorld(seed);
+    public void A_seed_that_once_failed_does_not_fail(int seed) => RunWorld(seed, ControlStorage.Log);
 
     [Theory]
     [InlineData(nameof(RaftFault.CommitsOldEpochs), 2200)]
@@ -68,6 +76,10 @@ public sealed class SimulationTests(ITestOutputHelper output)
     public void A_disk_that_lies_is_caught(HarnessFault fault) => AssertCaught(RaftFault.None, fault);
 
     [Fact]
+    public void A_disk_that_forgets_control_entries_is_caught() =>
+        AssertCaught(RaftFault.None, HarnessFault.ForgetsControlEntries, controls: ControlStorage.HardState);
+
+    [Fact]
     public void The_same_seed_gives_the_same_history()
     {
         Assert.Equal(Trace(7), Trace(7));
@@ -81,12 +93,12 @@ public sealed class SimulationTests(ITestOutputHelper output)
     }
 
     /// <param name="firstSeed">Where to look first: some rules matter in rare cases only.</param>
-    private void AssertCaught(RaftFault fault, HarnessFault harnessFault, int firstSeed = 1)
+    private void AssertCaught(RaftFault fault, HarnessFault harnessFault, int firstSeed = 1, ControlStorage controls = default)
     {
         const int WorldsMax = 6000;
         for (var seed = firstSeed; seed < firstSeed + WorldsMax; seed++)
         {
-            var noticed = Record.Exception(() => new ChaosWorld(seed, fault, harnessFault).Run(StepsPerWorld));
+            var noticed = Record.Exception(() => new ChaosWorld(seed, fault, harnessFault) { Controls = controls }.Run(StepsPerWorld));
             if (noticed is PromiseBrokenException or InvariantException)
             {
                 output.WriteLine($"seed {seed}: {noticed.Message}");
@@ -100,9 +112,9 @@ public sealed class SimulationTests(ITestOutputHelper output)
     private static int Setting(string name, int otherwise) =>
         Environment.GetEnvironmentVariable(name) is { Length: > 0 } text ? int.Parse(text, CultureInfo.InvariantCulture) : otherwise;
 
-    private static ChaosWorld RunWorld(int seed)
+    private static ChaosWorld RunWorld(int seed, ControlStorage controls)
     {
-        var world = new ChaosWorld(seed);
+        var world = new ChaosWorld(seed) { Controls = controls };
         try
         {
             world.Run(StepsPerWorld);
@@ -110,7 +122,7 @@ public sealed class SimulationTests(ITestOutputHelper output)
         }
         catch (Exception failure)
         {
-            var again = new ChaosWorld(seed, isTracing: true);
+            var again = new ChaosWorld(seed, isTracing: true) { Controls = controls };
             _ = Record.Exception(() => again.Run(StepsPerWorld));
             throw new PromiseBrokenException($"seed {seed}, step {world.Steps}: {failure.Message}\n{again.TraceText}\n"
                 + $"Again: RAFT_SIMULATION_SEED={seed} RAFT_SIMULATION_STEPS=1 dotnet test tests/ActorBroker.Raft.Tests --filter Millions", failure);

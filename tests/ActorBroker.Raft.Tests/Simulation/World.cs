@@ -16,6 +16,19 @@ public enum HarnessFault
 
     /// <summary>A crash takes records that were reported as durable.</summary>
     FlushesNothing,
+
+    /// <summary>A crash forgets the control entries of the hard state.</summary>
+    ForgetsControlEntries,
+}
+
+/// <summary>Where leaders put their control entries.</summary>
+public enum ControlStorage
+{
+    Log,
+    HardState,
+
+    /// <summary>Each replica switches from the log to the hard state at a time of its own.</summary>
+    Upgrading,
 }
 
 /// <summary>What surrounds the replicas of a group: network, time, and chance.</summary>
@@ -68,6 +81,12 @@ internal abstract class World
 
     /// <summary>Whether a node dies between this effect and the next.</summary>
     public abstract bool DiesNow();
+
+    /// <summary>Whether a node dies right after a write, when only one of its log and its hard state has changed.</summary>
+    public virtual bool DiesBetweenStores() => false;
+
+    /// <summary>See <see cref="RaftCore.StoresControlInHardState"/>.</summary>
+    public virtual bool StoresControlInHardState(ReplicaId replica) => false;
 
     /// <summary>Where a replica's election timeouts come from.</summary>
     public abstract Random ChanceOf(ReplicaId replica);

@@ -283,6 +283,9 @@ internal sealed class Life(int seed, int nodeCount, TimeSpan length, Lie lie, Tr
             if (problems.Length == 0 || _world.Now > _wasMended + RecoveryMax)
             {
                 _problems.AddRange(problems);
+                _problems.AddRange(held
+                    .Where(each => each.Replicas.Any(node => LogBytes.HasRaftBatch(nodes[node.Value - 1].LogOf(each.Name))))
+                    .Select(each => $"an election or a membership change took an offset of {each.Name}"));
                 return;
             }
         }

@@ -17,6 +17,23 @@ internal static class LogBytes
     /// <summary>Whether these replicas of a compacted partition have the same last value of each key.</summary>
     public static bool HaveSameState(IReadOnlyCollection<byte[]> replicas) => replicas.Select(StateOf).Distinct().Count() == 1;
 
+    /// <summary>Whether an election or a membership change has taken an offset. Batches are contiguous, so otherwise the end offset
+    /// counts only users' records, transaction markers and the batches of delayed delivery.</summary>
+    public static bool HasRaftBatch(byte[] log)
+    {
+        foreach (var batch in new BatchSequence(log, int.MaxValue))
+        {
+            using var records = new RecordReader(batch);
+            if (batch.IsControl && records.MoveNext() && ControlRecord.TryReadType(records.Current, out var type)
+                && type is not (ControlType.Commit or ControlType.Abort or ControlType.Held or ControlType.Released))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
     /// <summary>Offsets of the batches whose transactions were aborted: compaction leaves them out sooner or later.</summary>
     private static HashSet<long> AbortedIn(byte[] log)
     {

@@ -3,7 +3,7 @@ using ActorBroker.Partitions;
 
 namespace ActorBroker.Tests.Partitions;
 
-/// <summary>Replicas write records for themselves, in whose place consumers get empty batches; some cannot take an answer that has nothing else.</summary>
+/// <summary>Consumers get the Raft batches of older logs as empty batches. Some fail on a response that has nothing else.</summary>
 public sealed class EmptyBatchTests
 {
     [Fact]
@@ -16,11 +16,12 @@ public sealed class EmptyBatchTests
         var told = Channels.Receive(trio[1].System, leader, fetch with { WaitsForCompletion = true });
         Assert.Equal(0, Assert.IsType<FetchParked>(await answers.NextAsync()).Available);
 
-        await trio.MoveAsync(1, from: 3, to: -1);    // the group's change is a record, too
+        Assert.IsType<Appended>(await trio.AppendAsync(1, ControlRecord.Batch(ControlType.LeaderChange, [], 1)));
+        Assert.IsType<Appended>(await trio.AppendAsync(1, ControlRecord.Batch(ControlType.RaftVoters, "1,2"u8, 1)));
         Assert.Null(Assert.IsType<Fetched>(await trio.AskAsync(1, fetch with { BytesMin = 0 })).Batches);
         var stored = await trio.StoreAsync(1, "a");
 
-        Assert.True(stored >= 2);
+        Assert.Equal(2, stored);
         Assert.Equal(stored, await FirstRecordAsync(answers));
         Assert.Equal(stored, (await NextAsync<FetchParked>(told, parked => parked.Available > 0)).HighWatermark.Value - 1);
     }

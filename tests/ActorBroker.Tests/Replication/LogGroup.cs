@@ -1,3 +1,6 @@
+using System.Diagnostics.CodeAnalysis;
+using ActorBroker.Cluster;
+using ActorBroker.Kafka.Wire;
 using ActorBroker.Log;
 using ActorBroker.Raft;
 using ActorBroker.Replication;
@@ -17,6 +20,8 @@ internal sealed class LogGroup : IDisposable
     }
 
     public List<LogReplica> Replicas { get; }
+
+    public bool StoresControlInHardState { get; set; }
 
     /// <summary>Takes the bytes of appends on their way.</summary>
     public Func<byte[], byte[]> Wire { get; set; } = bytes => bytes;
@@ -66,21 +71,21 @@ internal sealed class LogGroup : IDisposable
 internal sealed class LogReplica : IReplicatedLogHost, IDisposable
 {
     private readonly LogGroup _group;
+    private HardState _stored;
 
     public LogReplica(LogGroup group, ReplicaId id, HardState state)
     {
-        (_group, Id) = (group, id);
-        Partition = PartitionLog.Open(Disk, "log", LogSettings.Default, TimeProvider.System);
-        Log = new ReplicatedLog(id, new RaftOptions(), state, Partition, [], this, TimeProvider.System, new Random(id.Node));
+        (_group, Id, _stored) = (group, id, state);
+        Restart();
     }
 
     public ReplicaId Id { get; }
 
     public MemoryDisk Disk { get; } = new();
 
-    public PartitionLog Partition { get; }
+    public PartitionLog Partition { get; private set; }
 
-    public ReplicatedLog Log { get; }
+    public ReplicatedLog Log { get; private set; }
 
     public bool IsCutOff { get; set; }
 
@@ -95,6 +100,20 @@ internal sealed class LogReplica : IReplicatedLogHost, IDisposable
             using var batches = Partition.Read(Partition.Offsets.Start, Partition.Offsets.End, int.MaxValue, firstBatchWhole: true).Batches;
             return batches?.Bytes.ToArray() ?? [];
         }
+    }
+
+    bool IReplicatedLogHost.StoresControlInHardState => _group.StoresControlInHardState;
+
+    /// <summary>Recovers as after a process crash.</summary>
+    [MemberNotNull(nameof(Partition), nameof(Log))]
+    public void Restart()
+    {
+        var written = ReplicaState.Of(Guid.Empty, 0, _stored);
+        var read = (ReplicaState)StateSerializer.Read(StateSerializer.ManifestOf(written), StateSerializer.Write(written));
+        Partition?.Dispose();
+        Partition = PartitionLog.Open(Disk, "log", LogSettings.Default, TimeProvider.System);
+        Log = new ReplicatedLog(
+            Id, new RaftOptions(), read.ToHardState(), Partition, LogEpochs.Of(Partition), this, TimeProvider.System, new Random(Id.Node));
     }
 
     /// <summary>Appends a batch of so many records.</summary>
@@ -119,7 +138,11 @@ internal sealed class LogReplica : IReplicatedLogHost, IDisposable
 
     public void Dispose() => Partition.Dispose();
 
-    void IReplicatedLogHost.Persist(HardState state) => _group.Do(this, Log.Persisted);
+    void IReplicatedLogHost.Persist(HardState state)
+    {
+        _stored = state;
+        _group.Do(this, Log.Persisted);
+    }
 
     void IReplicatedLogHost.Send(RaftMessage message, BatchLease? records)
     {
@@ -127,7 +150,10 @@ internal sealed class LogReplica : IReplicatedLogHost, IDisposable
         records?.Dispose();
         if (!IsCutOff && _group.Replicas.Find(replica => replica.Id == message.To) is { IsCutOff: false } to)
         {
-            Deliver(to, message, _group.Wire(bytes));
+            using var writer = new WireWriter();
+            RaftCoding.Write(writer, Guid.Empty, message);
+            var reader = new WireReader(writer.ToArray());
+            Deliver(to, RaftCoding.Read(ref reader).Message, _group.Wire(bytes));
         }
     }
 

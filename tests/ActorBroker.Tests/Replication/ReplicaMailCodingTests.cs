@@ -42,6 +42,7 @@ public sealed class ReplicaMailCodingTests
     {
         var (one, two) = (new ReplicaId(1), new ReplicaId(2));
         using var records = BatchLease.CopyOf([1]);
+        var append = new AppendRequest(one, two, 1, 5, 1, 8, 1, [], 0, 0, 0);
         ReplicaMail[] wrong =
         [
             new(ControllerSamples.Id, -1, 0, new TimeoutNow(one, two, 1, 0), null),
@@ -50,6 +51,11 @@ public sealed class ReplicaMailCodingTests
             new(ControllerSamples.Id, 0, 0, new AppendRequest(one, two, 1, 5, 1, 4, 1, [], 0, 0, 0), null),
             new(ControllerSamples.Id, 0, 0, new AppendRequest(one, two, 1, -5, 1, 4, 1, [], 0, 0, 0), records),
             new(ControllerSamples.Id, 0, 0, new VoteRequest(one, two, 1, 3, 1, 1, true, false), null),
+            new(ControllerSamples.Id, 0, 0, append with { Controls = [5, 6, 7] }, records),
+            new(ControllerSamples.Id, 0, 0, append with { Controls = [6, 6] }, records),
+            new(ControllerSamples.Id, 0, 0, append with { Controls = [4] }, records),
+            new(ControllerSamples.Id, 0, 0, append with { Controls = [8] }, records),
+            new(ControllerSamples.Id, 0, 0, append with { ControlsBefore = 6 }, records),
         ];
 
         Assert.All(wrong, mail => Assert.False(ReplicaMailCoding.TryRead(Travel(mail), 1, 2, out _, out _, out _)));

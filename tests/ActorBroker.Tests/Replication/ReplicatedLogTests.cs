@@ -71,7 +71,7 @@ public sealed class ReplicatedLogTests : IDisposable
         _group[1].Change(ChangeKind.Promote, newcomer.Id);
         _group.Tick(5);
 
-        Assert.Equal((3, 9, 9), newcomer.Offsets);    // each change is a record, too
+        Assert.Equal((3, 9, 9), newcomer.Offsets);    // this host stores each change as a record
         Assert.Equal(_group[1].Bytes, newcomer.Bytes);
         Assert.Equal(RaftRole.Follower, newcomer.Log.Role);
     }

@@ -54,3 +54,5 @@ data PeerRaftMessage versions=0 flexible=0+
     IsQuiet bool 0+
   TimeoutNow TimeoutNow 0+ tag=5:0+
     Commit int64 0+
+  ControlsBefore int64 0+ tag=6:0+ default=0
+  Controls []int64 0+ tag=7:0+

@@ -37,6 +37,10 @@ public sealed class PeerRaftMessage
 
     public TimeoutNowData? TimeoutNow { get; set; }
 
+    public long ControlsBefore { get; set; }
+
+    public List<long> Controls { get; set; } = [];
+
     public static PeerRaftMessage Read(ref WireReader reader, short version)
     {
         if (version < 0 || version > 0)
@@ -106,6 +110,30 @@ public sealed class PeerRaftMessage
                     message.TimeoutNow = TimeoutNowData.Read(ref reader, version);
                     reader.ExpectAt(end);
                     break;
+                case 6:
+                    message.ControlsBefore = reader.ReadInt64();
+                    reader.ExpectAt(end);
+                    break;
+                case 7:
+                    {
+                        var count = reader.ReadArrayCount(true, 8);
+                        if (count < 0)
+                        {
+                            reader.NotNull();
+                        }
+                        else
+                        {
+                            var list = new List<long>(Math.Min(count, 1024));
+                            for (var n = 0; n < count && reader.Error == WireError.None; n++)
+                            {
+                                list.Add(reader.ReadInt64());
+                            }
+
+                            message.Controls = list;
+                        }
+                    }
+                    reader.ExpectAt(end);
+                    break;
                 default:
                     reader.SkipTo(end);
                     break;
@@ -166,6 +194,16 @@ public sealed class PeerRaftMessage
             tags++;
         }
 
+        if (ControlsBefore != 0)
+        {
+            tags++;
+        }
+
+        if (Controls.Count > 0)
+        {
+            tags++;
+        }
+
         writer.WriteUnsignedVarInt(tags);
         if (VoteRequest is not null)
         {
@@ -212,6 +250,26 @@ public sealed class PeerRaftMessage
             writer.WriteTag(5, (Message: this, Version: version), static (inner, state) =>
             {
                 state.Message.TimeoutNow!.Write(inner, state.Version);
+            });
+        }
+
+        if (ControlsBefore != 0)
+        {
+            writer.WriteTag(6, (Message: this, Version: version), static (inner, state) =>
+            {
+                inner.WriteInt64(state.Message.ControlsBefore);
+            });
+        }
+
+        if (Controls.Count > 0)
+        {
+            writer.WriteTag(7, (Message: this, Version: version), static (inner, state) =>
+            {
+                inner.WriteArrayCount(state.Message.Controls.Count, true);
+                foreach (var element in state.Message.Controls)
+                {
+                    inner.WriteInt64(element);
+                }
             });
         }
 
