@@ -77,6 +77,18 @@ public sealed record LogSettings(int SegmentBytes, TimeSpan SegmentAge, int Inde
         init => field = AtLeast(value, 1, nameof(ProducersMax));
     } = 100_000;
 
+    /// <summary>A log of one segment with fewer bytes is closed without indexes or a producer snapshot, which opening rebuilds from the
+    /// batch headers. That takes 2 fsyncs instead of up to 11. The default, 0, always writes them.</summary>
+    public int SmallLogBytes
+    {
+        get;
+        init => field = AtLeast(value, 0, nameof(SmallLogBytes));
+    }
+
+    /// <summary>Whether appends and <see cref="PartitionLog.CompleteFlush"/> avoid the fsyncs of checkpoints. The recovery point then
+    /// advances only at close and recovery, so this suits a log that is kept short. Set it before opening.</summary>
+    public bool DefersCheckpoints { get; init; }
+
     private static int AtLeast(int value, int min, string name) =>
         value >= min ? value : throw new ArgumentOutOfRangeException(name, value, $"must be at least {min}");
 

@@ -326,6 +326,12 @@ public sealed class PartitionLog : IDisposable
         Change(() => MoveStart(newStart));
     }
 
+    /// <summary>Makes a new start durable ahead of <see cref="DeleteBefore"/>, which then needs no fsync for it. Blocks; any thread.
+    /// The owner must not move the start until this returns.</summary>
+    /// <param name="newStart">Above the current start, and at most the high watermark.</param>
+    /// <exception cref="LogIOException">A disk operation failed. The next opening finds either start.</exception>
+    public void PrepareDeleteBefore(Offset newStart) => _checkpoints.WriteLogStart(newStart);
+
     /// <summary>Deletes the oldest segments that are too old or too many.</summary>
     /// <param name="age">Since the largest timestamp of a segment; null: keep regardless of age.</param>
     /// <param name="bytes">At least this much stays; null: keep regardless of size.</param>
@@ -467,7 +473,7 @@ public sealed class PartitionLog : IDisposable
         if (!_hasCleanMarker)
         {
             Flush();
-            ChangeNotes(NoteCleanClose);
+            ChangeNotes(IsSmall ? NoteSmallClose : NoteCleanClose);
         }
 
         Waiting?.Save();
@@ -481,6 +487,21 @@ public sealed class PartitionLog : IDisposable
         _segments.Dispose();
         Waiting?.Dispose();
         _producers.Aborted?.Dispose();
+    }
+
+    /// <summary>Whether all side files can be rebuilt cheaply, and without a write.</summary>
+    private bool IsSmall => SizeInBytes < Settings.SmallLogBytes && _segments.Count == 1 && Offsets.Start == Offset.Zero
+        && (_producers.Aborted?.Newest ?? Offset.None) == Offset.None;
+
+    private void NoteSmallClose()
+    {
+        if (_epochs.Count != (SizeInBytes > 0 ? 1 : 0) || _files.FileExists(_epochs.FilePath))
+        {
+            _epochs.Save();
+        }
+
+        var lastWriteMs = _producers.All.Select(producer => producer.LastWriteMs).DefaultIfEmpty().Max();
+        _checkpoints.WriteSmallClose(new SmallLogClose(Offsets.End, SizeInBytes, lastWriteMs));
     }
 
     private void NoteCleanClose()
@@ -547,7 +568,7 @@ public sealed class PartitionLog : IDisposable
     private void ConsumeCleanMarker()
     {
         if (!_hasCleanMarker) return;
-        _checkpoints.RemoveCleanClose();
+        _checkpoints.InvalidateCleanClose();
         _hasCleanMarker = false;
     }
 

@@ -3,6 +3,7 @@ using ActorBroker.Cluster;
 using ActorBroker.Groups;
 using ActorBroker.Limits;
 using ActorBroker.Log;
+using ActorBroker.Log.Files;
 using ActorBroker.Messages;
 using ActorBroker.Observability;
 using ActorBroker.Partitions;
@@ -142,6 +143,8 @@ internal sealed class NodeReadings(
     }
 
     public bool IsDiskFull => node.Storage.Space.Shortage is not null;
+
+    public int? OpenFiles => (node.Storage.Files as DiskFiles)?.OpenFileCount;
 
     private IEnumerable<(string Group, TopicPartition Partition, CommittedOffset Offset)> Committed
     {

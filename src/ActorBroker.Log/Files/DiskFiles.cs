@@ -20,6 +20,9 @@ public sealed partial class DiskFiles(bool isDurable = true, int openMax = int.M
 
     public string? Boot { get; } = File.Exists(BootFile) ? File.ReadAllText(BootFile).Trim() : null;
 
+    /// <summary>Files that hold a descriptor now.</summary>
+    public int OpenFileCount => _open.Count;
+
     public ILogFile Open(string path) => new DiskFile(path, Attempt("open", path, static path => Handle(path, FileMode.OpenOrCreate)), isDurable, _open);
 
     public bool FileExists(string path) => File.Exists(path);

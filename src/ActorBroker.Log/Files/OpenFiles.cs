@@ -10,6 +10,8 @@ internal sealed class OpenFiles(int max)
     /// <summary>Those that were looked at last are the last ones.</summary>
     private readonly LinkedList<DiskFile> _files = [];
 
+    public int Count => _files.Count;
+
     public void Add(DiskFile file)
     {
         lock (_gate)

@@ -21,4 +21,7 @@ internal enum CheckpointKind : byte
 
     /// <summary>One value: no record waits before this offset. Without the file none does at all.</summary>
     Waiting = 6,
+
+    /// <summary>Three values: see <see cref="SmallLogClose"/>.</summary>
+    SmallLogClose = 7,
 }

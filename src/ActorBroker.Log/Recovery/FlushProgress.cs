@@ -40,8 +40,8 @@ internal sealed class FlushProgress(
         offsets.FlushedTo(ticket.End);
     }
 
-    public bool IsPointDue(LogSettings settings) =>
-        offsets.Flushed > checkpoints.RecoveryPoint && (_rolledSincePoint || _bytesSincePoint >= settings.RecoveryPointBytes);
+    public bool IsPointDue(LogSettings settings) => !settings.DefersCheckpoints
+        && offsets.Flushed > checkpoints.RecoveryPoint && (_rolledSincePoint || _bytesSincePoint >= settings.RecoveryPointBytes);
 
     /// <summary>Writes the recovery point; epochs first, because recovery does not look for them before it.</summary>
     public void WritePoint()

@@ -12,6 +12,11 @@ internal sealed class LogCheckpoints(ILogFiles files, string folder)
     /// <summary>No log gets there: what claims to lie behind it is damage, and there is always room for records.</summary>
     private const long OffsetMax = long.MaxValue >> 1;
 
+    private long _writtenStart = -1;
+
+    /// <summary>What the clean-close file holds, if a small log wrote it.</summary>
+    public SmallLogClose? SmallClose { get; private set; }
+
     /// <summary>Everything before this offset is on the disk, as far as the file says.</summary>
     public Offset RecoveryPoint { get; private set; } = Offset.Zero;
 
@@ -44,6 +49,11 @@ internal sealed class LogCheckpoints(ILogFiles files, string folder)
     /// <summary>Lowers the recovery point, durably, if it is higher: it must never claim what truncation is about to undo.</summary>
     public void LowerRecoveryPoint(Offset to)
     {
+        if (SmallClose?.End > to)
+        {
+            WriteSmallClose(SmallClose with { End = to, LogBytes = SmallLogClose.Changed });
+        }
+
         if (RecoveryPoint <= to) return;
         files.Replace(PathOf(RecoveryPointName), Checkpoint.Encode(CheckpointKind.RecoveryPoint, to.Value));
         RecoveryPoint = to;
@@ -57,23 +67,79 @@ internal sealed class LogCheckpoints(ILogFiles files, string folder)
     }
 
     /// <summary>Durable, because files below it are deleted next.</summary>
-    public void WriteLogStart(Offset start) => files.Replace(PathOf(LogStartName), Checkpoint.Encode(CheckpointKind.LogStart, start.Value));
+    public void WriteLogStart(Offset start)
+    {
+        if (Volatile.Read(ref _writtenStart) != start.Value)
+        {
+            files.Replace(PathOf(LogStartName), Checkpoint.Encode(CheckpointKind.LogStart, start.Value));
+            Volatile.Write(ref _writtenStart, start.Value);
+        }
+    }
 
-    public CleanClose? ReadCleanClose() =>
-        Checkpoint.Read(files, PathOf(CleanCloseName), CheckpointKind.CleanClose, 5, out _) is [var end, var active, var log, var index, var times]
+    /// <summary>Returns null, and sets <see cref="SmallClose"/>, if a small log wrote the marker.</summary>
+    public CleanClose? ReadCleanClose()
+    {
+        var path = PathOf(CleanCloseName);
+        if (Checkpoint.Read(files, path, CheckpointKind.SmallLogClose, 3, out var isOtherKind) is [var flushed, var bytes, var lastWrite])
+        {
+            SmallClose = new SmallLogClose(new Offset(flushed), bytes, lastWrite);
+        }
+
+        var values = isOtherKind ? Checkpoint.Read(files, path, CheckpointKind.CleanClose, 5, out _) : null;
+        return values is [var end, var active, var log, var index, var times]
             ? new CleanClose(new Offset(end), new Offset(active), log, index, times)
             : null;
+    }
+
+    /// <summary>Creates an empty marker before a new log's directory is flushed, which saves closing that flush.</summary>
+    public void ReserveSmallClose() => files.Open(PathOf(CleanCloseName)).Dispose();
+
+    /// <summary>Durable.</summary>
+    public void WriteSmallClose(SmallLogClose close)
+    {
+        var path = PathOf(CleanCloseName);
+        var bytes = Checkpoint.Encode(CheckpointKind.SmallLogClose, close.End.Value, close.LogBytes, close.LastWriteMs);
+        if (files.FileExists(path))
+        {
+            using var file = files.Open(path);
+            file.Write(bytes, 0);
+            file.Flush();
+        }
+        else
+        {
+            files.Replace(path, bytes);
+        }
+
+        SmallClose = close;
+    }
 
     /// <summary>Durable; the last thing that closing does.</summary>
     public void WriteCleanClose(CleanClose close) => files.Replace(
         PathOf(CleanCloseName),
         Checkpoint.Encode(CheckpointKind.CleanClose, close.End.Value, close.ActiveBase.Value, close.LogBytes, close.IndexBytes, close.TimeIndexBytes));
 
-    /// <summary>Takes the clean marker away, durably, before the first change to the log.</summary>
+    /// <summary>Durable; precedes the first change to the log.</summary>
+    public void InvalidateCleanClose()
+    {
+        if (SmallClose is { } close)
+        {
+            WriteSmallClose(close with { LogBytes = SmallLogClose.Changed });
+        }
+        else
+        {
+            RemoveCleanClose();
+        }
+    }
+
+    /// <summary>Durable.</summary>
     public void RemoveCleanClose()
     {
-        files.DeleteFile(PathOf(CleanCloseName));
-        files.FlushFolder(folder);
+        SmallClose = null;
+        if (files.FileExists(PathOf(CleanCloseName)))
+        {
+            files.DeleteFile(PathOf(CleanCloseName));
+            files.FlushFolder(folder);
+        }
     }
 
     /// <summary>Made anew each time: it is rarely asked for, and there may be very many logs.</summary>

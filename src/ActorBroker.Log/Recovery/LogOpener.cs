@@ -50,6 +50,16 @@ internal sealed class LogOpener
         var recoveryPoint = _checkpoints.ReadRecoveryPoint(out var isDamaged);
         if (isDamaged) _rebuilt.Add(LogCheckpoints.RecoveryPointName);
         var marker = _checkpoints.ReadCleanClose();
+        if (_checkpoints.SmallClose is { } small)
+        {
+            if (_inventory.Segments is [{ BaseOffset.Value: 0 } only] && only.SizeInBytes == small.LogBytes && small.End >= start)
+            {
+                return OpenSmall(start, small);
+            }
+
+            recoveryPoint = Offset.Max(recoveryPoint, small.End);
+        }
+
         if (_inventory.Segments.Count == 0) return OpenWithoutSegments(start, Offset.Max(recoveryPoint, marker?.End ?? Offset.Zero));
 
         var isClean = marker is not null && Matches(marker);
@@ -75,6 +85,24 @@ internal sealed class LogOpener
         if (!EpochCheck.Agrees(_epochs, _segments, start)) CorrectEpochs(isClean);
 
         return Load(start, end, isClean, hasCleanMarker: isClean);
+    }
+
+    /// <summary>Rebuilds in memory what <see cref="LogSettings.SmallLogBytes"/> let closing omit.</summary>
+    private OpenedLog OpenSmall(Offset start, SmallLogClose close)
+    {
+        TakeSegments(0, close.End, (int)close.LogBytes);
+        _segments[0].RebuildIndexes();
+        if (!_epochs.TryLoad())
+        {
+            CollectEpochs();
+        }
+
+        if (!EpochCheck.Agrees(_epochs, _segments, start))
+        {
+            CorrectEpochs(isClean: true);
+        }
+
+        return Load(start, close.End, isClean: true, hasCleanMarker: true);
     }
 
     private void EnsureFolder()
@@ -116,6 +144,11 @@ internal sealed class LogOpener
         var first = NewSegment(start, start, 0, isNew: true);
         _ = first.Log;
         _segments.Add(first);
+        if (_settings.SmallLogBytes > 0)
+        {
+            _checkpoints.ReserveSmallClose();
+        }
+
         _files.FlushFolder(_folder);
         return Load(start, start, isClean: true, hasCleanMarker: false);
     }
@@ -274,7 +307,12 @@ internal sealed class LogOpener
         var aborted = new AbortedTransactions(_files, _folder);
         if (!isClean) aborted.Repair();
         var producers = new ProducerTable(aborted);
-        ProducerReplay.Run(segments, snapshots, producers, end, _clock, _settings, _rebuilt);
+        ProducerReplay.Run(segments, snapshots, producers, end, _clock, _settings, _rebuilt, _checkpoints.SmallClose?.LastWriteMs);
+        if (hasCleanMarker && _settings.DefersCheckpoints)
+        {
+            _checkpoints.InvalidateCleanClose();
+            hasCleanMarker = false;
+        }
 
         // A snapshot of what was cut must not come back when the log has grown past it again.
         if (!isClean) _files.FlushFolder(_folder);

@@ -5,6 +5,7 @@ internal static class ProducerReplay
 {
     /// <param name="end">A batch border in the log.</param>
     /// <param name="unusable">Names of snapshots that had to be ignored are added.</param>
+    /// <param name="lastWriteMs">When the replayed batches were written, at the latest; null: now.</param>
     public static void Run(
         SegmentList segments,
         SnapshotStore snapshots,
@@ -12,7 +13,8 @@ internal static class ProducerReplay
         Offset end,
         TimeProvider clock,
         LogSettings settings,
-        List<string> unusable)
+        List<string> unusable,
+        long? lastWriteMs = null)
     {
         var from = Offset.Max(snapshots.Load(producers, end, unusable), segments.First.BaseOffset);
         producers.Aborted?.TruncateTo(from);
@@ -25,7 +27,7 @@ internal static class ProducerReplay
             {
                 if (walk.Current.BaseOffset < from) continue;
                 if (walk.Current is { IsControl: true, IsTransactional: true } && !walk.ReadWhole()) break;
-                producers.Note(walk.Current, nowMs, settings);
+                producers.Note(walk.Current, lastWriteMs ?? nowMs, settings);
             }
 
             if (walk.Problem is { } problem) throw new LogCorruptException(segment.Path, walk.Position, problem);

@@ -7,9 +7,11 @@ internal sealed class LogReader(SegmentList segments)
 {
     /// <summary>Places where the last reads ended: a consumer that goes on where it stopped needs no index. A few consumers' worth.</summary>
     private const int PlacesMax = 8;
+    private const int LargeBatchBytes = 128 * ByteSizes.KiB;
 
     private Place[] _places = [];    // most logs of a node are not read
     private int _nextPlace;
+    private int _lastBatchBytes;
 
     /// <summary>Reads from the batch that holds <paramref name="from"/> on, to the end of its segment at most.</summary>
     /// <param name="from">In the log, below its end.</param>
@@ -24,13 +26,14 @@ internal sealed class LogReader(SegmentList segments)
         BatchLease? lease = null;
         try
         {
-            segment.Read(buffer.AsSpan(0, wanted), position);
+            wanted = Fill(buffer.AsSpan(0, wanted), segment, position);
             var first = Header(buffer.AsSpan(0, wanted), segment, position);
             if (from < first.BaseOffset || from >= first.NextOffset)
             {
                 throw new LogCorruptException(segment.Path, position, $"the batch covers {first.BaseOffset}..{first.LastOffset}, not {from}");
             }
 
+            _lastBatchBytes = first.SizeInBytes;
             if (first.BaseOffset >= end || (first.SizeInBytes > bytesMax && !firstBatchWhole)) return new LogRead(ReadOutcome.Ok, null, from);
             if (first.SizeInBytes > wanted)
             {
@@ -111,6 +114,28 @@ internal sealed class LogReader(SegmentList segments)
         }
 
         return header;
+    }
+
+    /// <summary>Reads large batches one at a time, because copying one that does not fit costs more than a system call.</summary>
+    /// <returns>The bytes read: at least the first header and every batch that fits.</returns>
+    private int Fill(Span<byte> buffer, Segment segment, int position)
+    {
+        var (read, next) = (0, 0);
+        for (var batchBytes = _lastBatchBytes; batchBytes >= LargeBatchBytes && buffer.Length - next >= BatchView.HeaderBytes;)
+        {
+            segment.Read(buffer[read..(next + BatchView.HeaderBytes)], position + read);
+            read = next + BatchView.HeaderBytes;
+            batchBytes = Header(buffer[next..read], segment, position + next).SizeInBytes;
+            if (batchBytes > buffer.Length - next)
+            {
+                return read;
+            }
+
+            next += batchBytes;
+        }
+
+        segment.Read(buffer[read..], position + read);
+        return buffer.Length;
     }
 
     private int PositionOf(Segment segment, Offset from)

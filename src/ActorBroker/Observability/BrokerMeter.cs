@@ -94,6 +94,8 @@ internal sealed class BrokerMeter : IDisposable
         Gauge("actorbroker.disk.limit", "By", "Size of the disk with the data folder.", () => node.Disk is { } disk ? One(disk.Total) : []);
         Gauge("actorbroker.disk.free", "By", "Bytes that the node can still write to the disk with the data folder.", () => node.Disk is { } disk ? One(disk.Usable) : []);
         Gauge("actorbroker.disk.full", "{disk}", "1 while producers are refused because the disk with the data folder is nearly full, else 0.", () => One(node.IsDiskFull ? 1 : 0));
+        Gauge("actorbroker.disk.open_files", "{file}", "Open data files. At broker.storage.open-files-max, idle ones are closed.",
+            () => node.OpenFiles is { } files ? One(files) : []);
     }
 
     private void Count(string name, string unit, string help, Func<IEnumerable<Measurement<long>>> read) => _meter.CreateObservableCounter(name, read, unit, help);

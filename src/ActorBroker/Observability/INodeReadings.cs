@@ -41,6 +41,9 @@ internal interface INodeReadings
 
     /// <summary>Producers are refused because that disk is nearly full.</summary>
     bool IsDiskFull { get; }
+
+    /// <summary>Data files that hold a descriptor; null on a substituted disk.</summary>
+    int? OpenFiles { get; }
 }
 
 /// <param name="Led">This node leads them.</param>

@@ -177,6 +177,7 @@ public sealed record TopicSettings(
     {
         IndexBytesMax = IndexBytesMax,
         RollBytes = RollBytes,
+        SmallLogBytes = 64 * ByteSizes.KiB,
     };
 
     /// <summary>What a topic is given so that it has these settings whatever the defaults of its cluster are.</summary>

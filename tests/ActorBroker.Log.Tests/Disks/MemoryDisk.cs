@@ -32,8 +32,13 @@ public sealed class MemoryDisk : ILogFiles
     /// <summary>Called with the path before a file is flushed, on the thread that flushes: a slow disk takes its time here.</summary>
     public Action<string> Flushing { get; set; } = _ => { };
 
+    /// <summary>Called with the path for every operation that takes an fsync on a real disk.</summary>
+    public Action<string>? Syncing { get; set; }
+
     /// <summary>Calls so far, by operation.</summary>
     public Dictionary<DiskOperation, int> Calls { get; } = [];
+
+    public long BytesRead { get; private set; }
 
     /// <summary>Files that are open now: those of before a crash do not count.</summary>
     public int OpenFiles { get; private set; }
@@ -242,6 +247,11 @@ public sealed class MemoryDisk : ILogFiles
 
     private void Call(DiskOperation operation, string path)
     {
+        if (operation is DiskOperation.Flush or DiskOperation.FlushFolder or DiskOperation.Replace)
+        {
+            Syncing?.Invoke(path);
+        }
+
         if (Faulty(operation, path) is not null) throw Refused(operation.ToString(), path, "injected fault");
     }
 
@@ -366,6 +376,7 @@ public sealed class MemoryDisk : ILogFiles
                 var bytes = content.Bytes[(int)position..];
                 bytes = bytes[..Math.Min(bytes.Length, buffer.Length)];
                 bytes.CopyTo(buffer);
+                disk.BytesRead += bytes.Length;
                 return bytes.Length;
             }
         }

@@ -22,6 +22,8 @@ public sealed class LogModel
             IndexIntervalBytes = _random.Next(400),
             RecoveryPointBytes = _random.Next(3) * 1000,
             IndexBytesMax = _random.Next(4) == 0 ? 60 : 10_000,
+            SmallLogBytes = seed % 2 * 4000,
+            DefersCheckpoints = seed % 5 == 0,
         };
         Log = _fixture.Open();
     }

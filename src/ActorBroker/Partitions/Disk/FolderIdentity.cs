@@ -29,7 +29,14 @@ internal static class FolderIdentity
             files.CreateFolder(folder);
         }
 
-        files.Replace(path, wanted);
+        // Not Replace: opening a new log flushes its directory anyway, and a directory without this file is claimed again.
+        using (var file = files.Open(path + DiskFiles.TemporarySuffix))
+        {
+            file.Write(wanted, 0);
+            file.Flush();
+        }
+
+        files.Rename(path + DiskFiles.TemporarySuffix, path);
         files.FlushFolder(Path.GetDirectoryName(folder)!);
     }
 
