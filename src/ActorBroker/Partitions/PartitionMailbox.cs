@@ -1,3 +1,5 @@
+using ActorBroker.Messages;
+using ActorBroker.Topics;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Dispatch;
@@ -8,8 +10,13 @@ namespace ActorBroker.Partitions;
 /// <summary>Mailbox of a partition's actor: a node has thousands, and in most of them nothing waits.</summary>
 internal sealed class PartitionMailbox(Settings settings, Config config) : MailboxType(settings, config), IProducesMessageQueue<SmallMessageQueue>
 {
-    /// <summary>Where such an actor is deployed; one for all of them.</summary>
-    public static readonly Deploy Deployment = Deploy.None.WithMailbox("broker.partition-mailbox");
+    public static readonly Deploy Deployment =
+        Deploy.None.WithMailbox("broker.partition-mailbox").WithDispatcher("broker.partition-dispatcher");
+
+    private static readonly Deploy InternalDeployment = Deployment.WithDispatcher("broker.internal-partition-dispatcher");
+
+    /// <summary>The mailbox and dispatcher of a partition's actor.</summary>
+    public static Deploy DeploymentOf(TopicPartition partition) => TopicNames.IsInternal(partition.Topic) ? InternalDeployment : Deployment;
 
     public override IMessageQueue Create(IActorRef owner, ActorSystem system) => new SmallMessageQueue();
 }

@@ -119,6 +119,8 @@ internal sealed class Machine : Setup
             "akka.persistence.dispatchers.default-plugin-dispatcher",
             "akka.persistence.dispatchers.default-replay-dispatcher",
             "akka.persistence.dispatchers.default-stream-dispatcher",
+            "broker.partition-dispatcher",
+            "broker.internal-partition-dispatcher",
             "broker.control-dispatcher")}}
         {{Dispatchers(", waits-for-disk = on", "broker.io-dispatcher", "broker.journal-dispatcher", "broker.metadata-io-dispatcher")}}
         """);

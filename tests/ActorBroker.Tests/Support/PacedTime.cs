@@ -17,7 +17,7 @@ internal sealed class PacedTime : IDisposable
     private static readonly string[] Dispatchers =
     [
         "akka.actor.default-dispatcher", "akka.actor.internal-dispatcher", "broker.control-dispatcher", "broker.io-dispatcher",
-        "broker.journal-dispatcher",
+        "broker.journal-dispatcher", "broker.partition-dispatcher", "broker.internal-partition-dispatcher",
     ];
 
     /// <summary>An actor system passes no setup to its scheduler.</summary>
