@@ -72,9 +72,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
     private readonly List<IActorRef> _waitingForReady = [];
     private readonly Dictionary<TopicPartition, LeaderEpoch?> _missingLeaders = [];
     private readonly IActorRef _kafka;
-    private readonly LostLeaderships _leaderships;
-    private readonly LeadershipReconciler _reconciler;
-    private readonly LeaderlessPartitions _leaderless;
+    private readonly LeadershipChecks _leaderships;
     private readonly IActorRef? _audit;
     private readonly EventTrail? _events;
     private IActorRef? _ownDoor;
@@ -84,6 +82,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
     private bool _isControllerGone;
     private string? _refusal;
     private ClusterImage? _started;
+    private ClusterImage? _lastImage;
 
     public BrokerActor(BrokerSettings settings, NodeStorage storage, IReadOnlyList<IClientListener> listeners, NodeImage node, NodeViews views, NodeSurroundings world)
     {
@@ -132,8 +131,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
             Events = events,
         };
         var (doors, table) = (listeners, faults?.Table ?? RequestTable.Default());
-        _leaderships = new LostLeaderships(settings.NodeId, directory);
-        (_reconciler, _leaderless) = (new LeadershipReconciler(self, directory), new LeaderlessPartitions(_log));
+        _leaderships = new LeadershipChecks(self, image, directory, _log);
         _kafka = Context.ActorOf(Props.Create(() => new KafkaListenerActor(doors, services, table)), "kafka");
         _services = services;
         Context.WatchWith(transport, new TransportStopped());
@@ -154,21 +152,20 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
     private void Serve(IActorRef deadLetters)
     {
         Receive<ControllerStarted>(OnControllerStarted);
-        Receive<ImagePublished>(published => OnImage(published.Image));
+        Receive<ImagePublished>(_ => OnImage(_image.Current));
         Receive<NodeRejected>(OnRejected);
         Receive<ControllerStopped>(stopped => OnControllerStopped(stopped.Reason));
-        Receive<TransportStopped>(_ => _log.Error(
-            "The peer transport stopped, see the log above. This node no longer replicates or receives metadata updates: restart it"));
+        Receive<TransportStopped>(_ => OnTransportStopped());
         Receive<LeaderElected>(OnLeaderElected);
         Receive<FollowersLag>(lag =>
         {
-            _reconciler.OnLag(lag);
+            _leaderships.OnLag(lag);
             _controller.Forward(lag);
         });
         Receive<ReplicaLost>(lost => _controller.Forward(lost));
         Receive<PartitionFenced>(OnFenced);
         Receive<LeadersLate>(_ => OnLeadersLate());
-        Receive<LookForLeaderships>(_ => OnLookForLeaderships());
+        Receive<LookForLeaderships>(_ => _leaderships.Run().ForEach(report => _controller.Tell(report)));
         Receive<AwaitReady>(_ => OnAwaitReady());
         Receive<StopBroker>(_ => OnStop());
         Receive<ClockMoved>(_ => OnClockMoved());
@@ -185,12 +182,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         Receive<PartitionsClosed>(_ => OnPartitionsClosed());
     }
 
-    /// <summary>A child is restarted unless its disk or its start has failed.</summary>
-    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(3, TimeSpan.FromMinutes(1), localOnlyDecider: cause =>
-    {
-        _log.Error(cause, "A part of the node failed: {0}", cause.Message);
-        return cause is LogIOException or ActorInitializationException ? Directive.Stop : Directive.Restart;
-    });
+    protected override SupervisorStrategy SupervisorStrategy() => NodeSupervision.Strategy(_log);
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -324,17 +316,6 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         AnswerIfReady();
     }
 
-    private void OnLookForLeaderships()
-    {
-        var image = _image.Current;
-        foreach (var report in _reconciler.Corrections(image).Concat(_leaderships.Look(image)))
-        {
-            _controller.Tell(report);
-        }
-
-        _leaderless.Check(LeaderlessPartitions.Find(_image, _views.Directory, _settings.NodeId));
-    }
-
     /// <summary>Whether everybody knows that this node leads a partition, or that it does not: others lead it, or too few of them are there to elect anybody.</summary>
     private bool IsKnown(ClusterImage image, TopicPartition name, LeaderEpoch? epoch) =>
         image.Partition(name) is not { } partition || partition.Leader != _settings.NodeId || partition.IsLeaderless || (epoch is { } elected && partition.Epoch >= elected)
@@ -345,6 +326,12 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
     /// <summary>Ready is a node when everybody knows that it leads what it has. What was counted of deleted topics is forgotten.</summary>
     private void OnImage(ClusterImage image)
     {
+        if (ReferenceEquals(image, _lastImage))
+        {
+            return;    // images that were published in a burst are scanned once
+        }
+
+        _lastImage = image;
         var traffic = _views.Directory.Traffic;
         if (traffic.Count > image.Topics.Count)
         {
@@ -356,7 +343,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
             return;
         }
 
-        foreach (var (name, epoch) in _missingLeaders.ToArray())
+        foreach (var (name, epoch) in _missingLeaders)
         {
             if (IsKnown(image, name, epoch))
             {
@@ -473,11 +460,26 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         }
 
         _log.Error(
-            "The controller stopped, {0}. This node receives no metadata updates. It still replicates the partitions that it has, and "
+            "The controller stopped, {0}. This node refuses metadata changes. It still replicates its partitions, and "
             + "transfers their leadership where it can. Free disk space, or fix the disk, and restart the node",
             reason);
         _refusal ??= reason;
         RefuseIfHopeless();
+    }
+
+    /// <summary>Without its transport the node can only serve stale data, so it ends as an isolated node does.</summary>
+    private void OnTransportStopped()
+    {
+        _log.Error("The peer transport stopped, see the log above. The node shuts down, and rejoins its cluster when it restarts");
+        if (_started is null)
+        {
+            _refusal ??= "the peer transport stopped, see the log";
+            RefuseIfHopeless();
+        }
+        else
+        {
+            _ = CoordinatedShutdown.Get(Context.System).Run(CoordinatedShutdown.ClusterDowningReason.Instance);
+        }
     }
 
     private sealed record TransportStopped;

@@ -34,6 +34,7 @@ internal static class Program
     {
         ["time-limits"] = (seed, nodes, trace) => new TimeLimits(seed, nodes, trace),
         ["growth"] = (seed, nodes, trace) => new ClusterGrowth(seed, nodes, trace),
+        ["slow-disks"] = (seed, nodes, trace) => new SlowDisks(seed, nodes, trace),
         ["slow-opens"] = (seed, nodes, trace) => new SlowOpens(seed, nodes, trace),
         ["delete-records"] = (seed, nodes, trace) => new RecordDeletions(seed, nodes, trace),
         ["stale-markers"] = (seed, nodes, trace) => new StaleMarkers(seed, nodes, trace),

@@ -113,11 +113,17 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
             : this,
         LeadersElected elected => elected.Topics.Aggregate(this, (state, led) => state.WithLeaders(elected.Node, led)),
         InSyncChanged changed => changed.Partitions.GroupBy(lagging => lagging.TopicId).Aggregate(this, (state, topic) => state.WithLagging(topic.Key, topic)),
-        MovesStarted started => started.Moves.Aggregate(this, (state, move) => state.WithMove(move)),
+        MovesStarted started => WithPartitions(started.Moves, move => (move.TopicId, move.Partition), WithMove) with
+        {
+            MoveNumbersEnd = started.Moves.Aggregate(MoveNumbersEnd, (end, move) => Math.Max(end, move.Number + 1)),
+        },
         MoveFinished finished => WithMoveEnded(finished.TopicId, finished.Partition, finished.Number, partition => partition.With(finished)),
         MoveCancelled cancelled => WithMoveEnded(cancelled.TopicId, cancelled.Partition, cancelled.Number, partition => partition.With(cancelled)),
-        ReplicasGivenUp given => given.Partitions.Aggregate(this, (state, remaining) => state.WithOnly(remaining)) with { GivenUpFolders = GivenUpFolders.Union(given.Folders ?? []) },
-        PartitionsPlaced placed => placed.Partitions.Aggregate(this, (state, partition) => state.WithPlace(partition)),
+        ReplicasGivenUp given => WithPartitions(given.Partitions, each => (each.TopicId, each.Partition), WithOnly) with
+        {
+            GivenUpFolders = GivenUpFolders.Union(given.Folders ?? []),
+        },
+        PartitionsPlaced placed => WithPartitions(placed.Partitions, each => (each.TopicId, each.Partition), WithPlace),
         QuotaConfigured quota => WithImage(Image with
         {
             Quotas = quota.Limits.Count > 0 ? Image.Quotas.SetItem(quota.Entity, quota.Limits.ToImmutableDictionary()) : Image.Quotas.Remove(quota.Entity),
@@ -199,36 +205,47 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
         return WithImage(Image.With(topic with { Partitions = partitions.ToImmutable() }));
     }
 
-    private MetadataState WithMove(StartedMove move)
+    private static PartitionImage? WithMove(PartitionImage partition, StartedMove move)
     {
-        var numbered = this with { MoveNumbersEnd = Math.Max(MoveNumbersEnd, move.Number + 1) };
-        return Image.Topic(move.TopicId) is { } topic && topic.Partition(move.Partition) is { Move: null } partition
-            && new PartitionMove(move.Number, NodeOrNone(move.From), NodeOrNone(move.To)) is var begun && partition.CanBegin(begun)
-            ? numbered.WithPartition(topic, partition with { Move = begun })
-            : numbered;
+        var begun = new PartitionMove(move.Number, NodeOrNone(move.From), NodeOrNone(move.To));
+        return partition.Move is null && partition.CanBegin(begun) ? partition with { Move = begun } : null;
     }
 
-    private MetadataState WithOnly(RemainingReplica remaining) =>
-        Image.Topic(remaining.TopicId) is { } topic && topic.Partition(remaining.Partition) is { } partition && partition.Epoch.Value < remaining.Epoch
-            ? WithPartition(topic, partition.LeftTo(new NodeId(remaining.Node), new LeaderEpoch(remaining.Epoch)))
-            : this;
+    private static PartitionImage? WithOnly(PartitionImage partition, RemainingReplica remaining) =>
+        partition.Epoch.Value < remaining.Epoch ? partition.LeftTo(new NodeId(remaining.Node), new LeaderEpoch(remaining.Epoch)) : null;
 
-    private MetadataState WithPlace(PlacedPartition placed) =>
-        Image.Topic(placed.TopicId) is { } topic && topic.Partition(placed.Partition) is { } partition
-            ? WithPartition(topic, (partition with { Placed = placed.Nodes is { } nodes ? Nodes(nodes) : placed.Node < 0 ? null : [new NodeId(placed.Node)] }).Settled())
-            : this;
+    private static PartitionImage WithPlace(PartitionImage partition, PlacedPartition placed) =>
+        (partition with { Placed = placed.Nodes is { } ids ? Nodes(ids) : placed.Node < 0 ? null : [new NodeId(placed.Node)] }).Settled();
 
     private MetadataState WithMoveEnded(Guid topicId, int number, long move, Func<PartitionImage, PartitionImage> end) =>
-        Image.Topic(topicId) is { } topic && topic.Partition(number) is { Move: { } under } partition && under.Number == move
-            ? WithPartition(topic, end(partition))
-            : this;
+        WithPartitions([move], _ => (topicId, number), (partition, ended) => partition.Move?.Number == ended ? end(partition) : null);
 
-    private MetadataState WithPartition(TopicImage topic, PartitionImage partition)
+    /// <summary>Copies each topic's partitions once, however many of them change.</summary>
+    /// <param name="apply">Returns null for a change that no longer fits.</param>
+    private MetadataState WithPartitions<T>(
+        T[] changes, Func<T, (Guid TopicId, int Number)> keyOf, Func<PartitionImage, T, PartitionImage?> apply)
     {
-        var before = topic.Partitions[partition.Number];
-        var isReplaced = before.Move is { } move && move.From == move.To;    // by another one on the same node
-        var hasMoved = partition.HasMoved || isReplaced || before.Replicas.Length != partition.Replicas.Length || !before.Replicas.All(node => partition.Replicas.Contains(node));
-        return WithImage(Image.With(topic with { Partitions = topic.Partitions.SetItem(partition.Number, partition with { HasMoved = hasMoved }) }));
+        Dictionary<Guid, PartitionImage[]> copies = [];
+        foreach (var change in changes)
+        {
+            var (topicId, number) = keyOf(change);
+            if (Image.Topic(topicId) is not { } topic || topic.Partition(number) is not { } original)
+            {
+                continue;
+            }
+
+            var before = copies.TryGetValue(topicId, out var copy) ? copy[number] : original;
+            if (apply(before, change) is { } after)
+            {
+                var isRebuilt = before.Move is { } move && move.From == move.To;
+                var hasSameNodes = before.Replicas.Length == after.Replicas.Length && before.Replicas.All(after.Replicas.Contains);
+                copies[topicId] = copy ??= [.. topic.Partitions];
+                copy[number] = after with { HasMoved = after.HasMoved || isRebuilt || !hasSameNodes };
+            }
+        }
+
+        return copies.Aggregate(
+            this, (state, copy) => state.WithImage(state.Image.With(Image.TopicsById[copy.Key] with { Partitions = [.. copy.Value] })));
     }
 
     private static NodeImage ImageOf(NodeRegistered node) =>

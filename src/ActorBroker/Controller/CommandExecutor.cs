@@ -13,10 +13,18 @@ internal sealed class CommandExecutor(
     /// <summary>After an election all nodes count as alive; after this time, only those that have responded.</summary>
     private static readonly TimeSpan LivenessKnownAfter = TimeSpan.FromMilliseconds(700);
 
+    /// <summary>When a tick is this late, commands wait for it, so that a burst of them cannot hold up the heartbeats.</summary>
+    private static readonly TimeSpan TickOverdueAfter = 3 * ControllerSettings.Tick;
+
+    /// <summary>The part of a tick that held commands may use.</summary>
+    private static readonly TimeSpan TickBudget = 0.7 * ControllerSettings.Tick;
+
     private readonly ForwardedCommands _forwarded = new();
     private readonly Queue<(ForwardedCommand Command, CommandSender Sender)> _held = [];
     private readonly long _inheritedEnd = metadata.Replica.End;
     private readonly TimeSpan _began = now();
+    private readonly Queue<(ForwardedCommand Command, CommandSender Sender)> _backlog = [];
+    private TimeSpan _lastTick = now();
 
     /// <summary>The command that is being decided, until it has made its proposal.</summary>
     private (ForwardedCommand Command, CommandSender Sender)? _deciding;
@@ -29,7 +37,14 @@ internal sealed class CommandExecutor(
         var sender = new CommandSender(link, forwarded.Call, forwarded.Origin);
         if (_forwarded.TryBegin(sender, out var answer))
         {
-            Execute(forwarded, sender);
+            if (_backlog.Count > 0 || now() - _lastTick > TickOverdueAfter)
+            {
+                _backlog.Enqueue((forwarded, sender));
+            }
+            else
+            {
+                Execute(forwarded, sender);
+            }
         }
         else if (answer is not null)
         {
@@ -67,16 +82,23 @@ internal sealed class CommandExecutor(
 
     public void OnTick()
     {
-        _forwarded.Expire(now());
-        for (var count = _held.Count; count > 0 && _held.TryDequeue(out var held); count--)
+        _lastTick = now();
+        _forwarded.Expire(_lastTick);
+        Drain(_held);
+        Drain(_backlog);
+
+        void Drain(Queue<(ForwardedCommand Command, CommandSender Sender)> queue)
         {
-            Execute(held.Command, held.Sender);
+            for (var count = queue.Count; count > 0 && now() - _lastTick < TickBudget && queue.TryDequeue(out var next); count--)
+            {
+                Execute(next.Command, next.Sender);
+            }
         }
     }
 
     public void Abandon()
     {
-        while (_held.TryDequeue(out var held))
+        while (_held.TryDequeue(out var held) || _backlog.TryDequeue(out held))
         {
             Send(held.Sender, NotDone(held.Command.Command.Id));
         }

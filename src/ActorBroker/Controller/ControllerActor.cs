@@ -26,6 +26,7 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
     private readonly CommandRouter _router;
     private readonly PreferredElections _elections;
     private ControlledShutdown? _shutdown;
+    private TimeSpan _nextRaftTick;
     private bool _knowsMembers;
     private bool _hasFailed;
 
@@ -132,6 +133,7 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
         Command<FlushFailed>(failed => throw failed.Cause);
         Command<SnapshotWritten>(_replica.OnSnapshotWritten);
         Command<FetchSnapshotPart>(request => Sender.Tell(_replica.ReadSnapshot(request)));
+        Command<FetchMetadata>(request => Sender.Tell(_replica.ReadCommitted(request)));
         Command<SnapshotPart>(_replica.OnSnapshotPart);
     }
 
@@ -205,7 +207,7 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
         _router.OnTick(_context.Now);
         _elections.OnTick(_node.Published.Current, _context.Now);
         _leader.ForgetSilentLeader();
-        _replica.OnTick();
+        TickRaft();
         _reporter.OnTick();
         if (_knowsMembers)
         {
@@ -215,6 +217,17 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
         _registration.Advance();
         _shutdown?.Advance();
         _isolation.OnTick();
+    }
+
+    /// <summary>Ticks that piled up behind an fsync count once. A candidate would otherwise time out as soon as it has voted.</summary>
+    private void TickRaft()
+    {
+        var now = Context.System.Scheduler.MonotonicClock;
+        if (now >= _nextRaftTick)
+        {
+            _nextRaftTick = now + (ControllerSettings.Tick / 4);
+            _replica.OnTick();
+        }
     }
 
     private void Route(IControllerCommand command, TimeSpan? timeout)

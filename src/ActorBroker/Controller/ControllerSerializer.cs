@@ -34,6 +34,8 @@ public sealed class ControllerSerializer(ExtendedActorSystem system) : Serialize
         ["replica-lost"] = typeof(ReportReplicaLost),
         ["fetch-snapshot"] = typeof(FetchSnapshotPart),
         ["snapshot"] = typeof(SnapshotPart),
+        ["fetch-metadata"] = typeof(FetchMetadata),
+        ["metadata"] = typeof(MetadataFetched),
         ["leave"] = typeof(LeaveNode),
         ["leaving"] = typeof(LeaveProgress),
         ["ask-ticket"] = typeof(AskPeerTicket),

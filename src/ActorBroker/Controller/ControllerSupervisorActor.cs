@@ -1,5 +1,5 @@
-using ActorBroker.Log;
 using ActorBroker.Replication;
+using ActorBroker.Storage;
 using Akka.Actor;
 using Akka.Event;
 
@@ -10,6 +10,9 @@ namespace ActorBroker.Controller;
 internal sealed class ControllerSupervisorActor : ReceiveActor
 {
     private const string Dispatcher = "broker.control-dispatcher";
+
+    /// <summary>One request may create as many topics as a cluster holds by default.</summary>
+    private const int QueuedCommandsMax = 100_000;
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
 
@@ -28,27 +31,32 @@ internal sealed class ControllerSupervisorActor : ReceiveActor
         Receive<ControllerFailed>(failed => _failure = failed.Reason);
         Receive<Terminated>(_ => Replace(settings, node, $"the node's metadata cannot be read or written: {_failure}"));
         Receive<CommandTaken>(taken => { _queued.TryDequeue(out _); });
-        ReceiveAny(message =>
+        Receive<IControllerCommand>(command => Submit(command, command));
+        Receive<RetriedCommand>(retried => Submit(retried, retried.Command));
+        ReceiveAny(message => _controller.Forward(message));
+
+        void Submit(object message, IControllerCommand command)
         {
-            if (message is IControllerCommand or RetriedCommand && node.Published.Substitute is null)
+            if (_queued.Count >= QueuedCommandsMax)
+            {
+                var reason = $"The controller has {QueuedCommandsMax} commands queued, which is its limit; try again.";
+                Sender.Tell(new ControllerRefused(command.Id, ControllerError.NotAvailable, reason));
+                return;
+            }
+
+            if (node.Published.Substitute is null)
             {
                 _queued.Enqueue(new Envelope(message, Sender));
             }
 
             _controller.Forward(message);
-        });
+        }
     }
 
     public static Props Props(ControllerSettings settings, LocalNode node) =>
         Akka.Actor.Props.Create(() => new ControllerSupervisorActor(settings, node)).WithDispatcher(Dispatcher);
 
-    /// <summary>A disk error stops the controller. After any other failure it recovers from its disk.</summary>
-    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(3, TimeSpan.FromMinutes(1), cause =>
-    {
-        _log.Error(cause, "A part of the node failed: {0}", cause.Message);
-        _failure = cause.Message;
-        return cause is LogIOException or ActorInitializationException ? Directive.Stop : Directive.Restart;
-    });
+    protected override SupervisorStrategy SupervisorStrategy() => NodeSupervision.Strategy(_log, cause => _failure = cause.Message);
 
     private void Replace(ControllerSettings settings, LocalNode node, string reason)
     {

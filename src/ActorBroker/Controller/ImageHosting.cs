@@ -29,6 +29,9 @@ internal sealed class ImageHosting(IActorRef partitions, IActorRef self)
         partitions.Tell(new HostedAtStart(), self);
     }
 
+    /// <summary>Continues where a failed controller left off.</summary>
+    public void Resume() => HasBegun = true;
+
     /// <param name="events">What led to the image; null: a snapshot took its place.</param>
     public void Applied(ClusterImage before, ClusterImage after, IReadOnlyList<IMetadataEvent>? events)
     {

@@ -10,12 +10,21 @@ namespace ActorBroker.Controller;
 internal sealed class InSyncReports(NodeId node)
 {
     /// <summary>In one report; the others come with the next ones.</summary>
-    public const int PartitionsMax = 1000;
+    public const int PartitionsMax = 5000;
 
     /// <summary>Kept as long as the leader's term lasts: what was told before may be still on its way, and come into the image last.</summary>
     private readonly Dictionary<(Guid Topic, int Partition), FollowersLag> _told = [];
 
-    public void Add(FollowersLag lag) => _told[(lag.TopicId, lag.Partition.Partition)] = lag;
+    /// <summary>The image in which the last scan found no difference.</summary>
+    private ClusterImage? _agreed;
+    private LaggingReplicas? _endOfFullReport;
+
+    public void Add(FollowersLag lag) => (_told[(lag.TopicId, lag.Partition.Partition)], _agreed) = (lag, null);
+
+    /// <summary>Whether the last report was full and has been committed, so that the next one need not wait.</summary>
+    public bool IsNextDue(ClusterImage image) => _endOfFullReport is { } last
+        && image.Topic(last.TopicId)?.Partition(last.Partition) is { } partition
+        && partition.HasOutOfSync([.. last.Nodes.Select(id => new NodeId(id))], image);
 
     /// <summary>Retracts the report that a partition has no leader: a replica that opens late leads in the epoch that was reported.</summary>
     public void OnElected(LeaderElected elected)
@@ -29,6 +38,11 @@ internal sealed class InSyncReports(NodeId node)
     /// <summary>What the image does not know; null when there is nothing.</summary>
     public InSyncChanged? Take(ClusterImage image)
     {
+        if (ReferenceEquals(image, _agreed))
+        {
+            return null;
+        }
+
         List<LaggingReplicas> news = [];
         foreach (var (key, lag) in _told)
         {
@@ -51,6 +65,7 @@ internal sealed class InSyncReports(NodeId node)
             }
         }
 
+        (_agreed, _endOfFullReport) = (news.Count == 0 ? image : null, news.Count == PartitionsMax ? news[^1] : null);
         return news.Count == 0 ? null : new InSyncChanged([.. news]);
     }
 }

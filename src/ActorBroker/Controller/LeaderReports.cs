@@ -13,6 +13,9 @@ internal sealed class LeaderReports(NodeId node)
     private readonly Dictionary<(Guid Topic, int Partition), LeaderEpoch> _open = [];
     private readonly HashSet<(Guid Topic, int Partition)> _unsent = [];
 
+    /// <summary>Elections that the image does not show yet.</summary>
+    public int PendingCount => _open.Count;
+
     /// <returns>Whether it is the first since the last report.</returns>
     public bool Add(LeaderElected elected, ClusterImage image)
     {

@@ -36,7 +36,9 @@ internal sealed class MetadataHistory(ClusterImage image, NodeId leader)
             OfStatus(node, status, isRegistered: all[0] is NodeRegistered),
         NodeRegistered back when image.Nodes.TryGetValue(new NodeId(back.Node), out var node) && node.FolderId != back.FolderId =>
             [OfNode(node, "has lost its data", "it was started with another data folder")],
-        InSyncChanged sync => sync.Partitions.SelectMany(OfLagging),
+        InSyncChanged sync => sync.Partitions.SelectMany(OfLagging).GroupBy(
+            each => (each.What, each.Cause, each.Epoch, each.Partitions[0].Topic),    // singly, they would overflow the trail's queue
+            (_, same) => same.First() with { Partitions = [.. same.Select(each => each.Partitions[0])] }),
         MovesStarted started => started.Moves.SelectMany(OfStarted),
         MoveFinished finished when Find(finished.TopicId, finished.Partition) is (var name, { Move: { IsWithdrawal: false } move } partition) =>
             [OfMove($"the cluster finished {Doing(move.From, move.To)}", move.To == NodeId.None ? "the other replicas have agreed" : $"node {move.To} has caught up", name, partition, move.From, move.To)],

@@ -112,6 +112,17 @@ internal sealed class MetadataReplica : IMetadataLogHost
     public SnapshotPart ReadSnapshot(FetchSnapshotPart request) =>
         _server.PartOf(request.ClusterId == ClusterId ? Log?.Snapshot : null, request);
 
+    public MetadataFetched ReadCommitted(FetchMetadata request)
+    {
+        if (_store is null || Log is null || request.ClusterId != ClusterId)
+        {
+            return new MetadataFetched(request.From, LogStart: 0, []);
+        }
+
+        using var batches = _store.Log.Read(new Offset(request.From), new Offset(Image.Version), ByteSizes.MiB, true).Batches;
+        return new MetadataFetched(request.From, _store.Start, batches?.Bytes.ToArray() ?? []);
+    }
+
     public void OnSnapshotPart(SnapshotPart part) => _fetcher.OnPart(part);
 
     public void OnSnapshotWritten(SnapshotWritten written)

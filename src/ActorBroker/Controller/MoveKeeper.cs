@@ -21,6 +21,12 @@ internal sealed class MoveKeeper(IMetadataLeader leadership)
     private TimeSpan _nextPlan;
     private int _finished;
     private string _nodesSeen = "";
+    private readonly HashSet<ReportReplicaLost> _lostReplicas = [];
+
+    /// <summary>The inputs of the last plan, if it found nothing to do.</summary>
+    private PlanInputs? _settled;
+    private ImmutableDictionary<string, TopicImage>? _scannedTopics;
+    private (Guid TopicId, int Partition, PartitionMove Move)[] _inProgress = [];
 
     /// <summary>A person says where partitions shall be: those go before all others, and stay there until a person says something else.</summary>
     public void Move(MovePartitions command, CommandSender sender, Func<ImmutableArray<NodeId>, string?> wrongReplicas)
@@ -76,18 +82,11 @@ internal sealed class MoveKeeper(IMetadataLeader leadership)
     }
 
     /// <summary>The node gets its replica anew, as a new member of the group in the place of the one that it was.</summary>
-    public void OnLost(ReportReplicaLost lost)
-    {
-        var node = new NodeId(lost.Node);
-        if (Find(lost.TopicId, lost.Partition) is { Move: null, Replicas.Length: > 1 } partition && partition.Replicas.Contains(node))
-        {
-            leadership.Log.Warning("Node {0} lost its replica of {1}-{2}; rebuilding it", node, leadership.Tip.Image.Topic(lost.TopicId)!.Name, lost.Partition);
-            leadership.Propose([new MovesStarted([new StartedMove(lost.TopicId, lost.Partition, leadership.Tip.MoveNumbersEnd, lost.Node, lost.Node)])]);
-        }
-    }
+    public void OnLost(ReportReplicaLost lost) => _lostReplicas.Add(lost);
 
     public void OnTick()
     {
+        RebuildLostReplicas();
         WatchOverMoves();
         if (leadership.Now >= _nextPlan)
         {
@@ -103,6 +102,28 @@ internal sealed class MoveKeeper(IMetadataLeader leadership)
         _offlineSince.Clear();
         _toldOf.Clear();
         _nodesSeen = "";
+    }
+
+    /// <summary>One record for all of them: a node that has lost its disk reports thousands.</summary>
+    private void RebuildLostReplicas()
+    {
+        var number = leadership.Tip.MoveNumbersEnd;
+        StartedMove[] moves = [.. _lostReplicas
+            .Where(lost => Find(lost.TopicId, lost.Partition) is { Move: null, Replicas: { Length: > 1 } replicas }
+                && replicas.Contains(new NodeId(lost.Node)))
+            .DistinctBy(lost => (lost.TopicId, lost.Partition))
+            .Select(lost => new StartedMove(lost.TopicId, lost.Partition, number++, lost.Node, lost.Node))];
+        _lostReplicas.Clear();
+        foreach (var move in moves)
+        {
+            var topic = leadership.Tip.Image.Topic(move.TopicId)!.Name;
+            leadership.Log.Warning("Node {0} lost its replica of {1}-{2}; rebuilding it", move.To, topic, move.Partition);
+        }
+
+        if (moves.Length > 0)
+        {
+            leadership.Propose([new MovesStarted(moves)]);
+        }
     }
 
     private MoveRefusal? Take(PartitionTarget target, Func<ImmutableArray<NodeId>, string?> wrongReplicas, List<PlacedPartition> placed)
@@ -179,6 +200,14 @@ internal sealed class MoveKeeper(IMetadataLeader leadership)
         var image = leadership.Tip.Image;
         var settings = leadership.Settings.Cluster;
         var isSteady = IsSteady(image);
+        var inputs = new PlanInputs(
+            image.Topics, image.Nodes, isSteady, _offlineSince.Keys.Count(IsTakenForLost), _failedUntil.Keys.Count(IsFailed));
+        if (inputs == _settled)
+        {
+            return;
+        }
+
+        _settled = inputs;
         var planner = new ReplicaPlanner(image, settings, node => MustLeave(image, node), IsFailed, leadership.Settings.DefaultReplicas.In(image), isSteady);
         var planned = planner.Plan();
         if (planned.Count == 0 && !planner.HasTooFew && (isSteady || image.Nodes.Values.Any(node => node is { IsDrained: true, IsOnline: true })))
@@ -199,6 +228,7 @@ internal sealed class MoveKeeper(IMetadataLeader leadership)
             return;
         }
 
+        _settled = null;
         var number = leadership.Tip.MoveNumbersEnd;
         var moves = planned.Select(move => new StartedMove(
             image.Topics[move.Partition.Topic].Id, move.Partition.Partition, number++, move.From.Value, move.To.Value)).ToArray();
@@ -214,6 +244,7 @@ internal sealed class MoveKeeper(IMetadataLeader leadership)
             return;
         }
 
+        _settled = null;
         leadership.Log.Info("Rebalancing leadership of {0} to less loaded nodes: {1}", Words.Count(changes.Count, "partition"), string.Join(", ", changes.Select(change => $"{change.Partition} by {change.Replicas[0]}")));
         leadership.Propose([Placed(change => [.. change.Replicas.Select(node => node.Value)]), Placed(_ => null)]);    // in that order, and not for good
 
@@ -253,26 +284,26 @@ internal sealed class MoveKeeper(IMetadataLeader leadership)
     {
         var image = leadership.Tip.Image;
         WatchOverNodes(image);
-        var present = new HashSet<long>();
-        foreach (var topic in image.Topics.Values)
+        if (_scannedTopics != image.Topics)
         {
-            foreach (var partition in topic.Partitions)
-            {
-                if (partition.Move is not { } move)
-                {
-                    continue;
-                }
+            _scannedTopics = image.Topics;
+            _inProgress = [.. image.Topics.Values.SelectMany(
+                topic => topic.Partitions.Where(partition => partition.Move is not null),
+                (topic, partition) => (topic.Id, partition.Number, partition.Move!))];
+        }
 
-                present.Add(move.Number);
-                _started.TryAdd(move.Number, leadership.Now);
-                if (move.To != NodeId.None && !image.IsOnline(move.To))
-                {
-                    Cancel(topic.Id, partition.Number, move, $"node {move.To} is offline");
-                }
-                else if (leadership.Now - _started[move.Number] > leadership.Settings.Cluster.MoveTimeout)
-                {
-                    Cancel(topic.Id, partition.Number, move, $"it took longer than {leadership.Settings.Cluster.MoveTimeout} (broker.cluster.reassignment-timeout)");
-                }
+        var (present, timeout) = (new HashSet<long>(), leadership.Settings.Cluster.MoveTimeout);
+        foreach (var (topicId, partition, move) in _inProgress)
+        {
+            present.Add(move.Number);
+            _started.TryAdd(move.Number, leadership.Now);
+            if (move.To != NodeId.None && !image.IsOnline(move.To))
+            {
+                Cancel(topicId, partition, move, $"node {move.To} is offline");
+            }
+            else if (leadership.Now - _started[move.Number] > timeout)
+            {
+                Cancel(topicId, partition, move, $"it took longer than {timeout} (broker.cluster.reassignment-timeout)");
             }
         }
 
@@ -350,4 +381,9 @@ internal sealed class MoveKeeper(IMetadataLeader leadership)
 
     private static string Text(NodeId from, NodeId to) =>
         from == NodeId.None ? $"also to node {to}" : to == NodeId.None ? $"no longer on node {from}" : $"from node {from} to {to}";
+
+    /// <summary>The dictionaries compare by reference.</summary>
+    private readonly record struct PlanInputs(
+        ImmutableDictionary<string, TopicImage> Topics, ImmutableDictionary<NodeId, NodeImage> Nodes, bool IsSteady, int LostNodes,
+        int PartitionsInBackoff);
 }

@@ -9,6 +9,9 @@ internal sealed class PartitionReporter(ControllerContext context, LeaderTracker
 {
     /// <summary>Partitions that open together are reported together.</summary>
     private static readonly TimeSpan BatchDelay = TimeSpan.FromMilliseconds(10);
+
+    /// <summary>While an earlier report is uncommitted. A mass failover then takes ten records a second from each node.</summary>
+    private static readonly TimeSpan BusyBatchDelay = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan ResendInterval = TimeSpan.FromSeconds(1);
 
     private readonly LeaderReports _elections = new(context.Id);
@@ -20,7 +23,7 @@ internal sealed class PartitionReporter(ControllerContext context, LeaderTracker
         _inSync.OnElected(elected);
         if (_elections.Add(elected, context.Node.Published.Current))
         {
-            timers.StartSingleTimer(nameof(SendReports), new SendReports(), BatchDelay);
+            timers.StartSingleTimer(nameof(SendReports), new SendReports(), _elections.PendingCount > 1 ? BusyBatchDelay : BatchDelay);
         }
     }
 
@@ -39,14 +42,14 @@ internal sealed class PartitionReporter(ControllerContext context, LeaderTracker
 
     public void OnTick()
     {
-        if (context.Now < _nextResend)
+        var (image, isResendDue) = (context.Node.Published.Current, context.Now >= _nextResend);
+        if (isResendDue)
         {
-            return;
+            _nextResend = context.Now + ResendInterval;
+            ResendElections();
         }
 
-        _nextResend = context.Now + ResendInterval;
-        ResendElections();
-        if (_inSync.Take(context.Node.Published.Current) is { } change)
+        if ((isResendDue || _inSync.IsNextDue(image)) && _inSync.Take(image) is { } change)
         {
             leader.Send(new ReportInSync(change));
         }

@@ -46,3 +46,14 @@ internal sealed record SnapshotPart(long EndOffset, int Position, int Total) : I
 {
     public byte[] Bytes { get; init; } = [];
 }
+
+/// <summary>Request of a <see cref="MetadataObserver"/> for committed records. Answered by <see cref="MetadataFetched"/>.</summary>
+internal sealed record FetchMetadata(Guid ClusterId, long From) : IPeerMessage
+{
+    /// <summary>The first <see cref="MetadataState.EventsVersion"/> whose nodes read this request.</summary>
+    public const int Since = 8;
+}
+
+/// <summary>Response with whole batches from the requested offset on, if there are any.</summary>
+/// <param name="LogStart">Earlier records exist only in the snapshot that ends here.</param>
+internal sealed record MetadataFetched(long From, long LogStart, byte[] Batches) : IPeerMessage;

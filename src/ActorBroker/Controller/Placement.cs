@@ -15,9 +15,10 @@ internal static class Placement
     /// <param name="existing">The partitions that the topic has already, as the image has them; null for a new topic.</param>
     /// <param name="isHeard">Nodes that are silent at the moment are taken last, and lead last: who waits for the partition would wait for them. Null: all are heard.</param>
     /// <returns>The replicas of each new partition, the preferred leader first; null when they are more than <see cref="ClusterImage.PlaceableNodes"/>.</returns>
-    /// <remarks>Cost: one pass over the image, then replicas × nodes for each new partition.</remarks>
+    /// <remarks>Cost: one pass over the image unless its totals are given, then replicas × nodes for each new partition.</remarks>
     public static ImmutableArray<ImmutableArray<NodeId>>? Assign(
-        ClusterImage image, int partitions, int replicas, ImmutableArray<PartitionImage>? existing, Func<NodeId, bool>? isHeard = null)
+        ClusterImage image, int partitions, int replicas, ImmutableArray<PartitionImage>? existing, Func<NodeId, bool>? isHeard = null,
+        TopicTotals? totals = null)
     {
         Check.That(partitions >= 0);
         Check.That(replicas > 0);
@@ -25,7 +26,8 @@ internal static class Placement
         if (image.PlaceableNodes < replicas) return null;
 
         int[] candidates = nodes.Online.Length >= replicas ? nodes.Online : [.. Enumerable.Range(0, nodes.Nodes.Length).Where(place => nodes.Online.Contains(place) || nodes.Nodes[place].IsAwaited)];
-        var choice = new Choice(nodes, candidates, image, existing is { IsDefault: false } given ? given : [], isHeard);
+        var choice = new Choice(
+            nodes, candidates, totals ?? new TopicTotals(image), existing is { IsDefault: false } given ? given : [], isHeard);
         var assigned = ImmutableArray.CreateBuilder<ImmutableArray<NodeId>>(partitions);
         for (var i = 0; i < partitions; i++) assigned.Add(choice.Next(replicas));
         return assigned.MoveToImmutable();
@@ -45,11 +47,11 @@ internal static class Placement
         private readonly bool[] _isSilent;
         private readonly List<int> _chosen = [];
 
-        public Choice(NodeTable nodes, int[] candidates, ClusterImage image, ImmutableArray<PartitionImage> existing, Func<NodeId, bool>? isHeard)
+        public Choice(NodeTable nodes, int[] candidates, TopicTotals totals, ImmutableArray<PartitionImage> existing, Func<NodeId, bool>? isHeard)
         {
             (_nodes, _candidates) = (nodes, candidates);
             (_inTopic, _leadsInTopic) = Count(existing);
-            (_inAll, _leadsInAll) = Count(image.Topics.Values.SelectMany(topic => topic.Partitions));
+            (_inAll, _leadsInAll) = ([.. totals.Replicas], [.. totals.PreferredLeaders]);
             var names = nodes.Nodes.Select(node => node.Rack ?? "").Distinct().ToArray();
             _racks = [.. nodes.Nodes.Select(node => Array.IndexOf(names, node.Rack ?? ""))];
             _isRackUsed = new bool[names.Length];
@@ -100,7 +102,7 @@ internal static class Placement
             _leadsInAll[leader]++;
         }
 
-        private (int[] Replicas, int[] Leads) Count(IEnumerable<PartitionImage> partitions)
+        private (int[] Replicas, int[] Leads) Count(ImmutableArray<PartitionImage> partitions)
         {
             var replicas = _nodes.Zeros();
             var leads = _nodes.Zeros();

@@ -33,7 +33,7 @@ internal sealed class SnapshotWriterActor : ReceiveActor
     {
         try
         {
-            command.Store.Write(command.Snapshot);
+            command.Store.WriteWithLogStart(command.Snapshot);
             Sender.Tell(new SnapshotWritten(command.Snapshot, null));
         }
         catch (LogIOException cause)

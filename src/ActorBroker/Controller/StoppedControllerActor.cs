@@ -8,8 +8,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Controller;
 
-/// <summary>Replaces a failed controller. The node still replicates, but its image no longer changes, so this actor refuses commands and
-/// keeps partitions from depending on that image.</summary>
+/// <summary>Replaces a failed controller. It refuses commands, follows the metadata without storing it, and transfers
+/// partition leadership to healthy nodes.</summary>
 internal sealed class StoppedControllerActor : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
@@ -19,12 +19,16 @@ internal sealed class StoppedControllerActor : ReceiveActor, IWithTimers
     private readonly LocalNode _node;
     private readonly PeerLinks _links;
     private readonly TransferBackoff _backoff = new();
+    private readonly ImageHosting _hosting;
+    private readonly MetadataObserver _observer;
     private (IActorRef Link, long HeardAt)? _metadataLeader;
 
     public StoppedControllerActor(ControllerSettings settings, LocalNode node, string reason)
     {
         (_settings, _node) = (settings, node);
         _links = new PeerLinks(Context.System, Self, node.Transport, new ClusterPeers(Address.Parse(settings.Node.AkkaAddress)));
+        _hosting = new ImageHosting(node.Partitions, Self);
+        _observer = new MetadataObserver(node.Published, SendToLeader, () => node.Storage.Clock.GetElapsedTime(0), OnApplied);
 
         Receive<IControllerCommand>(Refuse);
         Receive<RetriedCommand>(retried => Refuse(retried.Command));
@@ -34,10 +38,15 @@ internal sealed class StoppedControllerActor : ReceiveActor, IWithTimers
         Receive<RaftEnvelope>(OnRaft);
         Receive<LeaderElected>(TransferLeadership);
         Receive<CheckLeaderships>(_ => OnCheck());
+        Receive<MetadataFetched>(_observer.OnFetched);
+        Receive<SnapshotPart>(_observer.OnSnapshotPart);
+        Receive<TopicDropped>(dropped => _hosting.Dropped(dropped.TopicId));
+        Receive<GroupChanged>(done => SendToLeader(
+            new ReportMoveReady(new MoveFinished(done.TopicId, done.Partition, done.Move, done.Epoch, settings.Node.Id.Value))));
 
-        // This node can be appointed the first leader of a partition that it never learns of. The other replicas wait for it, quiesced,
-        // until their session with this node ends.
-        Receive<EndSessions>(node.PeerWatch.Forward);
+        // Under a 1.0.0 leader, this node can be appointed the first leader of a partition that it never learns of. The other replicas
+        // wait for it, quiesced, until their session with this node ends.
+        Receive<EndSessions>(_ => MetadataLeader is not null && !CanObserve, node.PeerWatch.Forward);
         ReceiveAny(_ => { });    // everything else needs the metadata log, and its sender retries or times out
 
         void Refuse(IControllerCommand command) => Sender.Tell(new ControllerRefused(command.Id, ControllerError.StorageFailed, reason));
@@ -53,8 +62,12 @@ internal sealed class StoppedControllerActor : ReceiveActor, IWithTimers
             ? link
             : null;
 
+    /// <summary>A node that has published no image is not registered, and fails to start.</summary>
+    private bool CanObserve => Image.Version > 0 && _links.Find(_node.Published.Leader.Value)?.EventsVersion >= FetchMetadata.Since;
+
     protected override void PreStart()
     {
+        _hosting.Resume();
         _links.Attach(Image);
         Timers.StartPeriodicTimer(nameof(CheckLeaderships), new CheckLeaderships(), CheckInterval);
         Timers.StartPeriodicTimer(nameof(EndSessions), new EndSessions(), initialDelay: 2 * CheckInterval, WakeInterval);
@@ -65,7 +78,21 @@ internal sealed class StoppedControllerActor : ReceiveActor, IWithTimers
         if (envelope.Message is AppendRequest or InstallRequest)
         {
             _metadataLeader = (Sender, _node.Storage.Clock.GetTimestamp());
+            _node.Published.Leader = new NodeId(envelope.Message.From.Node);
+            if (CanObserve)
+            {
+                _observer.Poll();
+            }
         }
+    }
+
+    private void SendToLeader(IPeerMessage message) => MetadataLeader?.Tell(message);
+
+    private void OnApplied(ClusterImage before, IReadOnlyList<IMetadataEvent>? events)
+    {
+        _links.Attach(Image);
+        _hosting.Applied(before, Image, events);
+        _node.Broker.Tell(new ImagePublished(Image));
     }
 
     /// <summary>A partition that no other replica takes over is reported, so that clients find its leader.</summary>
@@ -91,7 +118,7 @@ internal sealed class StoppedControllerActor : ReceiveActor, IWithTimers
         }
     }
 
-    /// <summary>A leader here would miss changes of topic settings, ACLs and reassignments.</summary>
+    /// <summary>This node's disk is suspect, and it reports no ISR changes.</summary>
     private void TransferLeadership(LeaderElected led)
     {
         var (name, topicId) = (led.Partition, led.TopicId);

@@ -26,10 +26,13 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
     private long _nextProducerId = -1;
     private long _producerIdsEnd = -1;
     private bool _reserves;
+    private TopicTotals? _totals;
 
     private ControllerSettings Settings => leadership.Settings;
 
     private ClusterImage Tip => leadership.Tip.Image;
+
+    private TopicTotals Totals => _totals = _totals?.Describes(Tip) == true ? _totals : new TopicTotals(Tip);
 
     public void Create(CreateTopic command, CommandSender sender)
     {
@@ -57,8 +60,13 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
             return;
         }
 
+        var totals = Totals;
         Propose([created, .. Placed(topic, 0, command.Assignment)], topic, sender, command.Id, () =>
             leadership.Log.Info("Topic {0} created with {1} partitions of {2} replicas, id {3}", topic.Name, partitions, replicas[0].Length, topic.Id));
+        if (Tip.Topic(topic.Id) is not null)
+        {
+            totals.Add(topic, Tip);
+        }
     }
 
     public void Delete(DeleteTopic command, CommandSender sender)
@@ -254,7 +262,7 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
             return (ControllerError.TopicExists, $"Topic {command.Name} exists already.");
         }
 
-        if (TopicNames.Alike(command.Name, Tip.Topics.Keys) is { } other)
+        if (Totals.FindCollision(command.Name) is { } other)
         {
             return (ControllerError.InvalidTopicName, $"Topic {command.Name} differs from topic {other} only in '.' and '_': metrics could not tell them apart.");
         }
@@ -264,7 +272,7 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
             return (ControllerError.InvalidPartitions, $"Topic {command.Name}: {partitions} partitions; the allowed range is 1 to {Settings.PartitionsMax} (broker.topics.partitions-max).");
         }
 
-        if (TooManyInAll(partitions) is { } tooMany)
+        if (!command.IsInternal && TooManyInAll(partitions) is { } tooMany)
         {
             return (ControllerError.InvalidPartitions, tooMany);
         }
@@ -290,9 +298,10 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
 
     private string? TooManyInAll(int more)
     {
-        var total = Tip.PartitionCount + more;
+        var total = Totals.Partitions + more;
         return total > Settings.PartitionsTotalMax
-            ? $"{total} partitions in all; the limit is {Settings.PartitionsTotalMax} (broker.topics.partitions-total-max)."
+            ? $"The cluster would have {total} partitions; the limit is {Settings.PartitionsTotalMax}. "
+                + "Delete topics, or raise broker.topics.partitions-total-max on all nodes."
             : null;
     }
 
@@ -319,7 +328,8 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
     /// <returns>Null: there are too few nodes.</returns>
     private int[][]? Place(ImmutableArray<ImmutableArray<NodeId>> assignment, int partitions, int factor, TopicImage? existing)
     {
-        var chosen = assignment.Length > 0 ? assignment : Placement.Assign(Tip, partitions, factor, existing?.Partitions, leadership.IsHeard);
+        var chosen = assignment.Length > 0 ? assignment
+            : Placement.Assign(Tip, partitions, factor, existing?.Partitions, leadership.IsHeard, Totals);
         return chosen is { } replicas ? [.. replicas.Select(nodes => nodes.Select(node => node.Value).ToArray())] : null;
     }
 

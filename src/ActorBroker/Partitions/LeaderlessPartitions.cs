@@ -5,7 +5,7 @@ using Akka.Event;
 namespace ActorBroker.Partitions;
 
 /// <summary>Logs when partitions with a replica on this node stay without a leader, and when they have recovered.</summary>
-/// <remarks>Owner: <see cref="BrokerActor"/>, which calls <see cref="Check"/> every 3 seconds.</remarks>
+/// <remarks>Owner: <see cref="LeadershipChecks"/>, which calls <see cref="Check"/> every 3 seconds.</remarks>
 internal sealed class LeaderlessPartitions(ILoggingAdapter log)
 {
     /// <summary>An ordinary failover ends sooner.</summary>

@@ -6,7 +6,7 @@ namespace ActorBroker.Partitions;
 
 /// <summary>Finds partitions whose leader in the metadata is this node, while its replica is not open or knows no leader.
 /// <see cref="LeadershipReconciler"/> retracts the report if the replica leads after all.</summary>
-/// <remarks>Owner: <see cref="BrokerActor"/>. An election takes less time than there is between two looks.</remarks>
+/// <remarks>Owner: <see cref="LeadershipChecks"/>. An election takes less time than there is between two looks.</remarks>
 internal sealed class LostLeaderships(NodeId node, PartitionDirectory directory)
 {
     private HashSet<(TopicPartition, LeaderEpoch)> _before = [];

@@ -9,8 +9,9 @@ using Akka.Actor;
 namespace ActorBroker.Simulation.Workload;
 
 /// <summary>One node's metadata log fails, which stops its controller. The node must still replicate and write transaction markers,
-/// and no partition may depend on its stale metadata.</summary>
-internal sealed class ControllerFailure(int seed, int nodeCount, Trace trace) : ClusterScenario(seed, nodeCount, trace)
+/// serve current metadata, and leave the leadership of partitions to other nodes.</summary>
+internal sealed class ControllerFailure(int seed, int nodeCount, Trace trace)
+    : ClusterScenario(seed, nodeCount, trace, seed % 2 == 0 ? "broker.cluster.records-per-snapshot = 10" : "")
 {
     private const string Replicated = "replicated";
     private const string Unreplicated = "unreplicated";
@@ -46,6 +47,8 @@ internal sealed class ControllerFailure(int seed, int nodeCount, Trace trace) : 
         await RequireHealthyLeadersAsync(healthy, Replicated);
         await CreateTopicAsync(healthy[0], "after");
         await RequireHealthyLeadersAsync(healthy, "after");
+        await RequireAsync("the failed node serves current metadata", () => failed.Metadata.Leader == healthy[0].Metadata.Leader
+            && failed.Metadata.Current.Version == healthy[0].Metadata.Current.Version);
         await CommitAsync(producer, Unreplicated, "with markers for the failed node");
 
         await World.Pause(TimeSpan.FromSeconds(35));    // leadership returns to the preferred replicas

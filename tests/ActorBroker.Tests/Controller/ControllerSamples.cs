@@ -42,6 +42,8 @@ internal static class ControllerSamples
         new ReportMoveReady(new MoveFinished(Id, 3, 9, 4)),
         new ReportReplicaLost(Id, 3, 2),
         new PreferLeader(Id, 3, 2),
+        new FetchMetadata(Id, 100),
+        new MetadataFetched(100, 50, [7, 8, 9]),
         new FetchSnapshotPart(Id, 100, 1 << 20),
         new SnapshotPart(100, 0, 3) { Bytes = [7, 8, 9] },
         new LeaveNode(3, true),

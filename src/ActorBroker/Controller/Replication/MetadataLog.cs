@@ -37,6 +37,10 @@ internal interface IMetadataLogHost
 /// order, so that whoever hears of a commit may propose at once.</remarks>
 internal sealed class MetadataLog : IReplicatedLogHost
 {
+    /// <summary>A record can change thousands of partitions. This many changes count as one more record toward the next snapshot,
+    /// which bounds the replay at startup.</summary>
+    private const int PartitionChangesPerRecord = 50;
+
     private readonly ReplicatedLog _replica;
     private readonly MetadataStore _store;
     private readonly IMetadataLogHost _host;
@@ -49,6 +53,7 @@ internal sealed class MetadataLog : IReplicatedLogHost
     private readonly Queue<Action<bool>> _refused = new();
     private long _applied;
     private long _announced;
+    private long _partitionChanges;
     private bool _isActing;
     private bool _isSettling;
     private bool _isSnapshotWritten;
@@ -318,6 +323,15 @@ internal sealed class MetadataLog : IReplicatedLogHost
         return _asked.Aggregate(tip, static (tip, asked) => tip.Apply(asked.Events, tip.Image.Version));
     }
 
+    private static int PartitionsChangedBy(IMetadataEvent change) => change switch
+    {
+        TopicCreated created => created.Replicas.Length,
+        LeadersElected elected => elected.Topics.Sum(topic => topic.Partitions.Length),
+        InSyncChanged changed => changed.Partitions.Length,
+        PartitionsPlaced placed => placed.Partitions.Length,
+        _ => 0,
+    };
+
     private void Apply(long commit)
     {
         var before = State;
@@ -333,6 +347,7 @@ internal sealed class MetadataLog : IReplicatedLogHost
         }
 
         _applied = commit;
+        _partitionChanges += all.Sum(PartitionsChangedBy);
         if (!IsLeading)
         {
             Tip = State;
@@ -345,9 +360,9 @@ internal sealed class MetadataLog : IReplicatedLogHost
             proposal.Done?.Invoke(true);
         }
 
-        if (_applied - _replica.Start >= _recordsPerSnapshot && !_isSnapshotWritten)
+        if (_applied - _replica.Start + (_partitionChanges / PartitionChangesPerRecord) >= _recordsPerSnapshot && !_isSnapshotWritten)
         {
-            _isSnapshotWritten = true;
+            (_isSnapshotWritten, _partitionChanges) = (true, 0);
             _host.WriteSnapshot(new MetadataSnapshot(_applied, [.. _store.Epochs().Where(epoch => epoch.StartOffset < _applied)], State.ToSnapshot()));
         }
     }

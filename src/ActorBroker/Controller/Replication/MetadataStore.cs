@@ -16,6 +16,7 @@ internal sealed class MetadataStore : IDisposable
         SegmentBytes = 256 * ByteSizes.MiB,
         BatchBytesMax = MetadataRecords.BytesMax,
         IndexIntervalBytes = 4 * ByteSizes.KiB,
+        DefersCheckpoints = true,    // an fsync in the controller would delay its heartbeats
     };
 
     private readonly NodeStorage _storage;
@@ -132,6 +133,13 @@ internal sealed class MetadataStore : IDisposable
 
     /// <summary>Writes a snapshot; blocks, for the I/O dispatcher. The log is not touched.</summary>
     public void Write(MetadataSnapshot snapshot) => _storage.Files.Replace(_snapshotPath, snapshot.ToBytes());
+
+    /// <summary>As <see cref="Write"/> for a snapshot of this log, after which <see cref="Stored"/> needs no fsync.</summary>
+    public void WriteWithLogStart(MetadataSnapshot snapshot)
+    {
+        Write(snapshot);
+        Log.PrepareDeleteBefore(new Offset(snapshot.EndOffset));
+    }
 
     /// <summary>Which epochs wrote the records, those of the snapshot first.</summary>
     public ImmutableArray<Raft.EpochStart> Epochs()

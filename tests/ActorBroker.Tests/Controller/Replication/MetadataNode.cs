@@ -176,7 +176,7 @@ internal sealed class MetadataNode(MetadataWorld world, ReplicaId id, Raft.Membe
             var isWritten = true;
             try
             {
-                _store!.Write(snapshot);
+                _store!.WriteWithLogStart(snapshot);
             }
             catch (LogIOException)
             {
