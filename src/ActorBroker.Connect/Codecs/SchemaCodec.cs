@@ -42,6 +42,35 @@ internal sealed class SchemaCodec(int id, SchemaText text, IReadOnlyList<Import>
         });
     }
 
+    /// <summary>An encoder for <see cref="RecordEncoder.EncodeJson"/>.</summary>
+    /// <param name="message">The Protobuf message; null for the schema's first.</param>
+    public RecordEncoder Encoder(string? message = null)
+    {
+        if (_schema is not JsonSchema schema)
+        {
+            var (type, write) = BinaryWriter(message);
+            return new(id, type, write);
+        }
+
+        return new(id, DataType.Of(DataKind.Json), (output, value) =>
+        {
+            var json = (string?)value ?? "null";
+            var problem = new JsonValidator(schema, Budget.ForRecord(json.Length)).FindProblem(schema.Root, RowJson.ElementOf(json), "$");
+            output.Text(problem is null ? json : throw new FormatException(problem));
+        });
+    }
+
+    /// <summary>The type of the values that <see cref="Encoder"/> takes.</summary>
+    public DataType TypeOf(string? message) => _schema is JsonSchema json ? (_shape ??= ShapeOf(json)).Type : BinaryWriter(message).Type;
+
+    /// <summary>A key or value in the form that <see cref="RecordEncoder.EncodeJson"/> takes.</summary>
+    public byte[] ToJson(byte[] record)
+    {
+        if (IsJson) return record[PrefixBytes..];
+        var (type, value) = Decode(record);
+        return RowJson.ToBytes(type, value);
+    }
+
     private static JsonShape ShapeOf(JsonSchema schema)
     {
         var shape = new JsonSchemaCompiler(schema).Compile(schema.Root);

@@ -12,12 +12,17 @@ internal sealed record Candidate(SchemaText Text, IParsedSchema Parsed)
     private const int ReferencesMax = 100;
     private const int ReferencedLettersMax = 2 * 1024 * 1024;
 
+    /// <summary>The ID that an import asks for.</summary>
+    public int? Id { get; private init; }
+
+    public int? Version { get; private init; }
+
     public static Candidate Of(RegistryState state, RegistryRequest request)
     {
         var body = RegistryJson.Read<Body>(request.Body.Span);
-        if (body.Id > 0 || body.Version > 0 || body.RuleSet is not null || body.Metadata is not null)
+        if (body.RuleSet is not null || body.Metadata is not null)
         {
-            throw new RegistryException(RegistryError.NotPermitted, "This registry gives ids and versions itself, and keeps no ruleSet and no metadata. Leave them out.");
+            throw new RegistryException(RegistryError.NotPermitted, "This registry keeps no ruleSet and no metadata. Leave them out.");
         }
 
         if (string.IsNullOrWhiteSpace(body.Schema)) throw RegistryException.InvalidSchema("it is empty. Send {\"schema\": \"…\"}.");
@@ -29,12 +34,16 @@ internal sealed record Candidate(SchemaText Text, IParsedSchema Parsed)
 
         var parsed = Parse(state, text);
         var canonical = text with { Schema = parsed.Canonical, References = [.. text.References.OrderBy(reference => reference.Name, StringComparer.Ordinal)] };
-        return new(text with { Fingerprint = Convert.ToHexStringLower(SHA256.HashData(RegistryJson.Write(canonical))) }, parsed);
+        return new(text with { Fingerprint = Convert.ToHexStringLower(SHA256.HashData(RegistryJson.Write(canonical))) }, parsed)
+        {
+            Id = body.Id > 0 ? body.Id : null,
+            Version = body.Version > 0 ? body.Version : null,
+        };
 
         SchemaReference Pinned(SchemaReference? reference)
         {
             request.Demand(AccessOperation.Describe, reference?.Subject ?? throw RegistryException.InvalidSchema("a reference is null. Give name, subject and version."));
-            return reference with { Version = Find(state, reference, withDeleted: false).Version };
+            return reference with { Version = Find(state, reference, withDeleted: body.Id > 0).Version };
         }
     }
 
@@ -61,12 +70,15 @@ internal sealed record Candidate(SchemaText Text, IParsedSchema Parsed)
     /// <summary>The last of these versions that has this schema.</summary>
     public SubjectVersion? FindIn(RegistryState state, IEnumerable<SubjectVersion> versions) => versions.LastOrDefault(each => state.Text(each.Id).Fingerprint == Text.Fingerprint);
 
+    /// <summary>Checks what only new schemas must satisfy: those that are stored or imported stay usable.</summary>
+    public void CheckAsNew(CancellationToken ct) => (Parsed as AvroSchema)?.CheckDefaults(new(ct));
+
     private static SubjectVersion Find(RegistryState state, SchemaReference reference, bool withDeleted) =>
         state.VersionsOf(reference.Subject, withDeleted).FindLast(each => reference.Version == -1 || each.Version == reference.Version)
         ?? throw RegistryException.InvalidSchema($"it refers to version {reference.Version} of subject '{reference.Subject}', which is not there. Register that first.");
 
     /// <summary>Each behind those that it refers to itself. Of two with one name the first counts.</summary>
-    private static List<Import> ImportsOf(RegistryState state, SchemaText text)
+    public static List<Import> ImportsOf(RegistryState state, SchemaText text)
     {
         var (imports, names, letters) = (new List<Import>(), new HashSet<string>(), 0);
         Follow(text);

@@ -10,10 +10,21 @@ internal static class RegistryCommands
     private const int VersionsMax = 100_000;
     private const int UserShares = 8;
 
+    /// <summary>Stored only for the clients that set it: schemas are always compared in normalized form.</summary>
+    private const string Normalize = "normalize";
+
+    private static readonly string[] UnsupportedConfigs =
+    [
+        "alias", "compatibilityGroup", "compatibilityPolicy", "validateFields", "validateRules",
+        "defaultMetadata", "overrideMetadata", "defaultRuleSet", "overrideRuleSet",
+    ];
+
     public static Decision Register(RegistryState state, RegistryRequest request, string subject, CancellationToken ct)
     {
         var (candidate, versions, level) = (Candidate.Of(state, request), state.VersionsOf(subject, withDeleted: false), state.LevelOf(subject));
+        if (candidate.Id is { } id) return RegistryModes.ImportVersion(state, request, subject, candidate, id);
         if (candidate.FindIn(state, versions) is { } known) return new(new SchemaView(state.Text(known.Id), known));
+        candidate.CheckAsNew(ct);
         if (Compatibility.FindProblem(state, level, candidate, versions, ct) is { } problem)
         {
             throw new RegistryException(
@@ -21,6 +32,22 @@ internal static class RegistryCommands
                 $"Schema being registered is incompatible with an earlier schema for subject \"{subject}\": {problem}. Change it, or the level {level} (PUT /config/{subject}).");
         }
 
+        CheckRoom(state, request);
+        var same = candidate.FindIn(state, state.All(withDeleted: true));
+        var added = new SubjectVersion(subject, state.NextVersion(subject), same?.Id ?? state.NextId);
+        if (candidate.Version is { } wanted && wanted != added.Version)
+        {
+            throw new RegistryException(
+                RegistryError.NotPermitted, $"The next version is {added.Version}, not {wanted}. Leave it out, or import it with an id.");
+        }
+
+        return new(
+            new SchemaView(candidate.Text, added),
+            new VersionAdded(subject, added.Version, added.Id, request.User) { Text = same is null ? candidate.Text : null });
+    }
+
+    public static void CheckRoom(RegistryState state, RegistryRequest request)
+    {
         if (state.All(withDeleted: true).Count() >= VersionsMax || LettersOf(state.Texts.Values) >= LettersMax)
         {
             throw new RegistryException(RegistryError.NotPermitted, $"The registry is full: it holds {VersionsMax} versions and {LettersMax} characters at most. Delete some with permanent=true.");
@@ -31,10 +58,6 @@ internal static class RegistryCommands
         {
             throw new RegistryException(RegistryError.NotPermitted, $"{user} has the {VersionsMax / UserShares} versions or {LettersMax / UserShares} characters that one user may have. Delete some with permanent=true.");
         }
-
-        var same = candidate.FindIn(state, state.All(withDeleted: true));
-        var added = new SubjectVersion(subject, state.VersionsOf(subject, withDeleted: true) is [.., var last] ? last.Version + 1 : 1, same?.Id ?? state.LastId + 1);
-        return new(new SchemaView(candidate.Text, added), new VersionAdded(subject, added.Version, added.Id, request.User) { Text = same is null ? candidate.Text : null });
 
         static long LettersOf(IEnumerable<SchemaText> texts) => texts.Sum(text => (long)text.Schema.Length + text.References.Sum(each => each.Name.Length));
     }
@@ -57,14 +80,33 @@ internal static class RegistryCommands
     /// <param name="subject">Null: for all that have none of their own.</param>
     public static Decision SetLevel(RegistryState state, RegistryRequest request, string? subject)
     {
-        var level = Compatibility.Checked(RegistryJson.Read<LevelBody>(request.Body.Span).Compatibility);
-        return new(new LevelBody(level), state.Levels.GetValueOrDefault(subject ?? "") == level ? null : new LevelSet(subject, level));
+        var given = RegistryJson.Read<Dictionary<string, object?>>(request.Body.Span);
+        if (Array.Find(UnsupportedConfigs, name => given.GetValueOrDefault(name)?.ToString() is not (null or "" or "False")) is { } other)
+        {
+            throw new RegistryException(
+                RegistryError.NotPermitted, $"This registry does not support {other}. It has compatibility and {Normalize}.");
+        }
+
+        var body = RegistryJson.Read<LevelBody>(request.Body.Span);
+        if (body is not { Compatibility: null, Normalize: not null }) body = body with { Compatibility = Compatibility.Checked(body.Compatibility) };
+        var level = state.Levels.GetValueOrDefault(subject ?? "");
+        var change = body.Normalize is { } flag ? state.ChangeOf(subject, Normalize, $"{flag}") : null;
+        return new(body, (body.Compatibility ?? level) == level ? change : (change ?? new(subject)) with { Level = body.Compatibility });
     }
 
     /// <inheritdoc cref="SetLevel"/>
-    public static Decision DeleteLevel(RegistryState state, string? subject) => subject is null || state.Levels.ContainsKey(subject)
-        ? new(new { compatibilityLevel = state.LevelOf(subject) }, new LevelSet(subject))
+    public static Decision DeleteLevel(RegistryState state, string? subject) => HasConfig(state, subject)
+        ? new(ConfigOf(state, subject), (state.ChangeOf(subject, Normalize, null) ?? new(subject)) with { Level = null })
         : throw new RegistryException(RegistryError.SubjectNotFound, $"Subject '{subject}' has no compatibility level of its own.");
+
+    public static bool HasConfig(RegistryState state, string? subject) =>
+        subject is null || state.Levels.ContainsKey(subject) || state.OwnSettingOf(subject, Normalize) is not null;
+
+    public static object ConfigOf(RegistryState state, string? subject) => new
+    {
+        compatibilityLevel = state.LevelOf(subject),
+        normalize = state.SettingOf(subject, Normalize) is { } flag ? bool.Parse(flag) : (bool?)null,
+    };
 
     /// <summary>Softly first, and then for good.</summary>
     private static void CheckOrder(string what, bool isDeleted, bool isPermanent, RegistryError error)
@@ -87,5 +129,5 @@ internal static class RegistryCommands
         return change;
     }
 
-    private sealed record LevelBody(string? Compatibility = null);
+    private sealed record LevelBody(string? Compatibility = null, bool? Normalize = null);
 }

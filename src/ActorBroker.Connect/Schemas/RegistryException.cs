@@ -18,6 +18,7 @@ internal enum RegistryError
     InvalidSchema = 42201,
     InvalidVersion = 42202,
     InvalidLevel = 42203,
+    InvalidMode = 42204,
     NotPermitted = 42205,
     Referenced = 42206,
     InvalidSubject = 42208,

@@ -1,4 +1,6 @@
+using System.Buffers.Text;
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using ActorBroker.Connect.Schemas.Formats;
 using ActorBroker.Messages;
 
@@ -9,17 +11,24 @@ internal sealed class RegistryQueries(RegistryState state, RegistryRequest reque
 {
     private const int ListedLettersMax = 4 * 1024 * 1024;
 
-    public object Subjects() => Page(Listed().Select(each => each.Subject).Distinct());
+    /// <summary>Descriptors as text. Printing parses three schemas, and every deserializer asks for the same ones.</summary>
+    private static readonly ConditionalWeakTable<SchemaText, SchemaText> Printed = [];
+
+    public object Subjects() => Page(Listed().Select(each => each.Subject).Distinct()
+        .Where(subject => !request.WantsOnlyDeleted || state.VersionsOf(subject, withDeleted: false).IsEmpty));
+
+    public object Mode(string? subject) => new { mode = RegistryModes.Of(state, subject) };
 
     public object Schemas()
     {
         var page = Page(request.Flag("latestOnly") ? Listed().GroupBy(each => each.Subject, (_, versions) => versions.Last()) : Listed());
         return page.Sum(each => (long)state.Text(each.Id).Schema.Length) is > ListedLettersMax and var letters
             ? throw new RegistryException(RegistryError.BadRequest, $"These schemas have {letters} characters, and an answer has {ListedLettersMax} at most. Use offset and limit.")
-            : page.Select(each => new SchemaView(state.Text(each.Id), each));
+            : page.Select(ViewOf).ToArray();
     }
 
-    public object Versions(string subject) => Page(state.Subject(subject, request.WantsDeleted).Select(each => each.Version));
+    public object Versions(string subject) =>
+        Page(state.Subject(subject, request.WantsDeleted).Where(each => each.IsDeleted || !request.WantsOnlyDeleted).Select(each => each.Version));
 
     public SchemaView Version(string subject, string version) => ViewOf(state.Version(subject, version, request.WantsDeleted));
 
@@ -39,8 +48,8 @@ internal sealed class RegistryQueries(RegistryState state, RegistryRequest reque
 
     public object VersionsWith(string id) => Page(Holders(id).Where(IsShown).Select(each => new { each.Subject, each.Version }));
 
-    public object Level(string? subject) => subject is null || state.Levels.ContainsKey(subject) || request.Flag("defaultToGlobal")
-        ? new { compatibilityLevel = state.LevelOf(subject) }
+    public object Level(string? subject) => RegistryCommands.HasConfig(state, subject) || request.Flag("defaultToGlobal")
+        ? RegistryCommands.ConfigOf(state, subject)
         : throw new RegistryException(RegistryError.LevelNotSet, $"Subject '{subject}' has no compatibility level of its own. Set defaultToGlobal=true for the one that counts.");
 
     public SchemaView LookUp(string subject)
@@ -54,7 +63,9 @@ internal sealed class RegistryQueries(RegistryState state, RegistryRequest reque
     {
         var live = state.VersionsOf(subject, withDeleted: false);
         var earlier = version is null ? live : RegistryState.IsLatest(version) ? live.TakeLast(1) : [state.Version(subject, version, withDeleted: false)];
-        var problem = Compatibility.FindProblem(state, state.LevelOf(subject), Candidate.Of(state, request), earlier, ct);
+        var candidate = Candidate.Of(state, request);
+        if (candidate.FindIn(state, live) is null) candidate.CheckAsNew(ct);
+        var problem = Compatibility.FindProblem(state, state.LevelOf(subject), candidate, earlier, ct);
         return new { is_compatible = problem is null, messages = request.Flag("verbose") ? new[] { problem }.OfType<string>() : null };
     }
 
@@ -87,6 +98,10 @@ internal sealed class RegistryQueries(RegistryState state, RegistryRequest reque
     private SchemaText TextOf(SubjectVersion version)
     {
         var text = state.Text(version.Id);
-        return text.Type == ProtobufSchema.Type && request.Query("format") == "serialized" ? text with { Schema = ((ProtobufSchema)Candidate.Parse(state, text)).Serialized } : text;
+        if (text.Type != ProtobufSchema.Type) return text;
+        if (request.Query("format") == "serialized") return text with { Schema = ((ProtobufSchema)Candidate.Parse(state, text)).Serialized };
+        return Base64.IsValid(text.Schema)
+            ? Printed.GetValue(text, _ => text with { Schema = ProtoPrinter.Print(text.Schema, Candidate.ImportsOf(state, text)) ?? text.Schema })
+            : text;
     }
 }

@@ -31,7 +31,10 @@ internal sealed record VersionAdded(string Subject, int Version, int Id, string?
     [JsonIgnore]
     public SchemaText? Text { get; init; }
 
-    public override string ToString() => $"add a version of {Subject}";
+    [JsonIgnore]
+    public bool IsImported { get; init; }
+
+    public override string ToString() => IsImported ? $"import version {Version} of {Subject} with ID {Id}" : $"add a version of {Subject}";
 }
 
 internal sealed record VersionsDeleted(string Subject, IReadOnlyList<int> Versions, bool IsPermanent) : RegistryChange
@@ -43,7 +46,14 @@ internal sealed record VersionsDeleted(string Subject, IReadOnlyList<int> Versio
 /// <param name="Level">Null: it is taken back.</param>
 internal sealed record LevelSet(string? Subject = null, string? Level = null) : RegistryChange
 {
-    public override string ToString() => $"set compatibility of {Subject ?? "all subjects"} to {Level ?? "the default"}";
+    /// <summary>Another setting that changes too. Version 1.0.0 ignores it here, but could not read a new kind of change.</summary>
+    public string? Setting { get; init; }
+
+    /// <summary>Null removes <see cref="Setting"/>.</summary>
+    public string? Value { get; init; }
+
+    public override string ToString() => $"set compatibility of {Subject ?? "all subjects"} to {Level ?? "the default"}"
+        + (Setting is null ? "" : $", and {Setting} to {Value ?? "the default"}");
 }
 
 /// <summary>The JSON of records, requests and answers.</summary>

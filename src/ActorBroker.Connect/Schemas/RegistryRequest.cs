@@ -16,7 +16,9 @@ public sealed record RegistryRequest(string Method, IReadOnlyList<string> Path, 
     /// <summary>Takes down what was changed; with a reason: what was not allowed.</summary>
     public Action<string, string?> Audit { get; init; } = (_, _) => { };
 
-    internal bool WantsDeleted => Flag("deleted");
+    internal bool WantsDeleted => Flag("deleted") || WantsOnlyDeleted;
+
+    internal bool WantsOnlyDeleted => Flag("deletedOnly");
 
     internal bool Flag(string name) => string.Equals(Query(name), "true", StringComparison.OrdinalIgnoreCase);
 

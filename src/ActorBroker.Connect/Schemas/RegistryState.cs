@@ -8,7 +8,11 @@ namespace ActorBroker.Connect.Schemas;
 internal sealed record RegistryState
 {
     public const string ChangeKey = "change/";
-    public const string TextKey = "text/";
+
+    /// <summary>Begins the token of an imported ID below <see cref="LastId"/>. Version 1.0.0 would erase its text as unused, so that is
+    /// stored under a key which that version skips.</summary>
+    public const string ImportedToken = "imported/";
+    private const string TextKey = "text/";
 
     /// <summary>The tokens of the changes that count, by number.</summary>
     public ImmutableList<string> History { get; private init; } = [];
@@ -23,6 +27,11 @@ internal sealed record RegistryState
     public ImmutableDictionary<string, string> Levels { get; private init; } = ImmutableDictionary<string, string>.Empty;
 
     public int LastId { get; private init; }
+
+    public int NextId => Successor(LastId, "schema ID");
+
+    /// <summary>The settings besides the level, by subject and name; the registry's own are under the empty subject.</summary>
+    private ImmutableDictionary<(string, string), string> Settings { get; init; } = ImmutableDictionary<(string, string), string>.Empty;
 
     private ImmutableSortedDictionary<string, ImmutableList<SubjectVersion>> Subjects { get; init; } =
         ImmutableSortedDictionary.Create<string, ImmutableList<SubjectVersion>>(StringComparer.Ordinal);
@@ -58,6 +67,18 @@ internal sealed record RegistryState
 
     public string LevelOf(string? subject) => Levels.GetValueOrDefault(subject ?? "") ?? Levels.GetValueOrDefault("", Compatibility.Default);
 
+    public static string TextKeyOf(string token) => token.StartsWith(ImportedToken, StringComparison.Ordinal) ? token : TextKey + token;
+
+    public int NextVersion(string subject) => Successor(VersionsOf(subject, withDeleted: true) is [.., var last] ? last.Version : 0, "version");
+
+    public string? OwnSettingOf(string? subject, string name) => Settings.GetValueOrDefault((subject ?? "", name));
+
+    public string? SettingOf(string? subject, string name) => OwnSettingOf(subject, name) ?? OwnSettingOf(null, name);
+
+    /// <returns>Null if the setting has that value.</returns>
+    public LevelSet? ChangeOf(string? subject, string name, string? value) =>
+        OwnSettingOf(subject, name) == value ? null : new(subject, Levels.GetValueOrDefault(subject ?? "")) { Setting = name, Value = value };
+
     /// <summary>The versions whose schemas refer to this one.</summary>
     public IEnumerable<SubjectVersion> UsersOf(SubjectVersion used, bool withDeleted) =>
         All(withDeleted).Where(each => Text(each.Id).References.Any(reference => reference.Subject == used.Subject && reference.Version == used.Version));
@@ -65,9 +86,9 @@ internal sealed record RegistryState
     /// <summary>With the next record of the topic. Keys of strangers are passed over.</summary>
     public RegistryState After(string key, byte[]? value)
     {
-        if (key.StartsWith(TextKey, StringComparison.Ordinal))
+        var token = key.StartsWith(TextKey, StringComparison.Ordinal) ? key[TextKey.Length..] : key;
+        if (TextKeyOf(token) == key)
         {
-            var token = key[TextKey.Length..];
             return this with { Texts = value is null ? Texts.Remove(token) : Texts.SetItem(token, Read<SchemaText>()) };
         }
 
@@ -88,16 +109,35 @@ internal sealed record RegistryState
         {
             VersionAdded added => this with
             {
-                Subjects = Subjects.SetItem(added.Subject, Subjects.GetValueOrDefault(added.Subject, []).Add(new(added.Subject, added.Version, added.Id, User: added.User))),
-                Tokens = added.Id > LastId ? Tokens.Add(added.Id, token) : Tokens,
+                Subjects = Subjects.SetItem(added.Subject, VersionsWith(added)),
+                Tokens = Tokens.ContainsKey(added.Id) ? Tokens : Tokens.Add(added.Id, token),
                 LastId = Math.Max(LastId, added.Id),
             },
             VersionsDeleted deleted => deleted.IsPermanent ? Erased(deleted) : Hidden(deleted),
-            LevelSet set => this with { Levels = set.Level is null ? Levels.Remove(set.Subject ?? "") : Levels.SetItem(set.Subject ?? "", set.Level) },
+            LevelSet set => Configured(set.Subject ?? "", set),
             _ => this,
         };
         return changed with { History = History.Add(token) };
     }
+
+    private static int Successor(int last, string what) => last < int.MaxValue
+        ? last + 1
+        : throw new RegistryException(RegistryError.NotPermitted, $"There is no {what} after {last}. Import the schema with a free one.");
+
+    /// <summary>Versions may be imported in any order.</summary>
+    private ImmutableList<SubjectVersion> VersionsWith(VersionAdded added)
+    {
+        var versions = Subjects.GetValueOrDefault(added.Subject, []);
+        var at = versions.FindLastIndex(each => each.Version < added.Version) + 1;
+        return versions.Insert(at, new(added.Subject, added.Version, added.Id, User: added.User));
+    }
+
+    private RegistryState Configured(string subject, LevelSet set) => this with
+    {
+        Levels = set.Level is null ? Levels.Remove(subject) : Levels.SetItem(subject, set.Level),
+        Settings = set.Setting is not { } name ? Settings
+            : set.Value is null ? Settings.Remove((subject, name)) : Settings.SetItem((subject, name), set.Value),
+    };
 
     /// <summary>A subject's level goes with its last version.</summary>
     private RegistryState Hidden(VersionsDeleted deleted)

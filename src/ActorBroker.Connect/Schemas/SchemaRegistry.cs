@@ -67,6 +67,7 @@ public sealed class SchemaRegistry
 
     private Task<object> RouteAsync(RegistryRequest request, CancellationToken ct)
     {
+        var second = request.Path.ElementAtOrDefault(1);
         return (request.Method, request.Path) switch
         {
             ("GET", ["schemas"]) => AskAsync(null, queries => queries.Schemas()),
@@ -92,7 +93,9 @@ public sealed class SchemaRegistry
             ("PUT", ["config", var subject]) => ChangeAsync(AlterConfigs, subject, state => SetLevel(state, request, subject)),
             ("DELETE", ["config"]) => ChangeAsync(AlterConfigs, null, state => DeleteLevel(state, null)),
             ("DELETE", ["config", var subject]) => ChangeAsync(AlterConfigs, subject, state => DeleteLevel(state, subject)),
-            ("GET", ["mode"] or ["mode", _]) => Task.FromResult<object>(new { mode = "READWRITE" }),
+            ("GET", ["mode"] or ["mode", _]) => AskAsync(null, queries => queries.Mode(second)),
+            ("PUT", ["mode"] or ["mode", _]) => ChangeAsync(AlterConfigs, second, state => RegistryModes.Set(state, request, second)),
+            ("DELETE", ["mode"] or ["mode", _]) => ChangeAsync(AlterConfigs, second, state => RegistryModes.Delete(state, second)),
             _ => throw new RegistryException(RegistryError.NoSuchRoute, $"This registry has no {request.Method} /{string.Join('/', request.Path)}."),
         };
 
@@ -120,6 +123,7 @@ public sealed class SchemaRegistry
             Decision Audited(RegistryState state)
             {
                 var decision = decide(state);
+                RegistryModes.Check(state, subject, decision.Change);
                 if (told is null && decision.Change is { } change) request.Audit(told = change.ToString(), null);
                 return decision;
             }

@@ -32,12 +32,12 @@ internal sealed class SchemaStore(BrokerClient client, ActorSystem? system, Func
             {
                 var state = await ReadAsync(ct);
                 var decision = decide(state);
-                if (decision.Change is not { } change || await TryAsync(change with { Number = state.History.Count }, ct)) return decision;
+                if (decision.Change is not { } change || await TryAsync(change with { Number = state.History.Count }, state, ct)) return decision;
             }
         },
         ct);
 
-    private async Task<bool> TryAsync(RegistryChange change, CancellationToken ct)
+    private async Task<bool> TryAsync(RegistryChange change, RegistryState before, CancellationToken ct)
     {
         if (change.Number == 0)
         {
@@ -45,9 +45,10 @@ internal sealed class SchemaStore(BrokerClient client, ActorSystem? system, Func
             await _client.Admin.AlterConfigsAsync(Partition.Topic, new Dictionary<string, string> { ["cleanup.policy"] = "compact" }, ct: ct);
         }
 
-        var token = newId().ToString("N");
+        var fillsGap = change is VersionAdded { Text: not null } added && added.Id <= before.LastId;
+        var token = (fillsGap ? RegistryState.ImportedToken : "") + newId().ToString("N");
         await using var producer = _client.CreateProducer<string, byte[]>(new() { Acks = ProducerAcks.All, CloseTimeout = TimeSpan.FromSeconds(1) });
-        if (change is VersionAdded { Text: { } text }) await WriteAsync(RegistryState.TextKey + token, RegistryJson.Write(text));
+        if (change is VersionAdded { Text: { } text }) await WriteAsync(RegistryState.TextKeyOf(token), RegistryJson.Write(text));
         await WriteAsync(RegistryState.ChangeKey + token, RegistryJson.Write(change));
         var after = await ReadAsync(ct);
         if (after.History.Count <= change.Number)
@@ -57,8 +58,8 @@ internal sealed class SchemaStore(BrokerClient client, ActorSystem? system, Func
 
         var hasWon = after.History[change.Number] == token;
         var unused = hasWon
-            ? after.History.Intersect(after.Texts.Keys).Except(after.Tokens.Values).Select(erased => RegistryState.TextKey + erased)
-            : [RegistryState.TextKey + token, RegistryState.ChangeKey + token];
+            ? after.History.Intersect(after.Texts.Keys).Except(after.Tokens.Values).Select(RegistryState.TextKeyOf)
+            : [RegistryState.TextKeyOf(token), RegistryState.ChangeKey + token];
         await Task.WhenAll(unused.Select(key => WriteAsync(key, null)));
         return hasWon;
 

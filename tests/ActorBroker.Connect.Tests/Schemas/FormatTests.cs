@@ -40,6 +40,14 @@ public sealed class FormatTests
     [InlineData("{'patternProperties':{'^a':{'type':'integer'}}}", "{'patternProperties':{'^a':{'type':'number'}}}", true, false)]
     [InlineData("{'allOf':[{'type':'string'},{'minLength':2}]}", "{'$id':'urn:x:y','$ref':'#s','$defs':{'s':{'$anchor':'s','type':'string','minLength':2}}}", true, true)]
     [InlineData("{'properties':{'next':{'$ref':'#'},'n':{'type':'integer'}}}", "{'$ref':'#/$defs/l','$defs':{'l':{'properties':{'next':{'$ref':'#/$defs/l'},'n':{'type':'number'}}}}}", true, false)]
+    [InlineData("{'unevaluatedProperties':false}", "{'properties':{'a':{'type':'string'}},'unevaluatedProperties':false}", true, false)]
+    [InlineData("{'unevaluatedProperties':false}", "{'allOf':[{'properties':{'a':{}}}],'unevaluatedProperties':false}", true, false)]
+    [InlineData("{'prefixItems':[{}],'unevaluatedItems':false}", "{'prefixItems':[{},{}],'unevaluatedItems':false}", true, false)]
+    [InlineData("{'additionalItems':false}", "{'additionalItems':true}", true, false)]
+    [InlineData("{'dependentRequired':{'a':['b','c']}}", "{'dependentRequired':{'a':['b']}}", true, false)]
+    [InlineData("{'dependencies':{'a':{'maxProperties':1}}}", "{'dependencies':{'a':{'maxProperties':2}}}", true, false)]
+    [InlineData("{'patternProperties':{'^s':{'type':'string'}}}", "{'properties':{'s1':{'type':'string'}}}", true, false)]
+    [InlineData("{'patternProperties':{'^s':{'type':'string'}}}", "{'properties':{'t1':{'type':'string'}}}", false, false)]
     public void A_json_schema_reads_what_is_a_part_of_it(string old, string next, bool isBackward, bool isForward) => Check("JSON", old, next, isBackward, isForward);
 
     [Theory]

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using System.Web;
 using ActorBroker.Client;
 using ActorBroker.Connect.Schemas;
+using ActorBroker.Connect.Schemas.Formats;
 using ActorBroker.Messages;
 
 namespace ActorBroker.Connect.Tests.Schemas;
@@ -101,6 +102,93 @@ public sealed class RegistryTests(RegistryTests.Cluster cluster) : IClassFixture
         Given Whole(int version) => new(whole.Replace('\'', '"'), type, [new(name, subject, version)]);
     }
 
+    [Fact]
+    public async Task Import_keeps_ids_and_versions_in_any_order_and_overwrites_nothing()
+    {
+        const string Post = "POST subjects/moved/versions";
+        Given late = Record("late") with { Id = 9000, Version = 7 }, early = Record("early") with { Id = 8000, Version = 3 };
+        Assert.Equal("42205", await AskAsync(Post, late));
+        Assert.Equal("""{"mode":"IMPORT"}""", await AskAsync("PUT mode/moved", new { mode = "IMPORT" }));
+        Assert.Equal("40301", await AskAsync(Post, late, (_, topic) => topic == "moved"));
+        foreach (var schema in new[] { late, early, late }) Assert.Equal(schema.Id, await RegisterAsync("moved", schema));
+        Given[] conflicts = [early with { Id = 9000, Version = 8 }, early with { Id = 8001 }, Record()];
+        foreach (var schema in conflicts) Assert.Equal("42205", await AskAsync(Post, schema));
+        await AskAsync("DELETE mode/moved");
+
+        _registries = [new(cluster.Bed.System)];
+        Assert.Equal(9001, await RegisterAsync("moved", Record()));
+        Assert.Equal("[3,7,8]", await AskAsync("GET subjects/moved/versions"));
+        Assert.Equal(early.Schema, await AskAsync("GET schemas/ids/8000/schema"));
+        Assert.Equal("42205", await AskAsync("PUT mode/moved", new { mode = "IMPORT" }));
+        await AskAsync("PUT mode/moved?force=true", new { mode = "IMPORT" });
+        Assert.Equal("""{"mode":"IMPORT"}""", await AskAsync("GET mode/moved"));
+    }
+
+    [Fact]
+    public async Task A_read_only_subject_serves_known_schemas_and_refuses_changes()
+    {
+        var id = await RegisterAsync("frozen", Record("p", "q"));
+        Assert.Equal("42204", await AskAsync("PUT mode/frozen", new { mode = "ICE" }));
+        await AskAsync("PUT mode/frozen", new { mode = "READONLY" });
+        Assert.Equal(id, await RegisterAsync("frozen", Record("p", "q")));
+        Assert.Equal("42205", await AskAsync("POST subjects/frozen/versions", Record("p")));
+        Assert.Equal("42205", await AskAsync("DELETE subjects/frozen"));
+    }
+
+    [Fact]
+    public async Task DeletedOnly_lists_what_is_soft_deleted()
+    {
+        await RegisterAsync("gone", Record("g", "h"));
+        await RegisterAsync("gone", Record("g"));
+        await AskAsync("DELETE subjects/gone/versions/1");
+        Assert.Equal("[1]", await AskAsync("GET subjects/gone/versions?deletedOnly=true"));
+        Assert.Equal("[]", await AskAsync("GET subjects?subjectPrefix=gone&deletedOnly=true"));
+        await AskAsync("DELETE subjects/gone");
+        Assert.Equal("""["gone"]""", await AskAsync("GET subjects?subjectPrefix=gone&deletedOnly=true"));
+    }
+
+    [Fact]
+    public async Task A_config_is_kept_or_refused()
+    {
+        await AskAsync("PUT config/tuned", new { compatibility = "FULL" });
+        Assert.Equal("""{"normalize":true}""", await AskAsync("PUT config/tuned", new { normalize = true }));
+        Assert.Equal("42205", await AskAsync("PUT config/tuned", new { compatibility = "NONE", alias = "other" }));
+        Assert.Equal("""{"compatibilityLevel":"FULL","normalize":true}""", await AskAsync("DELETE config/tuned"));
+        Assert.Equal("40408", await AskAsync("GET config/tuned"));
+    }
+
+    [Theory]
+    [InlineData("'string'", "'2026-01-02T03:04:05Z'", "null")]
+    [InlineData("['null','int']", "1", "3000000000")]
+    [InlineData("{'type':'array','items':{'type':'enum','name':'E','symbols':['A']}}", "['A']", "['B']")]
+    public async Task The_default_of_a_new_Avro_field_must_have_its_type(string type, string good, string bad)
+    {
+        Assert.Equal("42201", await AskAsync($"POST subjects/default{bad.Length}/versions", With(bad)));
+        await RegisterAsync($"default{bad.Length}", With(good));
+
+        Given With(string value) =>
+            new($$"""{'type':'record','name':'R','fields':[{'name':'a','type':{{type}},'default':{{value}}}]}""".Replace('\'', '"'));
+    }
+
+    [Theory]
+    [InlineData("""
+        syntax = "proto3"; package p; import "confluent/meta.proto"; import "confluent/type/decimal.proto"; option java_package = "x.y";
+        message M {
+          message A {} map<string, A> as = 1; message B {} oneof o { B b = 2; E e = 3; } optional sint32 n = 4 [deprecated = true];
+          confluent.type.Decimal d = 5 [(confluent.field_meta) = { params: [{ key: "scale", value: "2" }, { key: "k", value: "v" }] }];
+          reserved 8 to 9; reserved "old";
+        }
+        enum E { NONE = 0; } service S { rpc Call (M) returns (stream M); }
+        """)]
+    [InlineData("""syntax = "proto2"; message M { required int32 a = 1; optional string b = 2 [default = "x"]; extensions 10 to max; }""")]
+    public async Task A_descriptor_is_returned_as_the_text_of_the_same_schema(string text)
+    {
+        var id = await RegisterAsync($"descriptor{text.Length}", new(new ProtobufSchema(text, []).Serialized, "PROTOBUF"));
+        var returned = await AskAsync($"GET schemas/ids/{id}/schema");
+        Assert.StartsWith("syntax = ", returned, StringComparison.Ordinal);
+        Assert.Equal(id, await RegisterAsync($"descriptor{text.Length}", new(returned, "PROTOBUF")));
+    }
+
     private static Given Record(params string[] fields) => new(JsonSerializer.Serialize(new { type = "record", name = "R", fields = fields.Select(name => new { name, type = "int" }) }));
 
     private async Task<int> RegisterAsync(string subject, Given schema)
@@ -141,5 +229,5 @@ public sealed class RegistryTests(RegistryTests.Cluster cluster) : IClassFixture
         }
     }
 
-    private sealed record Given(string Schema, string? SchemaType = null, SchemaReference[]? References = null);
+    private sealed record Given(string Schema, string? SchemaType = null, SchemaReference[]? References = null, int? Id = null, int? Version = null);
 }

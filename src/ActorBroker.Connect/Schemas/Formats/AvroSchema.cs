@@ -12,11 +12,13 @@ internal sealed class AvroSchema : IParsedSchema
     private readonly HashSet<(string Name, string Alias)> _aliases = [];
     private readonly HashSet<string> _defined = [.. Primitives];
     private readonly SchemaNames _names = new();
+    private readonly HashSet<string> _imported;
     private readonly Schema _schema;
 
     public AvroSchema(string text, IEnumerable<Import> imports)
     {
         foreach (var import in imports.DistinctBy(import => import.Schema)) Parse(import.Schema);
+        _imported = [.. _defined];
         (_schema, Canonical) = Parse(text);
         Root = JsonTrees.Parse(text) is JsonValue ? ((UnionSchema)_schema)[0] : _schema;
     }
@@ -27,6 +29,13 @@ internal sealed class AvroSchema : IParsedSchema
     public string Canonical { get; }
 
     public string? FindProblemReading(IParsedSchema writer, Effort effort) => new AvroResolution(_aliases, effort).FindProblem(_schema, ((AvroSchema)writer)._schema);
+
+    /// <exception cref="RegistryException">A default does not have its field's type.</exception>
+    public void CheckDefaults(Effort effort)
+    {
+        var own = _names.Names.Values.OfType<RecordSchema>().Where(record => !_imported.Contains(record.Fullname));
+        foreach (var record in own) new AvroDefaults(effort).Check(record);
+    }
 
     private static string FullName(string name, string space) =>
         name.Length + space.Length > NameLettersMax ? throw new FormatException($"a name has {name.Length + space.Length} characters, and the limit is {NameLettersMax}. Shorten it.")

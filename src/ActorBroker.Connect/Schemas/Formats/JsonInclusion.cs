@@ -4,10 +4,13 @@ using System.Text.Json.Nodes;
 namespace ActorBroker.Connect.Schemas.Formats;
 
 /// <summary>Whether a reader's JSON Schema takes every value that a writer's does: each of its keywords has to follow from the writer's. In doubt it does not.</summary>
-/// <remarks>A schema that is null takes everything. <c>oneOf</c> counts as <c>anyOf</c>. Patterns are compared, never run.</remarks>
+/// <remarks>A schema that is null takes everything. <c>oneOf</c> counts as <c>anyOf</c>. Patterns are compared as text, and run only on property names.</remarks>
 /// <param name="targets">Where each schema with a <c>$ref</c> leads.</param>
 internal sealed class JsonInclusion(IReadOnlyDictionary<JsonNode, JsonNode> targets, Effort effort)
 {
+    /// <summary>With these, it depends on the value which properties and items count as evaluated.</summary>
+    private static readonly string[] Conditional = ["anyOf", "oneOf", "if", "dependentSchemas", "dependencies", "$dynamicRef", "$recursiveRef"];
+    private readonly Dictionary<JsonObject, Properties> _properties = [];
     private readonly JsonObject _empty = [];
     private readonly JsonLimits _limits = new(effort);
 
@@ -34,8 +37,13 @@ internal sealed class JsonInclusion(IReadOnlyDictionary<JsonNode, JsonNode> targ
         return last;
     }
 
-    private static (JsonArray First, JsonNode? Others) ItemsOf(JsonObject schema) =>
-        schema["items"] is JsonArray first ? (first, schema["additionalItems"]) : (schema["prefixItems"] as JsonArray ?? [], schema["items"]);
+    /// <summary>The schemas of an array's first items, and of all others.</summary>
+    public static (JsonArray First, JsonNode? Others) ItemsOf(JsonObject schema) =>
+        schema["items"] is JsonArray first ? (first, schema["additionalItems"] ?? UnevaluatedItems(schema))
+        : (schema["prefixItems"] as JsonArray ?? [], schema["items"] ?? UnevaluatedItems(schema));
+
+    private static JsonNode? UnevaluatedItems(JsonObject schema) =>
+        Conditional.Concat(["allOf", "$ref", "contains"]).Any(schema.ContainsKey) ? null : schema["unevaluatedItems"];
 
     private Misfit? Compare(JsonNode? reader, JsonNode? writer)
     {
@@ -78,6 +86,13 @@ internal sealed class JsonInclusion(IReadOnlyDictionary<JsonNode, JsonNode> targ
         "anyOf" or "oneOf" => Any(reader[keyword].Items().Select(choice => Compare(choice, writer)), new(reader, writer, $".{keyword}")),
         "properties" or "patternProperties" or "additionalProperties" => All(CompareProperties(keyword, reader, writer)),
         "items" or "prefixItems" => CompareItems(reader, writer),
+        "unevaluatedProperties" when PropertiesOf(reader).Others is not null => All(CompareProperties(keyword, reader, writer)),
+        "unevaluatedItems" when UnevaluatedItems(reader) is not null => CompareItems(reader, writer),
+
+        // Validators ignore it without items, but Confluent's registry refuses to narrow it.
+        "additionalItems" when reader["items"] is null => Compare(reader[keyword], writer[keyword]),
+        "dependencies" or "dependentRequired" or "dependentSchemas" when reader[keyword] is JsonObject dependents =>
+            All(dependents.Select(each => CompareDependent(each.Value, (writer[keyword] as JsonObject)?[each.Key]))),
         "propertyNames" => Compare(reader[keyword], writer[keyword]),
         "not" when writer[keyword] is { } excluded && Compare(excluded, reader[keyword]) is null => null,
         _ => _limits.Holds(keyword, reader, writer) ? null : new(reader, writer, $".{keyword}"),
@@ -85,20 +100,59 @@ internal sealed class JsonInclusion(IReadOnlyDictionary<JsonNode, JsonNode> targ
 
     private IEnumerable<Misfit?> CompareProperties(string keyword, JsonObject reader, JsonObject writer)
     {
-        var (named, patterns, others) = (Members(writer, "properties"), Members(writer, "patternProperties"), writer["additionalProperties"]);
+        var (named, patterns, others) = PropertiesOf(writer);
         effort.Spend(named.Count + patterns.Count);
-        if (keyword == "additionalProperties")
+        if (keyword is "additionalProperties" or "unevaluatedProperties")
         {
-            return Unknown("properties").Concat(Unknown("patternProperties")).Append(others).Select(written => Compare(reader[keyword], written));
+            var read = PropertiesOf(reader);
+            return named.Where(each => !read.Named.ContainsKey(each.Key) && !read.Patterns.Keys.Any(key => _limits.Matches(key, each.Key) == true))
+                .Concat(patterns.Where(each => !read.Patterns.ContainsKey(each.Key)))
+                .Select(each => each.Value).Append(others).Select(written => Compare(read.Others, written));
         }
 
+        return reader[keyword]!.AsObject()
+            .SelectMany(each => keyword == "properties" ? ForName(each.Key) : ForPattern(each.Key), (each, written) => Compare(each.Value, written));
+
         // What the writer does not have by this name may be anything that it allows otherwise.
-        var possible = (keyword == "properties" ? patterns : patterns.Concat(named)).Select(each => each.Value).Append(others);
-        return Members(reader, keyword).SelectMany(read => Members(writer, keyword)[read.Key] is { } same ? [same] : possible, (read, written) => Compare(read.Value, written));
+        IEnumerable<JsonNode?> ForName(string name) =>
+            (named.GetValueOrDefault(name) ?? patterns.FirstOrDefault(each => _limits.Matches(each.Key, name) == true).Value) is { } same
+                ? [same]
+                : patterns.Where(each => _limits.Matches(each.Key, name) is null).Select(each => each.Value).Append(others);
 
-        JsonObject Members(JsonObject schema, string name) => schema[name] as JsonObject ?? _empty;
+        IEnumerable<JsonNode?> ForPattern(string pattern) => patterns.TryGetValue(pattern, out var same)
+            ? [same]
+            : patterns.Concat(named.Where(each => _limits.Matches(pattern, each.Key) != false)).Select(each => each.Value).Append(others);
+    }
 
-        IEnumerable<JsonNode?> Unknown(string name) => Members(writer, name).Where(each => !Members(reader, name).ContainsKey(each.Key)).Select(each => each.Value);
+    /// <summary><c>unevaluatedProperties</c> is <c>additionalProperties</c> for a schema together with its parts.</summary>
+    private Properties PropertiesOf(JsonObject schema)
+    {
+        if (_properties.TryGetValue(schema, out var known)) return known;
+        var (parts, others) = (new List<JsonObject> { schema }, schema["additionalProperties"]);
+        if (others is null && schema["unevaluatedProperties"] is { } unevaluated)
+        {
+            for (var i = 0; i < parts.Count; i++)
+            {
+                effort.Spend(parts.Count);
+                parts.AddRange([.. PartsOf(parts[i]).OfType<JsonObject>().Except(parts)]);
+            }
+
+            var isStatic = !parts.Any(part => Conditional.Append("additionalProperties").Any(part.ContainsKey))
+                && !parts.Skip(1).Any(part => part.ContainsKey("unevaluatedProperties"));
+            if (isStatic) others = unevaluated;
+        }
+
+        return _properties[schema] = new(Members("properties"), Members("patternProperties"), others);
+
+        Dictionary<string, JsonNode?> Members(string keyword) =>
+            parts.SelectMany(part => part[keyword] as JsonObject ?? _empty).DistinctBy(each => each.Key).ToDictionary();
+    }
+
+    private Misfit? CompareDependent(JsonNode? reader, JsonNode? writer)
+    {
+        if (reader is not JsonArray names) return Compare(reader, writer);
+        effort.Spend(names.Count + writer.Items().Count());
+        return names.Select(name => name.Text()).Except(writer.Items().Select(name => name.Text())).Any() ? new(names, writer ?? names) : null;
     }
 
     private Misfit? CompareItems(JsonObject reader, JsonObject writer)
@@ -107,6 +161,8 @@ internal sealed class JsonInclusion(IReadOnlyDictionary<JsonNode, JsonNode> targ
         return All(Enumerable.Range(0, Math.Max(read.First.Count, written.First.Count) + 1)
             .Select(i => Compare(read.First.ElementAtOrDefault(i) ?? read.Others, written.First.ElementAtOrDefault(i) ?? written.Others)));
     }
+
+    private sealed record Properties(Dictionary<string, JsonNode?> Named, Dictionary<string, JsonNode?> Patterns, JsonNode? Others);
 
     private sealed record Misfit(JsonNode Reader, JsonNode Writer, string Keyword = "");
 }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 
 namespace ActorBroker.Connect.Schemas.Formats;
 
@@ -8,11 +9,36 @@ internal sealed class JsonLimits(Effort effort)
 {
     private const int LettersOfStep = 16;
 
+    /// <summary>Preparing a pattern for matching in linear time takes milliseconds.</summary>
+    private const int PatternsMax = 16, PatternLettersMax = 100;
+    private readonly Dictionary<string, Regex?> _patterns = [];
+
+    /// <returns>Null if the pattern is not run.</returns>
+    public bool? Matches(string pattern, string name)
+    {
+        effort.Spend(1 + (name.Length / LettersOfStep));
+        if (_patterns.Count < PatternsMax && pattern.Length <= PatternLettersMax && _patterns.TryAdd(pattern, null))
+        {
+            try
+            {
+                _patterns[pattern] = new(pattern, RegexOptions.NonBacktracking);
+            }
+            catch (Exception cause) when (cause is ArgumentException or NotSupportedException)
+            {
+                // It stays unknown what the pattern matches.
+            }
+        }
+
+        return name.Length <= PatternLettersMax ? _patterns.GetValueOrDefault(pattern)?.IsMatch(name) : null;
+    }
+
     /// <summary>False: the keyword is about a type that is never written.</summary>
     public bool Concerns(string keyword, JsonObject writer) => keyword switch
     {
         "minimum" or "maximum" or "exclusiveMinimum" or "exclusiveMaximum" or "multipleOf" => TypesOf(writer).Any(type => type is "number" or "integer"),
         "minLength" or "maxLength" or "pattern" => TypesOf(writer).Contains("string"),
+        "additionalItems" or "unevaluatedItems" => TypesOf(writer).Contains("array"),
+        "unevaluatedProperties" => TypesOf(writer).Contains("object"),
         "items" or "prefixItems" or "minItems" or "maxItems" or "uniqueItems" or "contains" => TypesOf(writer).Contains("array"),
         "properties" or "patternProperties" or "additionalProperties" or "propertyNames" or "required" or "minProperties" or "maxProperties" => TypesOf(writer).Contains("object"),
         _ => true,

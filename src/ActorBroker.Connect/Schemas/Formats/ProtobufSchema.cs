@@ -28,6 +28,11 @@ internal sealed class ProtobufSchema : IParsedSchema
 
         Serialized = Base64.IsValid(text) ? text : Serialize(Own);
         foreach (var file in _files.Files) Collect(file.MessageTypes, file.EnumTypes, ScopeOf(file), file);
+        foreach (var (file, field) in _files.Files.SelectMany(file => file.Extensions, (file, field) => (file, field)))
+        {
+            Extensions[(field.Extendee, field.Number)] = ($"({$"{ScopeOf(file)}.{field.Name}"[1..]})", field);
+        }
+
         Canonical = Serialize(Own);
     }
 
@@ -43,6 +48,9 @@ internal sealed class ProtobufSchema : IParsedSchema
 
     /// <inheritdoc cref="Messages"/>
     public Dictionary<string, EnumDescriptorProto> Enums { get; } = [];
+
+    /// <summary>The extensions at the top of each file, by the message that they extend and their number.</summary>
+    public Dictionary<(string, int), (string Name, FieldDescriptorProto Field)> Extensions { get; } = [];
 
     public string? FindProblemReading(IParsedSchema writer, Effort effort) => new ProtobufEvolution(this, (ProtobufSchema)writer, effort).FindProblem();
 
