@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
@@ -9,11 +10,13 @@ using ActorBroker.Client.Connectors;
 namespace ActorBroker.Connect.Http;
 
 /// <summary>Asks an address again and again, and makes records of the items that the answer before did not have.</summary>
-/// <remarks>Its positions: <c>cursor</c>; <c>etag</c>, of the answer for that cursor; <c>seen</c>, a hash of each item of the last answer.</remarks>
+/// <remarks>Its positions: <c>cursor</c>; <c>etag</c>, of the answer for that cursor; <c>seen</c>, a hash of each item of the last answer;
+/// <c>largest</c>, the most items that an answer has had; <c>alarm</c>.</remarks>
 internal sealed class PollSource(ConnectorContext context) : SourceConnector
 {
     /// <summary>Their hashes have to fit in one record.</summary>
     private const int ItemsMax = 50_000;
+    private const string LinkCursor = "header:Link";
     private readonly HttpPeer _peer = new(context, "from");
     private readonly RowTopic _topic = new(context.Settings);
     private readonly string? _items = context.Settings.OptionalText("items");
@@ -23,24 +26,32 @@ internal sealed class PollSource(ConnectorContext context) : SourceConnector
 
     private readonly string _parameter = context.Settings.OptionalText("cursor-parameter") ?? "cursor";
     private readonly int _answerMax = (int)context.Settings.Bytes("answer-max", 8 * ByteSizes.MiB, 16, 128 * ByteSizes.MiB);
+    private readonly int _pagesMax = context.Settings.Count("pages-max", 100, 1, 10_000);
     private readonly TimeSpan _interval = context.Settings.Duration("interval", TimeSpan.FromSeconds(10), TimeSpan.FromMilliseconds(10), TimeSpan.FromDays(7));
+
+    private PageLinks Links => field ??= new(_peer.Address);
 
     public override async IAsyncEnumerable<SourceBatch> ReadAsync(IReadOnlyDictionary<string, string> positions, [EnumeratorCancellation] CancellationToken ct)
     {
-        var place = new Place(positions.GetValueOrDefault("cursor"), positions.GetValueOrDefault("etag"), positions.GetValueOrDefault("seen"));
+        var place = new Place(positions.GetValueOrDefault("cursor"), positions.GetValueOrDefault("etag"), positions.GetValueOrDefault("seen"))
+        {
+            Largest = int.Parse(positions.GetValueOrDefault("largest", "0"), CultureInfo.InvariantCulture),
+            Alarm = positions.GetValueOrDefault("alarm"),
+        };
         while (true)
         {
             var (before, batch) = (place, new SourceBatch());
-            var answer = await _peer.SendAsync(() => RequestOf(before), _answerMax, ct);
-            if (answer.Status is not (204 or 304)) place = Take(answer, before, batch);
+            if (await PollAsync(before, ct) is { } poll) place = Take(poll, before, batch);
             (batch.Positions["cursor"], batch.Positions["etag"], batch.Positions["seen"]) = place;
+            (batch.Positions["largest"], batch.Positions["alarm"]) = (_itemCursor is null ? null : $"{place.Largest}", place.Alarm);
             yield return batch;
             if (place.Cursor == before.Cursor || batch.Records.Count == 0) await Task.Delay(_interval, context.Clock, ct);
         }
     }
 
     /// <summary>A server does not say how much more it has.</summary>
-    public override Task<ConnectorLag?> MeasureAsync(IReadOnlyDictionary<string, string> positions, CancellationToken ct) => Task.FromResult<ConnectorLag?>(null);
+    public override Task<ConnectorLag?> MeasureAsync(IReadOnlyDictionary<string, string> positions, CancellationToken ct) =>
+        Task.FromResult(positions.TryGetValue("alarm", out var alarm) ? new ConnectorLag(0, "records", alarm) : null);
 
     protected override ValueTask CloseAsync()
     {
@@ -54,37 +65,91 @@ internal sealed class PollSource(ConnectorContext context) : SourceConnector
     private static string? CursorAt(JsonElement root, string? path) =>
         path is not null && Find(root, path) is { ValueKind: JsonValueKind.String or JsonValueKind.Number } found && found.ToString() is [_, ..] text ? text : null;
 
-    private HttpRequestMessage RequestOf(Place place)
+    private static HttpRequestMessage RequestOf(Uri address, string? etag)
     {
-        var query = HttpUtility.ParseQueryString(_peer.Address.Query);
-        query[_parameter] = place.Cursor;
-        var request = new HttpRequestMessage(HttpMethod.Get, place.Cursor is null ? _peer.Address : new UriBuilder(_peer.Address) { Query = query.ToString() }.Uri);
-        if (place.ETag is not null) request.Headers.TryAddWithoutValidation("If-None-Match", place.ETag);
+        var request = new HttpRequestMessage(HttpMethod.Get, address);
+        if (etag is not null) request.Headers.TryAddWithoutValidation("If-None-Match", etag);
         return request;
     }
 
-    private Place Take(HttpAnswer answer, Place before, SourceBatch batch)
+    private Uri AddressOf(string? cursor)
     {
-        using var document = Parse(answer);
-        var found = Find(document.RootElement, _items);
-        JsonElement[] items = found.ValueKind switch
-        {
-            JsonValueKind.Array => [.. found.EnumerateArray()],
-            JsonValueKind.Object => [found],
-            JsonValueKind.Null => [],
-            _ => throw new ConnectorException($"the response of {_peer} has no array or object at {_items ?? "its top"}: see the setting items"),
-        };
-        if (items.Length > ItemsMax) throw new ConnectorException($"the response of {_peer} has {items.Length} items, and the limit is {ItemsMax}: ask for pages, with the setting cursor");
-        var seen = AddUnseen(items, before.Seen, batch);
-        var cursor = _itemCursor is null || items.Length == 0 ? CursorAt(document.RootElement, _cursor) ?? before.Cursor
-            : items.Select(item => CursorAt(item, _itemCursor)).LastOrDefault(text => text is not null) ?? throw context.Settings.Wrong("item-cursor", $"is not a field of any item that {_peer} returns");
-        var etag = answer.Headers.NonValidated.TryGetValues("ETag", out var tags) ? tags.ToString() : null;
-
-        // Pages have nothing in common, but "since this item" may mean "with it".
-        return cursor == before.Cursor ? new(cursor, etag, seen) : new(cursor, null, _itemCursor is null ? null : seen);
+        if (cursor is null) return _peer.Address;
+        if (_cursor == LinkCursor) return Links.FromCursor(cursor);
+        var query = HttpUtility.ParseQueryString(_peer.Address.Query);
+        query[_parameter] = cursor;
+        return new UriBuilder(_peer.Address) { Query = query.ToString() }.Uri;
     }
 
-    private string AddUnseen(JsonElement[] items, string? seen, SourceBatch batch)
+    /// <summary>Without the setting <c>cursor</c>, linked pages count as one response: new items may be on any of them.</summary>
+    /// <returns>Null if nothing has changed.</returns>
+    private async Task<Poll?> PollAsync(Place place, CancellationToken ct)
+    {
+        var (address, bytes, items, visited) = (AddressOf(place.Cursor), 0L, new List<JsonElement>(), new HashSet<Uri>());
+        while (visited.Add(address))
+        {
+            var isFirst = visited.Count == 1;
+            var answer = await _peer.SendAsync(() => RequestOf(address, isFirst ? place.ETag : null), _answerMax, ct);
+            if (answer.Status is 204 or 304) return isFirst ? null : new(items);
+            var root = Parse(answer);
+            var page = ItemsOf(root);
+            if ((bytes += answer.Body.Length) > _answerMax || items.Count + page.Length > ItemsMax) return new(items, IsCut: true);
+            items.AddRange(page);
+            var next = _cursor == LinkCursor || (_cursor is null && _pagesMax > 1 && page.Length > 0) ? Links.Next(answer, address) : null;
+            if (_cursor is not null || next is null)
+            {
+                return new(items)
+                {
+                    Cursor = next is null ? CursorAt(root, _cursor) : Links.ToCursor(next),
+                    LacksCursor = _cursor is not (null or LinkCursor)
+                        && Find(root, _cursor).ValueKind is JsonValueKind.Undefined or JsonValueKind.Object or JsonValueKind.Array,
+                    ETag = isFirst && answer.Headers.NonValidated.TryGetValues("ETag", out var tags) ? tags.ToString() : null,
+                };
+            }
+
+            if (visited.Count == _pagesMax) return new(items, IsCut: true);
+            address = next;
+        }
+
+        return new(items);
+    }
+
+    private JsonElement[] ItemsOf(JsonElement root) => Find(root, _items) switch
+    {
+        { ValueKind: JsonValueKind.Array } found when found.GetArrayLength() is > ItemsMax and var count => throw new ConnectorException(
+            $"the response of {_peer} has {count} items, and the limit is {ItemsMax}: ask for pages, with the setting cursor"),
+        { ValueKind: JsonValueKind.Array } found => [.. found.EnumerateArray()],
+        { ValueKind: JsonValueKind.Object } found => [found],
+        { ValueKind: JsonValueKind.Null } => [],
+        _ => throw new ConnectorException($"the response of {_peer} has no array or object at {_items ?? "its top"}: see the setting items"),
+    };
+
+    private Place Take(Poll poll, Place before, SourceBatch batch)
+    {
+        var seen = AddUnseen(poll.Items, before.Seen, batch);
+        var cursor = _itemCursor is null || poll.Items.Count == 0 ? poll.Cursor ?? before.Cursor
+            : poll.Items.Select(item => CursorAt(item, _itemCursor)).LastOrDefault(text => text is not null)
+                ?? throw context.Settings.Wrong("item-cursor", $"is not a field of any item that {_peer} returns");
+
+        // Pages have nothing in common, but "since this item" may mean "with it".
+        Place after = cursor == before.Cursor
+            ? new(cursor, poll.ETag, seen) { Alarm = WhyStuck(poll, before) }
+            : new(cursor, null, _itemCursor is null ? null : seen);
+        return after with { Largest = Math.Max(before.Largest, poll.Items.Count) };
+    }
+
+    /// <summary>Why items may be out of reach when the cursor has not moved. A page smaller than an earlier one is not full.</summary>
+    private string? WhyStuck(Poll poll, Place before) =>
+        poll.IsCut ? $"{_peer} has more than {_pagesMax} pages (pages-max), {_answerMax} bytes (answer-max) or {ItemsMax} items, " +
+            $"and the rest is not read: raise the limit, or set cursor = {LinkCursor} to read each page once"
+        : poll is { LacksCursor: true, Items.Count: > 0 } && before.Cursor is null
+            ? $"no response of {_peer} has had {_cursor}, so only the first page is read: check the setting cursor"
+        : _itemCursor is not null && poll.Items.Count >= Math.Max(2, before.Largest)
+            ? $"the cursor cannot advance: the page from {_itemCursor} = {before.Cursor} ends with that value too, and may be full. " +
+            "Ask for larger pages, oldest first, use a unique item-cursor, or check the setting cursor-parameter"
+        : null;
+
+    private string AddUnseen(List<JsonElement> items, string? seen, SourceBatch batch)
     {
         var known = (seen ?? "").Split(' ').CountBy(hash => hash).ToDictionary();
         List<string> hashes = [];
@@ -102,13 +167,13 @@ internal sealed class PollSource(ConnectorContext context) : SourceConnector
         return string.Join(' ', hashes);
     }
 
-    private JsonDocument Parse(HttpAnswer answer)
+    private JsonElement Parse(HttpAnswer answer)
     {
         if (!answer.IsSuccess) throw new ConnectorException(_peer.Describe(answer));
-        if (answer.IsCut) throw new ConnectorException($"the response of {_peer} has more than {_answerMax} bytes: ask for less, or raise the setting response-max");
+        if (answer.IsCut) throw new ConnectorException($"the response of {_peer} has more than {_answerMax} bytes: ask for less, or raise the setting answer-max");
         try
         {
-            return JsonDocument.Parse(answer.Body.AsMemory(answer.Body.AsSpan().StartsWith(Encoding.UTF8.Preamble) ? 3 : 0));
+            return JsonElement.Parse(answer.Body.AsSpan(answer.Body.AsSpan().StartsWith(Encoding.UTF8.Preamble) ? 3 : 0));
         }
         catch (JsonException)
         {
@@ -116,5 +181,20 @@ internal sealed class PollSource(ConnectorContext context) : SourceConnector
         }
     }
 
-    private sealed record Place(string? Cursor, string? ETag, string? Seen);
+    private sealed record Place(string? Cursor, string? ETag, string? Seen)
+    {
+        public int Largest { get; init; }
+
+        public string? Alarm { get; init; }
+    }
+
+    /// <param name="IsCut">Whether linked pages were left out.</param>
+    private sealed record Poll(List<JsonElement> Items, bool IsCut = false)
+    {
+        public string? Cursor { get; init; }
+
+        public bool LacksCursor { get; init; }
+
+        public string? ETag { get; init; }
+    }
 }

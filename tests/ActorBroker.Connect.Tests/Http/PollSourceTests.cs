@@ -44,6 +44,46 @@ public sealed class PollSourceTests
         Assert.Equal([Three], await source.NextAsync());
     }
 
+    [Fact]
+    public async Task A_next_link_is_followed_on_the_same_server_only()
+    {
+        await using var other = await WebServer.StartAsync(_ => new(200, "[]"));
+        await using var server = await WebServer.StartAsync(asked => asked.Target == "/?size=2"
+            ? new(200, $"[{One}]", ("Link", "</?page=9>; rel=\"last\", </?page=2>; rel=\"next\""))
+            : new(200, $"[{Two}]", ("Link", $"<{other.Address}/>; rel=next")));
+        var source = Poll(server, "cursor=header:Link");
+        Assert.Equal([One], await source.NextAsync());
+        Assert.Contains("another server", await source.ErrorAsync());
+        Assert.Empty(other.Requests);
+    }
+
+    [Fact]
+    public async Task Linked_pages_are_one_list_that_may_grow_at_either_end()
+    {
+        var (first, second) = (One, Two);
+        await using var server = await WebServer.StartAsync(asked =>
+            asked.Target == "/?size=2" ? new(200, $"[{first}]", ("Link", "</?page=2>; rel=\"next\"")) : new(200, $"[{second}]"));
+        var source = Poll(server);
+        Assert.Equal([One, Two], await source.NextAsync());
+        (first, second) = (Three, $"{One},{Two}");
+        Assert.Equal([Three], await source.NextAsync());
+    }
+
+    [Theory]
+    [InlineData("""[{"at":5,"n":1},{"at":5,"n":2}]""", "item-cursor=at", "cannot advance")]
+    [InlineData("""{"next":"b"}""", "cursor=nxet", "has had nxet")]
+    public async Task A_cursor_that_cannot_advance_raises_an_alarm_until_it_does(string body, string setting, string alarm)
+    {
+        await using var server = await WebServer.StartAsync(_ => new(200, body));
+        var source = Poll(server, setting);
+        await source.NextAsync();
+        await source.NextAsync();
+        Assert.Contains(alarm, (await source.LagAsync()).Alarm);
+        body = """{"at":6,"nxet":"b"}""";
+        await source.NextAsync();
+        Assert.Null(await source.LagAsync());
+    }
+
     [Theory]
     [InlineData(200, "[1,2,3,4,5,6,7,8,9]", "answer-max=16", "more than 16 bytes")]
     [InlineData(200, "<html>", "key=id", "not JSON")]
