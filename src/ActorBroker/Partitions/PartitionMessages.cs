@@ -76,6 +76,9 @@ public sealed record Append(RequestId Id, BatchLease Batch, Acks Acks) : IPartit
 
     /// <summary>Records that the producer sent, where some of them wait; 0: as many as the batch has offsets.</summary>
     public int RecordsSent { get; init; }
+
+    /// <summary>Set for a linked topic: <see cref="Batch"/> is any number of batches, which keep their offsets.</summary>
+    internal CopyRange? Copy { get; init; }
 }
 
 /// <summary>Reply: the batch has the offsets from <paramref name="BaseOffset"/> on.</summary>
@@ -117,6 +120,9 @@ public sealed record Fetch(RequestId Id, Offset From, int BytesMax, int BytesMin
 
     /// <summary>Nothing is read behind the first open transaction, and what was aborted is named.</summary>
     public bool IsCommittedOnly { get; init; }
+
+    /// <summary>0, <see cref="LinkNames.WithDelayed"/> or <see cref="LinkNames.FromPending"/>.</summary>
+    internal sbyte DelayedRecords { get; init; }
 
     /// <summary>A node whose replica the consumer had better read, even if it follows (KIP-392). The leader names it in <see cref="Fetched.ReadAt"/> and reads
     /// nothing, if that replica has come as far. All other followers refuse.</summary>

@@ -22,6 +22,12 @@ internal sealed class ReaderRole(ReplicatedLog raft, PartitionLog log, Partition
 
     public void Serve(Fetch command, IActorRef consumer)
     {
+        if (command.DelayedRecords == LinkNames.FromPending)
+        {
+            var pending = Offset.Min(log.Waiting?.Kept ?? EndFor(command), EndFor(command));
+            command = command with { From = Offset.Max(command.From, Offset.Max(pending, log.Offsets.Start)) };
+        }
+
         if (command.NeedsRecords)
         {
             beforeRead();
@@ -244,7 +250,9 @@ internal sealed class ReaderRole(ReplicatedLog raft, PartitionLog log, Partition
         try
         {
             var read = log.Read(fetch.From, EndFor(fetch), bytesMax, firstBatchWhole: !fetch.IsLimitHard);
-            var batches = read.HasOwnRecords ? OwnRecords.Without(read.Batches!) : read.Batches;
+            var batches = !read.HasOwnRecords ? read.Batches
+                : fetch.DelayedRecords != 0 ? CopiedBatches.WithDelayed(read.Batches!, log)
+                : OwnRecords.Without(read.Batches!);
             bytes = batches?.Length ?? 0;
             identity.Figures.Traffic.Read(read.Next - fetch.From, bytes);
             return (batches, read.Next);

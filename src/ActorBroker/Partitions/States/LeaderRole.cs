@@ -25,6 +25,7 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
     private readonly PartitionSettings _settings = identity.Settings;
     private TransactionStarts? _starts;
     private TopicSettings _topic = topic;
+    private CopiedHistory _history = CopiedHistory.Apply(topic.Link, identity, log);
     private ReaderRole? _readers;
     private TracedAppends? _traced;
     private PendingDeletions? _deletions;
@@ -47,7 +48,7 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
         && (_readers?.Count ?? 0) + _unconfirmedOffsets.Count == 0 && log.FirstOpenTransaction == Offset.None && log.Waiting is null;
 
     /// <summary>What it is given now will be written.</summary>
-    public bool TakesReleases => !_isStopped && replica.TakesProposals && !replica.IsBusy;
+    public bool TakesReleases => !_isStopped && !_topic.Link.IsLinked && replica.TakesProposals && !replica.IsBusy;
 
     /// <summary>Serves consumers. Made when the first comes.</summary>
     public ReaderRole Readers => _readers ??= new ReaderRole(replica, log, identity, WriteCollected, self);
@@ -68,6 +69,12 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
         {
             command.Batch.Dispose();
             Refuse(command, error, producer);
+            return;
+        }
+
+        if (command.Copy is { } copy)
+        {
+            OnCopy(command, copy, producer);
             return;
         }
 
@@ -127,6 +134,13 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
     public void OnEndTransaction(EndTransaction command, IActorRef coordinator)
     {
         _starts?.Ended(command.ProducerId);
+        if (_topic.Link.IsLinked && !log.Producers.Any(each => each.ProducerId == command.ProducerId && each.TransactionStart != Offset.None))
+        {
+            // The transaction's records were refused here, and its marker would take an offset that belongs to the source.
+            coordinator.Tell(new Appended(command.Id, log.Offsets.End, -1, log.Offsets.Start) { IsDuplicate = true }, self);
+            return;
+        }
+
         OnAppend(new Append(command.Id, BatchLease.CopyOf(command.Marker.Span), Acks.All) { CurrentEpoch = command.CurrentEpoch }, coordinator);
     }
 
@@ -144,6 +158,45 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
         _collected.Add(batch);
         WriteCollected();
         return true;
+    }
+
+    private void OnCopy(Append command, CopyRange copy, IActorRef link)
+    {
+        WriteCollected();
+        if (Epoch < copy.EpochMin)
+        {
+            command.Batch.Dispose();
+            Refuse(command, AppendError.NotLeader, link);
+            replica.RaiseEpoch(copy.EpochMin.Value);    // this role ends when the new epoch is durable
+            return;
+        }
+
+        var isNext = copy.From == log.StagedEnd && copy.End > copy.From;
+        var end = isNext ? copy.End : log.StagedEnd;
+        _committed.Add(link, command.Id, end, end, logAppendTime: -1);
+        if (isNext)
+        {
+            _collected.Add(command.Batch);
+        }
+        else
+        {
+            command.Batch.Dispose();
+        }
+
+        var start = Offset.Min(copy.LogStart, log.Offsets.HighWatermark);
+        if (start > log.Offsets.Start && NotPastWaiting(start) is var allowed && allowed > log.Offsets.Start)
+        {
+            replica.DeleteBefore(allowed);
+            replica.Wake();
+        }
+
+        if (isNext)
+        {
+            identity.Figures.Traffic.Wrote(copy.Stage(command.Batch.Bytes, log, Epoch), command.Batch.Length);
+            WriteCollected();
+        }
+
+        Advance();
     }
 
     private AppendResult Stage(Append command, IActorRef producer)
@@ -252,7 +305,7 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
         }
 
         WriteCollected();
-        client.Tell(OffsetAnswers.Find(command, log, Epoch), self);
+        client.Tell(_history.Find(command, log) ?? OffsetAnswers.Find(command, log, Epoch), self);
     }
 
     public void OnDeleteRecords(DeleteRecords command, IActorRef client)
@@ -293,7 +346,7 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
     public void OnApplyRetention()
     {
         WriteCollected();
-        if (!_isStopped && (_topic.AgeMax is not null || _topic.BytesMax is not null)
+        if (!_isStopped && !_topic.Link.IsLinked && (_topic.AgeMax is not null || _topic.BytesMax is not null)
             && log.ApplyRetention(_topic.AgeMax, _topic.BytesMax, log.Offsets.HighWatermark) > 0)
         {
             replica.StartMoved();
@@ -304,6 +357,7 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
     public void OnReconfigure(TopicSettings settings)
     {
         _topic = settings;
+        _history = CopiedHistory.Apply(settings.Link, identity, log);
         Advance();
     }
 
@@ -397,8 +451,10 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
 
     private AppendError? Refusal(Append command) =>
         _isStopped || !replica.TakesProposals || LeaderEpochs.Compare(command.CurrentEpoch, Epoch) is not null ? AppendError.NotLeader
+        : (command.Copy?.Source ?? "") != _topic.Link.Source ? AppendError.NotLeader    // the retry meets the session's check
         : _collected.Count + AcksCount >= _settings.AppendsPendingMax ? AppendError.Overloaded
         : IsUnderMinInSync && command.Acks == Acks.All ? AppendError.TooFewInSync
+        : command.Copy is not null ? null
         : Voters > 1 && !command.IsAfterUnwritten && _unknown.SendsAway(BatchView.Of(command.Batch)) ? AppendError.NotLeader    // the one answer that every client repeats in order
         : null;
 

@@ -49,6 +49,10 @@ public sealed record ScramCredential(ScramMechanism Mechanism, int Iterations, b
 
     public override string ToString() => Scram.NameOf(Mechanism);    // into no log by accident
 
+    /// <summary>The text that <see cref="Parse"/> reads.</summary>
+    internal string ToVerifier() => $"{Scram.NameOf(Mechanism)}${Iterations}:{Convert.ToBase64String(Salt)}"
+        + $"${Convert.ToBase64String(StoredKey)}:{Convert.ToBase64String(ServerKey)}";
+
     private static byte[] Bytes(string base64)
     {
         var bytes = new byte[base64.Length];

@@ -246,6 +246,12 @@ internal sealed class DoorActor : ReceiveActor, IWithTimers
 
     private void Append(DoorCall call, Produce produce, PartitionRoute route)
     {
+        if (route.Settings.Link.WhyReadOnly(call.Topic) is { } readOnly)
+        {
+            call.Fail(readOnly, isRetriable: route.Settings.Link.IsPromoting, Self);
+            return;
+        }
+
         if (FullDisk.WhyRefused(_node, call.Place, route) is { } shortage)
         {
             call.Fail(shortage, isRetriable: true, Self);

@@ -42,7 +42,8 @@ internal sealed class SentFetch(TopicPartition name, PartitionRoute route, Fetch
     /// <summary>Whether such a fetch would get the same answers.</summary>
     public bool IsAs(PartitionRoute now, Fetch fetch) =>
         route.IsSameTerm(now) && message.From == fetch.From && message.BytesMax == fetch.BytesMax && message.BytesMin == fetch.BytesMin
-        && message.CurrentEpoch == fetch.CurrentEpoch && message.IsCommittedOnly == fetch.IsCommittedOnly;
+        && message.CurrentEpoch == fetch.CurrentEpoch && message.IsCommittedOnly == fetch.IsCommittedOnly
+        && message.DelayedRecords == fetch.DelayedRecords;
 
     public void Send(IActorRef session) => route.Actor.Tell(message, session);
 

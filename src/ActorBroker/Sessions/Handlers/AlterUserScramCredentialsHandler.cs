@@ -48,7 +48,12 @@ internal sealed class AlterUserScramCredentialsHandler() : RequestHandler<AlterU
 
         /// <summary>What is wrong with it says who decides.</summary>
         private static ScramCredential CredentialOf(AlterUserScramCredentialsRequest.ScramCredentialUpsertion wanted) =>
-            ScramCredential.FromSalted(wanted.Mechanism == (sbyte)ScramMechanism.Sha512 ? ScramMechanism.Sha512 : ScramMechanism.Sha256, wanted.SaltedPassword.ToArray(), wanted.Salt.ToArray(), wanted.Iterations);
+            wanted.Verifier is { } verifier ? Imported(verifier, (ScramMechanism)wanted.Mechanism)
+            : ScramCredential.FromSalted(wanted.Mechanism == (sbyte)ScramMechanism.Sha512 ? ScramMechanism.Sha512 : ScramMechanism.Sha256, wanted.SaltedPassword.ToArray(), wanted.Salt.ToArray(), wanted.Iterations);
+
+        /// <summary>A malformed verifier becomes a credential that the controller refuses.</summary>
+        private static ScramCredential Imported(string verifier, ScramMechanism mechanism) =>
+            ScramCredential.Parse(verifier) is { } parsed && parsed.Mechanism == mechanism ? parsed : new(mechanism, Scram.IterationsMin, [0], [], []);
 
         private sealed record Change(string Name, sbyte Mechanism, ScramCredential? Credential);
 

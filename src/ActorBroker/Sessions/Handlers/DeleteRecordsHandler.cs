@@ -38,6 +38,13 @@ internal sealed class DeleteRecordsHandler() : RequestHandler<DeleteRecordsReque
                     }
                     else if (Request.Node.Partitions.FindLeader(name) is { Fenced: null } route)
                     {
+                        if (route.Settings.Link.WhyReadOnly(topic.Name) is { } readOnly)
+                        {
+                            answer.ErrorCode = (short)route.Settings.Link.WriteError;
+                            Request.TellRefusal(readOnly);
+                            continue;
+                        }
+
                         if (route.Settings.CleanupPolicy == CleanupPolicy.Compact)
                         {
                             answer.ErrorCode = (short)ErrorCode.PolicyViolation;

@@ -3,7 +3,7 @@ using ActorBroker.Kafka.Messages;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>Tells which users there are, and by which mechanisms they log in with a password (KIP-554). Passwords, or what is kept of them, it tells nobody.</summary>
+/// <summary>Lists the users and their SCRAM mechanisms (KIP-554), and for a backup their verifiers.</summary>
 internal sealed class DescribeUserScramCredentialsHandler() : RequestHandler<DescribeUserScramCredentialsRequest>(ApiKey.DescribeUserScramCredentials)
 {
     protected override void Handle(PendingRequest request, DescribeUserScramCredentialsRequest body)
@@ -21,7 +21,15 @@ internal sealed class DescribeUserScramCredentialsHandler() : RequestHandler<Des
                     {
                         User = name,
                         ErrorMessage = null,
-                        CredentialInfos = [.. user.Credentials.Select(each => new DescribeUserScramCredentialsResponse.CredentialInfo { Mechanism = (sbyte)each.Mechanism, Iterations = each.Iterations })],
+                        CredentialInfos =
+                        [
+                            .. user.Credentials.Select(each => new DescribeUserScramCredentialsResponse.CredentialInfo
+                            {
+                                Mechanism = (sbyte)each.Mechanism,
+                                Iterations = each.Iterations,
+                                Verifier = body.IncludeVerifiers ? each.ToVerifier() : null,
+                            }),
+                        ],
                     }
                     : new DescribeUserScramCredentialsResponse.DescribeUserScramCredentialsResult
                     {

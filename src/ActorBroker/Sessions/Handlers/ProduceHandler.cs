@@ -62,7 +62,14 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
                 {
                     var answer = new ProduceResponse.PartitionProduceResponse { Index = partition.Index, BaseOffset = -1 };
                     topicAnswer.PartitionResponses.Add(answer);
-                    Append(new TopicPartition(topic.Name, partition.Index), partition.Records, answer);
+                    if (partition.Copy is null)
+                    {
+                        Append(new TopicPartition(topic.Name, partition.Index), partition.Records, answer);
+                    }
+                    else
+                    {
+                        Copy(new TopicPartition(topic.Name, partition.Index), partition, answer);
+                    }
                 }
             }
 
@@ -135,6 +142,29 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
             });
         }
 
+        private void Copy(TopicPartition partition, ProduceRequest.PartitionProduceData data, ProduceResponse.PartitionProduceResponse answer)
+        {
+            var part = _parts.Count;
+            _parts.Add((SentBatch.Of(partition, default), answer));
+            if (Request.Node.Partitions.FindLeader(partition) is not { } route)
+            {
+                Refuse(answer, MissingRoute.ErrorFor(Request.Node, partition), partition.ToString());
+            }
+            else if (CopyAdmission.Check(Request, partition, route, data, out var epoch) is var (error, message))
+            {
+                Refuse(answer, error, partition.ToString(), message);
+            }
+            else
+            {
+                var batches = data.Records is { Length: > 0 } records ? Request.Lease(records) : BatchLease.CopyOf([]);
+                Ask(part, route.Actor, new Append(Request.Part(part), batches, Acks.All)
+                {
+                    Copy = CopyAdmission.RangeOf(data.Copy!),
+                    CurrentEpoch = epoch,
+                });
+            }
+        }
+
         /// <summary>Null: the batch is in none.</summary>
         private BatchTransaction? TransactionOf(in SentBatch sent, BatchLease batch) =>
             body.TransactionalId is { } id && BatchView.Of(batch).IsTransactional
@@ -174,6 +204,12 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
                 return ErrorCode.KafkaStorageError;
             }
 
+            message = route.Settings.Link.WhyReadOnly(partition.Topic);
+            if (message is not null)
+            {
+                return route.Settings.Link.WriteError;
+            }
+
             message = FullDisk.WhyRefused(Request.Node, partition, route);
             if (message is not null)
             {
@@ -202,6 +238,7 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
                 return ErrorCode.InvalidTxnState;
             }
 
+            times = times with { MayAskForDelay = times.MayAskForDelay && !CopyAdmission.IsMirrored(body.TransactionalId, batch) };
             var error = DelayAdmission.MayWait(route.Settings, times) ? Split(partition, route.Settings, batch, answer, out split, out message) : ErrorCode.None;
             return error != ErrorCode.None ? error : Take(partition, route.Settings, bytes, split, times.Newest, answer, out taken, out message);
         }

@@ -38,6 +38,7 @@ internal static class AuditedChanges
             $"{string.Join(' ', entry.Entity.Take(3).Select(who => $"{Cut(who.EntityType)} {Cut(who.EntityName ?? "(default)")}"))}: {Cut(limit.Key)}{(limit.Remove ? " removed" : $" = {limit.Value}")}"),
         AlterUserScramCredentialsRequest body => body.Deletions.Select(each => $"{Cut(each.Name)}: no password for {(ScramMechanism)each.Mechanism}")
             .Concat(body.Upsertions.Select(each => $"{Cut(each.Name)}: a new password for {(ScramMechanism)each.Mechanism}")),
+        DescribeUserScramCredentialsRequest { IncludeVerifiers: true } => ["export of password verifiers"],
         CreateAclsRequest body => body.Creations.Select(CreateAclsHandler.RuleOf).Select(Rule),
         DeleteAclsRequest body => image.Access.Rules.Where(rule => body.Filters.Exists(filter => AclFilter.Of(filter).Finds(rule))).Select(Rule),
         _ => null,

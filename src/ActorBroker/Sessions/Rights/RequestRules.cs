@@ -104,7 +104,8 @@ internal static class RequestRules
         OnCluster<UnregisterBrokerRequest>(ApiKey.UnregisterBroker, Alter),
         OnCluster<DescribeClientQuotasRequest>(ApiKey.DescribeClientQuotas, DescribeConfigs),
         OnCluster<AlterClientQuotasRequest>(ApiKey.AlterClientQuotas, AlterConfigs),
-        OnCluster<DescribeUserScramCredentialsRequest>(ApiKey.DescribeUserScramCredentials, Describe),
+        OnCluster<DescribeUserScramCredentialsRequest>(ApiKey.DescribeUserScramCredentials, Describe)
+            .Whole(body => body.IncludeVerifiers ? Need.OnCluster(Alter) : null),
         OnCluster<AlterUserScramCredentialsRequest>(ApiKey.AlterUserScramCredentials, Alter),
         OnCluster<DescribeAclsRequest>(ApiKey.DescribeAcls, Describe),
         OnCluster<CreateAclsRequest>(ApiKey.CreateAcls, Alter),

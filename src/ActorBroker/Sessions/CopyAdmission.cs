@@ -1,0 +1,118 @@
+using System.Text;
+using ActorBroker.Kafka;
+using ActorBroker.Kafka.Messages;
+using ActorBroker.Log;
+using ActorBroker.Messages;
+using ActorBroker.Messages.Delivery;
+using ActorBroker.Partitions;
+using ActorBroker.Sessions.Rights;
+using ActorBroker.Topics;
+
+namespace ActorBroker.Sessions;
+
+/// <summary>Admits batches that are copied from another cluster. The rules for new writes do not apply to them.</summary>
+internal static class CopyAdmission
+{
+    private static readonly byte[] MirroredHeader = Encoding.UTF8.GetBytes(LinkNames.MirroredHeader);
+
+    /// <summary>Authorizes, fences and validates a copy into a linked topic.</summary>
+    /// <param name="epoch">The only leader epoch in which it may be written. It comes from the same metadata image as the fencing token,
+    /// so a node with stale metadata cannot admit a fenced link in a later epoch.</param>
+    /// <returns>Null if the copy may be appended.</returns>
+    public static (ErrorCode Error, string Message)? Check(
+        PendingRequest request, TopicPartition partition, PartitionRoute route, ProduceRequest.PartitionProduceData data,
+        out LeaderEpoch epoch)
+    {
+        var (image, copy) = (request.Node.Metadata.Current, data.Copy!);
+        epoch = image.Partition(partition)?.Epoch ?? LeaderEpoch.None;
+        if (FindLack(request, partition.Topic) is { } lack)
+        {
+            RequestAccess.Tell(request, lack);
+            return (lack.Error, lack.Refusal);
+        }
+
+        if (!image.Supports(LinkSettings.Since))
+        {
+            return (ErrorCode.NotEnoughReplicas, $"{partition}: a node, perhaps an offline one, runs an older version: upgrade all nodes first");
+        }
+
+        var source = image.Topic(partition.Topic)?.Configs.GetValueOrDefault(LinkNames.Source);
+        if (source is not { Length: > 0 } || source != copy.Source)
+        {
+            // Retriable: this node may not have the newest settings yet.
+            return (ErrorCode.NotLeaderOrFollower, $"{partition} is not linked to this source: its {LinkNames.Source} is '{source}'");
+        }
+
+        return FullDisk.WhyRefused(request.Node, partition, route) is { } shortage ? (ErrorCode.KafkaStorageError, shortage)
+            : FindProblem(copy, data.Records.GetValueOrDefault().Span) is { } problem ? (ErrorCode.InvalidRecord, $"{partition}: {problem}")
+            : null;
+    }
+
+    public static CopyRange RangeOf(ProduceRequest.CopyRange copy) => new(
+        copy.Source, new Offset(copy.From), new Offset(copy.End), new Offset(copy.LogStartOffset), new LeaderEpoch(copy.LeaderEpochMin));
+
+    /// <summary>Whether a connector has copied the batch from another cluster, so that its delay headers are only data.</summary>
+    public static bool IsMirrored(string? transactionalId, BatchView batch)
+    {
+        if (transactionalId?.StartsWith(OwnNames.ConnectPrefix, StringComparison.Ordinal) != true)
+        {
+            return false;
+        }
+
+        using var records = new RecordReader(batch);
+        foreach (var record in records)
+        {
+            foreach (var header in record.Headers)
+            {
+                if (header.KeyUtf8.SequenceEqual(MirroredHeader))
+                {
+                    return true;
+                }
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>A copy bypasses the topic's settings, and the pending records of a retry topic may go to its dead-letter topic.</summary>
+    private static Need? FindLack(PendingRequest request, string topic)
+    {
+        var configure = new Need(AccessOperation.AlterConfigs, ResourceKind.Topic, topic);
+        var deadLetters = RetryTopics.GroupOf(topic) is { } group ? RetryTopics.DeadLettersOf(group) : topic;
+        var write = new Need(AccessOperation.Write, ResourceKind.Topic, deadLetters);
+        return !configure.IsMet(request.Login.Rights) ? configure : !write.IsMet(request.Login.Rights) ? write : null;
+    }
+
+    private static string? FindProblem(ProduceRequest.CopyRange copy, ReadOnlySpan<byte> records)
+    {
+        if (copy.From < -1 || copy.End < copy.From || copy.End > long.MaxValue / 2 || copy.End - copy.From > int.MaxValue)
+        {
+            return $"a copy of offsets {copy.From} to {copy.End}; one request covers 0 to {int.MaxValue} offsets";
+        }
+
+        if (copy.LeaderEpochMin > LinkNames.EpochMax)
+        {
+            return $"leader epoch {copy.LeaderEpochMin}; the limit is {LinkNames.EpochMax}";
+        }
+
+        var next = copy.From;
+        var batches = new BatchSequence(records, records.Length);
+        while (batches.MoveNext())
+        {
+            var batch = batches.Current;
+            if (batch.BaseOffset.Value < next || batch.BaseOffset.Value >= copy.End || batch.NextOffset.Value > copy.End)
+            {
+                return $"the batch at offset {batch.BaseOffset} is outside of offsets {next} to {copy.End}";
+            }
+
+            if (!CopiedBatches.IsStorable(batch))
+            {
+                return $"the batch at offset {batch.BaseOffset} has invalid attributes or an invalid control record";
+            }
+
+            next = batch.NextOffset.Value;
+        }
+
+        return batches.BytesRead == records.Length ? null : $"the batch from offset {next} on is incomplete or corrupt";
+    }
+}
