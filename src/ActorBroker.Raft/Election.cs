@@ -33,8 +33,7 @@ internal sealed class Election
         }
     }
 
-    private bool HearsLeader => _state.Role == RaftRole.Leader
-        || (_sinceLeader < _state.Options.ElectionTicksMin && !_state.Fault.HasFlag(RaftFault.ForgetsLeader));
+    private bool HearsLeader => _state.Role == RaftRole.Leader || _sinceLeader < _state.Options.ElectionTicksMin;
 
     /// <summary>The leader of this epoch is alive.</summary>
     public void HeardLeader()
@@ -94,7 +93,7 @@ internal sealed class Election
             FollowEpoch(request.Epoch);
         }
 
-        var isFree = (_state.Vote is null || _state.Vote == request.From || _state.Fault.HasFlag(RaftFault.VotesTwice))
+        var isFree = (_state.Vote is null || _state.Vote == request.From)
             && _state.Leader is null && _state.Role is RaftRole.Follower or RaftRole.Learner or RaftRole.PreCandidate;
         var isGranted = request.Epoch == _state.Epoch && isFree && IsUpToDate(request);
         if (isGranted)
@@ -139,11 +138,6 @@ internal sealed class Election
 
     private bool AskAround()
     {
-        if (_state.Fault.HasFlag(RaftFault.SkipsPreVote))
-        {
-            return Stand(isTransfer: false);
-        }
-
         _state.SetRole(RaftRole.PreCandidate, null);
         return Canvass(isPreVote: true, isTransfer: false);
     }
@@ -181,7 +175,7 @@ internal sealed class Election
     {
         _granted = _granted.Add(voter);
         _lossEpoch = Math.Max(_lossEpoch, lossEpoch);
-        if (!mayLackTail || _state.Fault.HasFlag(RaftFault.VotesAfterPowerCut))
+        if (!mayLackTail)
         {
             _grantedSurely = _grantedSurely.Add(voter);
         }
@@ -220,8 +214,7 @@ internal sealed class Election
 
     private bool IsUpToDate(VoteRequest request) =>
         request.LastEpoch > _state.Log.LastEpoch
-        || (request.LastEpoch == _state.Log.LastEpoch && request.EndOffset >= _state.Log.End)
-        || _state.Fault.HasFlag(RaftFault.VotesForShorterLogs);
+        || (request.LastEpoch == _state.Log.LastEpoch && request.EndOffset >= _state.Log.End);
 
     private void Answer(VoteRequest request, bool isGranted) => _state.Send(new VoteResponse(
         _state.Self, request.From, _state.Epoch, request.ForEpoch, request.IsPreVote, isGranted, _state.Power.MayLackTail, _state.Power.Epoch));

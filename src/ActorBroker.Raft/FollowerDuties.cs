@@ -47,7 +47,7 @@ internal sealed class FollowerDuties(RaftState state, Election election)
         state.CommitTo(Math.Min(request.Commit, state.Matched));
         FollowStart(request.LogStart);
         state.IsQuiet = (state.IsQuiet && !hasAppended) || (request.IsLast && CanRest(request));
-        if (!hasAppended || state.Log.Durable >= state.Matched || state.Fault.HasFlag(RaftFault.AcknowledgesUndurable))
+        if (!hasAppended || state.Log.Durable >= state.Matched)
         {
             AnswerMatched(from);
         }
@@ -140,7 +140,7 @@ internal sealed class FollowerDuties(RaftState state, Election election)
     private bool CanRest(AppendRequest request) =>
         request.Commit == request.EndOffset && state.Log.Commit == request.EndOffset && !state.Power.MayLackTail && !state.IsLost(request.From);
 
-    private long Acknowledgeable => Math.Min(state.Matched, state.Fault.HasFlag(RaftFault.AcknowledgesUndurable) ? state.Log.End : state.Log.Durable);
+    private long Acknowledgeable => Math.Min(state.Matched, state.Log.Durable);
 
     private bool Accept(RaftMessage request, long sentAt, int lossEpoch)
     {
@@ -165,7 +165,7 @@ internal sealed class FollowerDuties(RaftState state, Election election)
     }
 
     private bool AgreesBefore(long offset, int epoch) =>
-        state.Log.Epochs.EpochBefore(offset) == epoch || state.Fault.HasFlag(RaftFault.SkipsLogMatching);
+        state.Log.Epochs.EpochBefore(offset) == epoch;
 
     /// <summary>Appends what is not here yet, after cutting off what the leader has otherwise.</summary>
     private bool TakeEntries(AppendRequest request)

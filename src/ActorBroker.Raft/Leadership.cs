@@ -173,7 +173,7 @@ internal sealed class Leadership
     public void AdvanceCommit()
     {
         var end = ReachedByMajority();
-        var isOwn = _state.Log.Epochs.EpochBefore(end) == _state.Epoch || _state.Fault.HasFlag(RaftFault.CommitsOldEpochs);
+        var isOwn = _state.Log.Epochs.EpochBefore(end) == _state.Epoch;
         if (end > _state.Log.Commit && isOwn)
         {
             _state.CommitTo(end);
@@ -199,13 +199,13 @@ internal sealed class Leadership
             return ChangeOutcome.Transferring;
         }
 
-        if (_state.Memberships.InForce.Offset >= _state.Log.Commit && !_state.Fault.HasFlag(RaftFault.ChangesTogether))
+        if (_state.Memberships.InForce.Offset >= _state.Log.Commit)
         {
             return ChangeOutcome.ChangePending;
         }
 
         // Else a change of an earlier leader, unknown here, could still make a majority that shares nobody with this one's.
-        if (_state.Log.Commit <= _epochStart && !_state.Fault.HasFlag(RaftFault.ChangesTooEarly))
+        if (_state.Log.Commit <= _epochStart)
         {
             if (_state.Log.End == _epochStart)
             {
@@ -307,7 +307,7 @@ internal sealed class Leadership
     private long ReachedByMajority() => Quorum.Reached(Ends());
 
     private Span<long> Ends() =>
-        OfVoters(static follower => follower.MatchEnd, _state.Fault.HasFlag(RaftFault.CountsUndurable) ? _state.Log.End : _state.Log.Durable);
+        OfVoters(static follower => follower.MatchEnd, _state.Log.Durable);
 
     /// <summary>One value for each voter, in a buffer that the next call uses again.</summary>
     private Span<long> OfVoters(Func<FollowerProgress, long> value, long own)

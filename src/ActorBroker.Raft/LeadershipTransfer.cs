@@ -60,12 +60,11 @@ internal sealed class LeadershipTransfer(RaftState state, Replication replicatio
     /// <summary>The target, or the commit, may have come to the log's end.</summary>
     public void SendWhenReady()
     {
-        var isEarly = state.Fault.HasFlag(RaftFault.TransfersEarly);
         if (_target is { } target && !_isSent && replication.Find(target) is { } follower
-            && ((follower.MatchEnd == state.Log.End && state.Log.Commit == state.Log.End) || isEarly))
+            && follower.MatchEnd == state.Log.End && state.Log.Commit == state.Log.End)
         {
             _isSent = true;
-            Send(target, isEarly ? state.Log.End : state.Log.Commit);
+            Send(target, state.Log.Commit);
         }
     }
 

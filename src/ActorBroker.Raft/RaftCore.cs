@@ -81,11 +81,6 @@ public sealed class RaftCore
     /// <summary>Made when this replica leads for the first time: most of a node's never do.</summary>
     private Leadership Leadership => field ??= new Leadership(_state, _election);
 
-    internal RaftFault Fault
-    {
-        set => _state.Fault = value;
-    }
-
     /// <summary>Processes a message. Messages addressed to another replica or from a stale epoch are harmless.</summary>
     public void Step(RaftMessage message)
     {
@@ -424,7 +419,7 @@ public sealed class RaftCore
     private void SetPeer(int node, bool isLost)
     {
         Check.That(Effects.IsEmpty);
-        if (!_state.Fault.HasFlag(RaftFault.IgnoresLostNodes) && _state.SetLost(node, isLost) && (Role == RaftRole.Leader || Leader?.Node == node))
+        if (_state.SetLost(node, isLost) && (Role == RaftRole.Leader || Leader?.Node == node))
         {
             Wake();
         }

@@ -36,8 +36,6 @@ internal sealed class RaftState
 
     public Random Random { get; }
 
-    public RaftFault Fault { get; set; }
-
     public bool StoresControlInHardState { get; set; }
 
     public RaftEffects Effects { get; } = new();
@@ -181,7 +179,7 @@ internal sealed class RaftState
 
     public void VoteFor(ReplicaId candidate)
     {
-        Check.That(Vote is null || Vote == candidate || Fault.HasFlag(RaftFault.VotesTwice));
+        Check.That(Vote is null || Vote == candidate);
         if (Vote != candidate)
         {
             Vote = candidate;
@@ -242,7 +240,7 @@ internal sealed class RaftState
 
     public void TruncateTo(long end)
     {
-        Check.That(Matched <= end || Fault != RaftFault.None);
+        Check.That(Matched <= end);
         if (Log.OffsetAt(end) < Log.OffsetAt(Log.End))
         {
             // The records go first. If a crash kept them without the control entries between them, their indexes would change.

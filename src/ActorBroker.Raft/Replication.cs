@@ -88,7 +88,7 @@ internal sealed class Replication(RaftState state)
             return;    // removed meanwhile
         }
 
-        if (!state.Fault.HasFlag(RaftFault.ForgetsPowerCuts) && !follower.StandsBy(response.PowerCuts, state.Log.End))
+        if (!follower.StandsBy(response.PowerCuts, state.Log.End))
         {
             return;
         }

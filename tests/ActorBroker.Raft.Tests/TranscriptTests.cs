@@ -25,29 +25,12 @@ public sealed class TranscriptTests
         else Assert.Equal(written, happened);
     }
 
-    [Theory]
-    [InlineData("changes-before-a-commit", nameof(RaftFault.ChangesTooEarly), "leader completeness")]
-    [InlineData("figure-8", nameof(RaftFault.CommitsOldEpochs), "leader completeness")]
-    [InlineData("transfer", nameof(RaftFault.TransfersEarly), "commits")]
-    public void A_transcript_shows_what_its_rule_is_for(string name, string fault, string broken)
+    internal static string PlayFile(string name, HarnessFault fault) =>
+        Play(File.ReadAllText(Path.Combine(Folder(), name + ".txt")), fault);
+
+    private static string Play(string transcript, HarnessFault harnessFault = HarnessFault.None)
     {
-        var happened = Play(File.ReadAllText(Path.Combine(Folder(), name + ".txt")), Enum.Parse<RaftFault>(fault));
-
-        Assert.Contains(happened.Split('\n'), line => line.StartsWith("broken: ", StringComparison.Ordinal) && line.Contains(broken, StringComparison.Ordinal));
-    }
-
-    [Fact]
-    public void A_replica_that_forgets_its_vote_elects_two_leaders()
-    {
-        // who has just started votes for nobody, which hides it, so that rule is off, too
-        var happened = Play(File.ReadAllText(Path.Combine(Folder(), "two-candidates.txt")), RaftFault.ForgetsLeader, HarnessFault.ForgetsVote);
-
-        Assert.Contains("election safety", happened, StringComparison.Ordinal);
-    }
-
-    private static string Play(string transcript, RaftFault fault = RaftFault.None, HarnessFault harnessFault = HarnessFault.None)
-    {
-        var world = new ScriptWorld(fault, harnessFault);
+        var world = new ScriptWorld(harnessFault);
         var text = new StringBuilder();
         foreach (var block in transcript.TrimEnd('\n').Split("\n\n"))
         {

@@ -13,10 +13,10 @@ internal sealed class ChaosWorld : World
     private long _eventCount;
     private bool _isCalm;
 
-    public ChaosWorld(int seed, RaftFault fault = RaftFault.None, HarnessFault harnessFault = HarnessFault.None, bool isTracing = false)
+    public ChaosWorld(int seed, HarnessFault harnessFault = HarnessFault.None, bool isTracing = false)
     {
         (Random, More, Forgetting) = (new Random(seed), new Random(~seed), new Random(seed ^ 0x5555));
-        (Fault, HarnessFault, IsTracing) = (fault, harnessFault, isTracing);
+        (HarnessFault, IsTracing) = (harnessFault, isTracing);
         Network = new Network(this)
         {
             Loss = Random.Next(3) == 0 ? 0 : Random.NextDouble() * 0.15,

@@ -37,9 +37,9 @@ internal sealed class ScriptWorld : World
     private List<SimNode> _nodes = [];
     private bool _isManual;
 
-    public ScriptWorld(RaftFault fault = RaftFault.None, HarnessFault harnessFault = HarnessFault.None)
+    public ScriptWorld(HarnessFault harnessFault = HarnessFault.None)
     {
-        (IsTracing, Fault, HarnessFault) = (true, fault, harnessFault);
+        (IsTracing, HarnessFault) = (true, harnessFault);
         Options = new RaftOptions { ElectionTicksMax = 100, CatchUpRecordsMax = 2, AppendsInFlightMax = 4 };
         Nodes = _nodes;
     }

@@ -71,7 +71,7 @@ internal sealed class SimNode
     {
         Life++;
         _isClosed = false;
-        _core = new RaftCore(Id, _world.Options, _stored, Log.Recovered with { MayLackTail = _mayLackTail }, _world.ChanceOf(Id)) { Fault = _world.Fault };
+        _core = new RaftCore(Id, _world.Options, _stored, Log.Recovered with { MayLackTail = _mayLackTail }, _world.ChanceOf(Id));
         CommitSeen = _core.Commit;
         RoleSeen = _core.Role;
         _world.Checker.AfterStep(this, _world.HasSteadyClocks);

@@ -34,50 +34,18 @@ public sealed class SimulationTests(ITestOutputHelper output)
     [Trait(Tier.Name, Tier.Integration)]
     public void Millions_of_steps_with_control_records_break_no_promise(ControlStorage controls) => RunWorlds(controls);
 
-    private void RunWorlds(ControlStorage controls)
-    {
-        var counts = new Dictionary<string, long>();
-        long steps = 0;
-        for (var seed = FirstSeed; steps < StepsWanted; seed++)
-        {
-            var world = RunWorld(seed, controls);
-            steps += world.Steps;
-            foreach (var (what, count) in world.Counts) counts[what] = counts.GetValueOrDefault(what) + count;
-        }
-
-        output.WriteLine($"{steps} steps: " + string.Join(", ", counts.OrderBy(count => count.Key).Select(count => $"{count.Value} {count.Key}")));
-        Assert.All(Occasions, what => Assert.True(counts.GetValueOrDefault(what) >= 20, $"only {counts.GetValueOrDefault(what)} times {what}"));
-    }
-
     [Theory]
     [MemberData(nameof(Regressions))]
     public void A_seed_that_once_failed_does_not_fail(int seed) => RunWorld(seed, ControlStorage.Log);
 
     [Theory]
-    [InlineData(nameof(RaftFault.CommitsOldEpochs), 2200)]
-    [InlineData(nameof(RaftFault.VotesTwice), 1)]
-    [InlineData(nameof(RaftFault.VotesForShorterLogs), 1)]
-    [InlineData(nameof(RaftFault.CountsUndurable), 1)]
-    [InlineData(nameof(RaftFault.SkipsLogMatching), 1)]
-    [InlineData(nameof(RaftFault.AcknowledgesUndurable), 1)]
-    [InlineData(nameof(RaftFault.ChangesTogether), 600)]
-    [InlineData(nameof(RaftFault.ForgetsLeader), 1)]
-    [InlineData(nameof(RaftFault.TransfersEarly), 1)]
-    [InlineData(nameof(RaftFault.VotesAfterPowerCut), 1)]
-    [InlineData(nameof(RaftFault.ForgetsPowerCuts), 1)]
-    [InlineData(nameof(RaftFault.IgnoresLostNodes), 1)]
-    [Trait(Tier.Name, Tier.Integration)]
-    public void A_core_without_one_of_its_rules_is_caught(string fault, int firstSeed) =>
-        AssertCaught(Enum.Parse<RaftFault>(fault), HarnessFault.None, firstSeed);
-
-    [Theory]
     [InlineData(HarnessFault.PersistsNothing)]
     [InlineData(HarnessFault.FlushesNothing)]
-    public void A_disk_that_lies_is_caught(HarnessFault fault) => AssertCaught(RaftFault.None, fault);
+    public void A_disk_that_lies_is_caught(HarnessFault fault) => Assert.NotNull(FindViolation(1, ControlStorage.Log, fault));
 
     [Fact]
     public void A_disk_that_forgets_control_entries_is_caught() =>
-        AssertCaught(RaftFault.None, HarnessFault.ForgetsControlEntries, controls: ControlStorage.HardState);
+        Assert.NotNull(FindViolation(1, ControlStorage.HardState, HarnessFault.ForgetsControlEntries));
 
     [Fact]
     public void The_same_seed_gives_the_same_history()
@@ -92,21 +60,34 @@ public sealed class SimulationTests(ITestOutputHelper output)
         }
     }
 
-    /// <param name="firstSeed">Where to look first: some rules matter in rare cases only.</param>
-    private void AssertCaught(RaftFault fault, HarnessFault harnessFault, int firstSeed = 1, ControlStorage controls = default)
+    /// <returns>The first violation; null if there is none in 6,000 runs.</returns>
+    internal static string? FindViolation(int firstSeed, ControlStorage controls, HarnessFault fault = HarnessFault.None)
     {
-        const int WorldsMax = 6000;
-        for (var seed = firstSeed; seed < firstSeed + WorldsMax; seed++)
+        for (var seed = firstSeed; seed < firstSeed + 6000; seed++)
         {
-            var noticed = Record.Exception(() => new ChaosWorld(seed, fault, harnessFault) { Controls = controls }.Run(StepsPerWorld));
+            var noticed = Record.Exception(() => new ChaosWorld(seed, fault) { Controls = controls }.Run(StepsPerWorld));
             if (noticed is PromiseBrokenException or InvariantException)
             {
-                output.WriteLine($"seed {seed}: {noticed.Message}");
-                return;
+                return $"seed {seed}: {noticed.Message}";
             }
         }
 
-        Assert.Fail($"{fault} {harnessFault} went unnoticed in {WorldsMax} worlds.");
+        return null;
+    }
+
+    private void RunWorlds(ControlStorage controls)
+    {
+        var counts = new Dictionary<string, long>();
+        long steps = 0;
+        for (var seed = FirstSeed; steps < StepsWanted; seed++)
+        {
+            var world = RunWorld(seed, controls);
+            steps += world.Steps;
+            foreach (var (what, count) in world.Counts) counts[what] = counts.GetValueOrDefault(what) + count;
+        }
+
+        output.WriteLine($"{steps} steps: " + string.Join(", ", counts.OrderBy(count => count.Key).Select(count => $"{count.Value} {count.Key}")));
+        Assert.All(Occasions, what => Assert.True(counts.GetValueOrDefault(what) >= 20, $"only {counts.GetValueOrDefault(what)} times {what}"));
     }
 
     private static int Setting(string name, int otherwise) =>

@@ -38,8 +38,6 @@ internal abstract class World
 
     public RaftOptions Options { get; protected set; } = new();
 
-    public RaftFault Fault { get; init; }
-
     public HarnessFault HarnessFault { get; init; }
 
     public bool IsTracing { get; init; }
