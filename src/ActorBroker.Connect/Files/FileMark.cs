@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 
 namespace ActorBroker.Connect.Files;
 
@@ -12,6 +13,14 @@ internal sealed record FileMark(string Format, long Offset = 0, long HeadBytes =
     /// <summary>When it was written last, once that is a while ago: as long as this and its length stay, it need not be opened.</summary>
     public DateTime? Written { get; init; }
 
+    /// <summary>As detected for the first record of a CSV file, so that later rows cannot change it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public char? Separator { get; init; }
+
+    /// <inheritdoc cref="Separator"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? HeaderRow { get; init; }
+
     public static FileMark Parse(string position) => JsonSerializer.Deserialize<FileMark>(position, JsonText.Options)!;
 
     public string ToPosition() => JsonSerializer.Serialize(this, JsonText.Options);
@@ -19,7 +28,7 @@ internal sealed record FileMark(string Format, long Offset = 0, long HeadBytes =
     public FileMark At(OpenFile file, long offset)
     {
         var headBytes = Math.Min(file.Length, OpenFile.SampleBytes);
-        return new(Format, offset, headBytes, file.HashBefore(headBytes), file.HashBefore(offset));
+        return new(Format, offset, headBytes, file.HashBefore(headBytes), file.HashBefore(offset)) { Separator = Separator, HeaderRow = HeaderRow };
     }
 
     public bool Begins(OpenFile file) => file.HashBefore(HeadBytes) == Head;

@@ -44,12 +44,12 @@ public sealed class FileSourceTests : IDisposable
     }
 
     [Fact]
-    public async Task Other_encodings_are_read_or_named()
+    public async Task Other_encodings_are_read()
     {
         File.WriteAllText(PathOf("old.csv"), "ä\nß\n", Encoding.Latin1);
         File.WriteAllText(PathOf("wide.csv"), "a\n1\n", Encoding.Unicode);
         Assert.Equal(["""{"ä":"ß"}"""], await Source("old.csv", "encoding=windows-1252").NextAsync());
-        Assert.Contains("UTF-16", await Source("wide.csv").ErrorAsync());
+        Assert.Equal(["""{"a":"1"}"""], await Source("wide.csv").NextAsync());
     }
 
     [Fact]

@@ -1,0 +1,98 @@
+namespace ActorBroker.Connect.Text;
+
+/// <summary>How text input is written, as its first bytes show: encoding, line ends, separator and header.</summary>
+/// <param name="First">Where the records begin, in bytes.</param>
+internal sealed record TextLayout(TextFormat Format, TextOptions Options, TextEncoding Encoding, bool CrEndsLines, int First)
+{
+    private const int SampleRows = 50;
+
+    public CsvTable? Table { get; private init; }
+
+    public int? HeaderRow { get; private init; }
+
+    /// <summary>Whether records are JSON values that may span or share lines.</summary>
+    public bool HasJsonValues { get; private init; }
+
+    /// <param name="isFinal">Whether the input ends with <paramref name="head"/>.</param>
+    /// <param name="isSettled">Whether waiting would show no more.</param>
+    /// <returns>Null if more input is needed.</returns>
+    /// <exception cref="FormatException">The input is unusable or ambiguous. The message continues the input's name.</exception>
+    public static TextLayout? Detect(ReadOnlySpan<byte> head, TextFormat format, TextOptions options, bool isFinal, bool isSettled)
+    {
+        if (head is [(byte)'P', (byte)'K', 3, 4, ..] or [0xD0, 0xCF, 0x11, 0xE0, ..] && format != TextFormat.Lines)
+        {
+            throw new FormatException("is a workbook or an archive, not text: save it as CSV");
+        }
+
+        var encoding = TextEncoding.Detect(head, options.Encoding);
+        var first = head.StartsWith(encoding.Mark) ? encoding.Mark.Length : 0;
+        var crEndsLines = options.CrEndsLines ?? LineEnds.AreCr(encoding.Narrow(head[first..]), isSettled, format == TextFormat.Csv);
+        var layout = new TextLayout(format, options, encoding, crEndsLines, first);
+        return format switch
+        {
+            TextFormat.Lines => layout,
+            TextFormat.Json => layout with { HasJsonValues = JsonValues.SpanLines(layout.UnitsOf(head[first..])) },
+            TextFormat.Csv => layout.WithTable(head, isFinal, isSettled || head.Length > options.LineMax),
+        };
+    }
+
+    /// <summary>One byte for each code unit, with an LF at each line end.</summary>
+    public ReadOnlySpan<byte> UnitsOf(ReadOnlySpan<byte> bytes) => CrEndsLines ? LineEnds.AsLf(Encoding.Narrow(bytes)) : Encoding.Narrow(bytes);
+
+    private TextLayout? WithTable(ReadOnlySpan<byte> head, bool isFinal, bool isSettled)
+    {
+        var units = UnitsOf(head[First..]);
+        var given = Options.Separator ?? (Sample(new(','), head, units, isFinal) is [var top, ..] ? CsvTable.HintOf(top.Text) : null);
+        List<CsvSample> samples = [];
+        foreach (var table in (given?.ToString() ?? ",;\t|").Select(separator => new CsvTable(separator)))
+        {
+            samples.Add(new(table, Sample(table, head, units, isFinal), Options));
+        }
+
+        // A header alone does not show whether it is one.
+        var hasHeader = Options.Columns.Count == 0 || Options.HeaderRow is not null;
+        var rows = samples.Min(each => each.Rows.SkipWhile(row => row.Text.StartsWith("# ", StringComparison.Ordinal)).Count());
+        if (!isSettled && rows < (hasHeader && Options.HeaderRow is null ? 2 : 1)) return null;
+        var sample = CsvSample.Best(samples);
+        if (hasHeader && sample.Rows.Length == 0)
+        {
+            return head.Length <= Options.LineMax
+                ? null
+                : throw new FormatException($"has no header in its first {Options.LineMax} bytes (line-max)");
+        }
+
+        var header = hasHeader ? sample.FindHeader() : null;
+        if (header is { IsDecodable: false })
+        {
+            throw new FormatException($"is not in {Encoding}: name its encoding, such as windows-1252, with {Options.Prefix}encoding");
+        }
+
+        if (header is { Fields: [] })
+        {
+            throw new FormatException($"has a quote out of place in its header, row {header.Number}: fix it, or see {Options.Prefix}separator");
+        }
+
+        sample.Table.NameColumns(header?.Text, Options.Columns);
+        sample.Table.HasTrailingSeparators = header is not null && sample.Rows.Where(row => row.Number > header.Number)
+            .All(row => row.Fields is [.., ""] && row.Fields.Length == header.Fields.Length + 1);
+        return this with { Table = sample.Table, HeaderRow = header?.Number, First = header?.End ?? First };
+    }
+
+    private List<SampleRow> Sample(CsvTable table, ReadOnlySpan<byte> head, ReadOnlySpan<byte> units, bool isFinal)
+    {
+        List<SampleRow> rows = [];
+        for (var (at, number) = (0, 1); at < units.Length && rows.Count - SampleRows < (Options.HeaderRow ?? 0); number++)
+        {
+            var length = table.EndOfRow(units[at..], isFinal);
+            if (length < 0 && !isFinal) break;
+            if (length < 0) length = units[at..].IndexOf((byte)'\n') is >= 0 and var feed ? feed : units.Length - at;
+            ReadOnlyMemory<byte> line = head.Slice(First + (at * Encoding.Width), length * Encoding.Width).ToArray();
+            var isDecodable = Encoding.TryMakeUtf8(ref line);
+            var text = System.Text.Encoding.UTF8.GetString(LineEnds.Trim(line).Span);
+            at = Math.Min(at + length + 1, units.Length);
+            if (text.Length > 0) rows.Add(new(number, First + (at * Encoding.Width), text, table.FieldsOf(text) ?? [], isDecodable));
+        }
+
+        return rows;
+    }
+}
