@@ -40,7 +40,7 @@ internal sealed class PartitionActor : UntypedPersistentActor
     /// <summary>The topic's current settings.</summary>
     public TopicSettings Topic { get; set; }
 
-    public PeersSeen Peers { get; set; } = PeersSeen.Nobody;
+    public PeersSeen Peers { get; set; } = PeersSeen.Empty;
 
     /// <summary>Whether the replica exchanges Raft messages and gets ticks. Otherwise it is a group of one, which needs neither.</summary>
     public bool HasPeers { get; set; }
@@ -48,7 +48,8 @@ internal sealed class PartitionActor : UntypedPersistentActor
     /// <summary>The highest term that is on the disk.</summary>
     public int DurableTerm { get; private set; }
 
-    public static Props Props(PartitionIdentity identity) => new(PartitionMailbox.Deployment, typeof(PartitionActor), identity);
+    public static Props Props(PartitionIdentity identity) =>
+        new(PartitionMailbox.DeploymentOf(identity.Name), typeof(PartitionActor), identity);
 
     public T Enter<T>(T state)
         where T : IPartitionState
@@ -114,6 +115,12 @@ internal sealed class PartitionActor : UntypedPersistentActor
             var stored = Decode(message);
             DurableTerm = Math.Max(DurableTerm, stored.Epoch);
             Enter(new RecoveringState(this, stored));
+        }
+        else if (message is PassivatedState passivated)
+        {
+            var summary = ReplicaSummary.Decode(passivated.Bytes);
+            DurableTerm = Math.Max(DurableTerm, summary.Hard.Epoch);
+            Enter(new RecoveringState(this, ReplicaState.Of(Identity.TopicId, summary.Incarnation, summary.Hard)) { Summary = summary });
         }
         else if (message is RecoveryCompleted)
         {
@@ -181,7 +188,7 @@ internal sealed class PartitionActor : UntypedPersistentActor
     private static bool IsIgnorable(object message) =>
         message is TransactionChecked or CompleteFetch or AbandonFetch or RoomFree or DrainTick or FlushTick or Flushed or FlushFailed
             or ApplyRetention or CleaningTick or DeliveryTick or DeadLettersWritten or Assign or ReplicaTick or HandOverLeadership
-            or BeginTerm or CleaningCancelled;
+            or CleaningCancelled;
 
     /// <summary>A group of one stores only its term, because the journal keeps the state of every passivated partition in memory.</summary>
     private ReplicaState Decode(object stored) =>

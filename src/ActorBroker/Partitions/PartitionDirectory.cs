@@ -1,4 +1,6 @@
-using System.Collections.Immutable;
+using System.Collections;
+using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
 using ActorBroker.Cluster;
 using ActorBroker.Log;
 using ActorBroker.Messages;
@@ -44,8 +46,11 @@ public sealed record PartitionRoute(
 /// <remarks>Written by <see cref="PartitionHostActor"/> alone, read from any thread.</remarks>
 internal class PartitionDirectory
 {
-    private ImmutableDictionary<TopicPartition, PartitionRoute> _routes = ImmutableDictionary<TopicPartition, PartitionRoute>.Empty;
+    private readonly ConcurrentDictionary<TopicPartition, PartitionRoute> _routes = new(concurrencyLevel: 1, capacity: 31);
+    private RouteView _view;
     private long _elections;
+
+    public PartitionDirectory() => _view = new RouteView(_routes);
 
     /// <summary>Of all topics that this node has had partitions of.</summary>
     public virtual TrafficBook Traffic { get; } = new();
@@ -53,7 +58,8 @@ internal class PartitionDirectory
     /// <summary>Won by this node since it started.</summary>
     public long Elections => Interlocked.Read(ref _elections);
 
-    public virtual ImmutableDictionary<TopicPartition, PartitionRoute> Routes => Volatile.Read(ref _routes);
+    /// <summary>A live view, and another object after each change, so that results can be cached by its identity.</summary>
+    public virtual RouteView Routes => Volatile.Read(ref _view);
 
     /// <summary>This node's replica, whatever its role.</summary>
     public PartitionRoute? Find(TopicPartition partition) => Routes.GetValueOrDefault(partition);
@@ -80,7 +86,49 @@ internal class PartitionDirectory
 
     public void CountElection() => Interlocked.Increment(ref _elections);
 
-    public void Set(TopicPartition partition, PartitionRoute route) => Volatile.Write(ref _routes, _routes.SetItem(partition, route));
+    public void Set(TopicPartition partition, PartitionRoute route)
+    {
+        _routes[partition] = route;
+        Volatile.Write(ref _view, new RouteView(_routes));
+    }
 
-    public void Remove(TopicPartition partition) => Volatile.Write(ref _routes, _routes.Remove(partition));
+    public void Remove(TopicPartition partition)
+    {
+        _routes.TryRemove(partition, out _);
+        Volatile.Write(ref _view, new RouteView(_routes));
+    }
+
+    /// <summary>Not an <see cref="ICollection{T}"/>, because LINQ would count it and then copy it while it grows.</summary>
+    internal sealed class RouteView(ConcurrentDictionary<TopicPartition, PartitionRoute> routes)
+        : IReadOnlyDictionary<TopicPartition, PartitionRoute>
+    {
+        private System.Collections.Immutable.ImmutableDictionary<TopicPartition, PartitionRoute>? _copy;
+
+        public static implicit operator System.Collections.Immutable.ImmutableDictionary<TopicPartition, PartitionRoute>(RouteView view) =>
+            view._copy ??= System.Collections.Immutable.ImmutableDictionary.CreateRange(view);
+
+        public static bool operator ==(object? copy, RouteView view) => ReferenceEquals(copy, view._copy);
+
+        public static bool operator !=(object? copy, RouteView view) => !(copy == view);
+
+        public override bool Equals(object? obj) => ReferenceEquals(this, obj);
+
+        public override int GetHashCode() => 0;
+
+        public int Count => routes.Count;
+
+        public IEnumerable<TopicPartition> Keys => routes.Keys;
+
+        public IEnumerable<PartitionRoute> Values => routes.Values;
+
+        public PartitionRoute this[TopicPartition key] => routes[key];
+
+        public bool ContainsKey(TopicPartition key) => routes.ContainsKey(key);
+
+        public bool TryGetValue(TopicPartition key, [MaybeNullWhen(false)] out PartitionRoute value) => routes.TryGetValue(key, out value);
+
+        public IEnumerator<KeyValuePair<TopicPartition, PartitionRoute>> GetEnumerator() => routes.GetEnumerator();
+
+        IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
+    }
 }

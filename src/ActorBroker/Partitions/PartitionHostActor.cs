@@ -25,6 +25,9 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
     private readonly PartitionActivator _activator;
     private readonly IdlePartitions _idle;
     private readonly ReplicaGroups _groups;
+    private readonly SummaryJournal _journal;
+    private readonly PassivatedRaft _raft;
+    private readonly PassivatedGroups _passivated;
     private readonly PartitionRegistry _registry;
     private IActorRef? _closeRequester;
 
@@ -38,22 +41,28 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
         _node = new HostedNode(node, defaults, settings, storage, directory, workers);
         _routes = new RoutePublisher(directory);
         _known = new KnownLogs(storage, settings);
-        _activator = new PartitionActivator(Context, _node, new CatchUpPace(storage.Clock, throttleOf), peers);
+        _journal = new SummaryJournal(Context, storage);
+        _activator = new PartitionActivator(Context, _node, new CatchUpPace(storage.Clock, throttleOf), peers, _journal);
+        var roles = new PassivatedRoles(node, _routes, Context.Parent);
+        _raft = new PassivatedRaft(Self, _node, peers, _journal, _activator, roles);
+        _passivated = new PassivatedGroups(_node, _raft, roles);
         _idle = new IdlePartitions(settings, _activator.Active);
-        _groups = new ReplicaGroups(node, _activator.Active, _activator.Turns, storage.Clock, watch);
-        _registry = new PartitionRegistry(Context, _node, _activator, _groups, _known, _routes);
+        _groups = new ReplicaGroups(node, _activator.Active, _activator.Turns, storage.Clock, watch, _passivated);
+        _registry = new PartitionRegistry(Context, _node, _activator, _groups, _known, _routes, _passivated, _journal);
 
+        ReceiveForGroups();
         Receive<HostPartitions>(_registry.OnTopic);
         Receive<NodesDrained>(_registry.OnNodesDrained);
         Receive<DropTopic>(command => _registry.Drop(command.Topic, Sender));
         Receive<SweepFolders>(OnSweepFolders);
-        Receive<HostedAtStart>(_ => _known.OnStarted());
+        Receive<HostedAtStart>(_ =>
+        {
+            _known.OnStarted();
+            _journal.OnStarted();
+        });
         Receive<ApplyRetention>(OnApplyRetention);
         Receive<ClosePartitions>(_ => OnClose());
         Receive<IdleTick>(_ => _idle.OnTick());
-        Receive<ReplicaTick>(_ => _groups.OnTick());
-        Receive<PeersSeen>(_groups.OnPeersSeen);
-        Receive<HandOverLeaderships>(_ => _groups.HandOver(Sender));
         Receive<HandOverPartition>(OnTransferLeadership);
         Receive<ActivatePartition>(OnActivate);
         Receive<FolderDeleted>(OnFolderDeleted);
@@ -77,10 +86,54 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
     {
         FolderSweep.DeleteLeftovers(_node.Storage.Files, _node.Storage.PartitionsFolder, _log);
         _known.Read(_log);
+        _journal.Read(_log);
         Timers.StartPeriodicTimer(nameof(ReplicaTick), ReplicaTick.Instance, ReplicaGroups.Tick);
         if (_node.Settings.IdleTimeout is { } timeout)
         {
             Timers.StartPeriodicTimer(nameof(IdleTick), new IdleTick(), timeout / IdlePartitions.TicksPerTimeout);
+        }
+    }
+
+    private void ReceiveForGroups()
+    {
+        Receive<ReplicaMail>(OnPeerMessage);
+        Receive<FlushOutbox>(_ => _raft.FlushOutbox());
+        Receive<FlushSummaries>(_ => _journal.Flush());
+        Receive<PassivatedStatesWritten>(written =>
+        {
+            _journal.OnWritten(written);
+            _passivated.StartDue();
+        });
+        Receive<ReplicaTick>(_ =>
+        {
+            _groups.OnTick(_registry.All);
+            _passivated.OnTick();
+            _idle.OnReplicaTick();
+        });
+        Receive<PeersSeen>(seen =>
+        {
+            _groups.OnPeersSeen(seen);
+            _passivated.OnPeersSeen(seen, _registry.All);
+        });
+        Receive<HandOverLeaderships>(_ =>
+        {
+            _passivated.OnStopping(_registry.All);
+            _groups.HandOver(Sender);
+        });
+    }
+
+    /// <summary>The sender is the route of a replica that was passivated when the message arrived.</summary>
+    private void OnPeerMessage(ReplicaMail received)
+    {
+        var route = (PartitionRef)Sender;
+        if (_registry.Find(route.Name) is { Replica: { } replica } partition && partition.Route == route)
+        {
+            _raft.OnPeerMessage(replica, received);
+            _passivated.StartDue();
+        }
+        else
+        {
+            route.TellActor(received);
         }
     }
 
@@ -93,15 +146,12 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
         From<ReplicaQuiesced>((partition, _) => partition.IsQuiesced = true);
         From<ReplicaUnquiesced>((partition, _) => partition.IsQuiesced = false);
         From<FollowersLag>((_, lag) => Context.Parent.Tell(lag));
-        From<ReplicaLost>((_, lost) =>
-        {
-            Context.Parent.Tell(lost);
-            _registry.ReleaseDiskTurn(Sender);
-        });
+        From<ReplicaLost>(OnReplicaLost);
         From<GroupChanged>((_, changed) => Context.Parent.Tell(changed));
         From<ClientsRedirected>(_routes.IsReplaced);
         From<PassivationDeclined>((partition, _) => _idle.OnPassivationDeclined(partition));
         From<LogClosed>((partition, closed) => partition.Closed = closed.Log);
+        From<ReplicaPassivated>((partition, passivated) => partition.Passivation = passivated);
 
         void From<T>(Action<HostedPartition, T> handle) => Receive<T>(message =>
         {
@@ -130,6 +180,7 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
             return;
         }
 
+        _idle.OnDecided(partition);    // it may have crashed while passivating
         _groups.OnRecovered(partition);
         Sender.Tell(new Reconfigure(partition.Settings));    // a restarted actor has the settings of its first start
         partition.SendAssignment();
@@ -137,8 +188,8 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
 
     private void OnLeaderElected(HostedPartition partition, LeaderElected elected)
     {
-        var isNewTerm = partition.Assigned.Passivated?.Epoch != elected.Epoch;    // a resumed term is already published
-        partition.Assigned = partition.Assigned with { Passivated = null };
+        var isNewTerm = !_routes.IsLeader(partition, elected.Epoch);    // a resumed term is already published
+        partition.Assigned = partition.Assigned with { Passivated = null, Suspended = null };
         partition.IsLeading = true;
         if (isNewTerm)
         {
@@ -153,8 +204,21 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
     {
         partition.IsLeading = false;
         _routes.Follows(partition, follower.Epoch, follower.Leader);
-        _idle.KeepActive(partition);
+        _idle.OnOpened(partition);
         _groups.OnFollowerBegun();
+    }
+
+    private void OnReplicaLost(HostedPartition partition, ReplicaLost lost)
+    {
+        if (partition is { IsLeaving: false, Route.IsOpen: false, Assigned.Suspended: { } role })
+        {
+            // Its folder vanished while it was passivated, and its quiesced followers may still count on it.
+            OnFollowerBegun(partition, new FollowerBegun(new Log.LeaderEpoch(role.Epoch), NodeId.None));
+            _groups.EndSessions();
+        }
+
+        Context.Parent.Tell(lost);
+        _registry.ReleaseDiskTurn(Sender);
     }
 
     private void OnOffline(HostedPartition partition, PartitionFenced failure)
@@ -181,9 +245,15 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
 
     private void OnTransferLeadership(HandOverPartition command)
     {
-        if (_registry.Find(command.TopicId, command.Partition) is { IsGroup: true, Actor: { } actor })
+        var partition = _registry.Find(command.TopicId, command.Partition);
+        if (partition is { IsGroup: true, Actor: not null })
         {
-            actor.Tell(new HandOverLeadership(command.To));
+            partition.Route.TellActor(new HandOverLeadership(command.To));
+        }
+        else if (partition?.Replica is { } replica)
+        {
+            replica.TransferTo = command.To;
+            _passivated.Schedule(replica);
         }
     }
 
@@ -198,7 +268,7 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
 
     private void OnSweepFolders(SweepFolders sweep)
     {
-        FolderSweep.Run(_node.Storage, sweep.Image, _node.Id, _log);
+        FolderSweep.Run(_node.Storage, sweep.Image, _node.Id, _log, _journal.IdsAtStart);
         _known.OnStart(sweep.Image);
     }
 
@@ -223,8 +293,16 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
         {
             _node.Workers.DeleteFolder(partition.Name);    // it still exists if the actor closed its log instead, or crashed
         }
+        else if (partition.Passivation is var (summary, role))
+        {
+            var replica = partition.Passivate(summary, summary.Encode(), role);
+            _journal.Write(partition, replica.Summary);
+            _passivated.Schedule(replica);
+            _activator.CompletePassivation(partition, partition.Closed!);
+        }
         else if (partition.Closed is { } log)
         {
+            partition.IsGroup = false;
             _activator.CompletePassivation(partition, log);
         }
         else if (_activator.IsClosing)
@@ -258,9 +336,10 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
         {
             if (_node.Settings.IdleTimeout is not null)
             {
-                PassivatedLogsFile.Write(_node.Storage, _registry.All, _log);
+                PassivatedLogsFile.Write(_node.Storage, _registry.All.Where(partition => !partition.IsGroup), _log);
             }
 
+            _journal.Flush();
             _closeRequester.Tell(new PartitionsClosed());
         }
     }

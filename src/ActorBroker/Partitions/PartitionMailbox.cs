@@ -10,7 +10,7 @@ namespace ActorBroker.Partitions;
 /// <summary>Mailbox of a partition's actor: a node has thousands, and in most of them nothing waits.</summary>
 internal sealed class PartitionMailbox(Settings settings, Config config) : MailboxType(settings, config), IProducesMessageQueue<SmallMessageQueue>
 {
-    public static readonly Deploy Deployment =
+    private static readonly Deploy Deployment =
         Deploy.None.WithMailbox("broker.partition-mailbox").WithDispatcher("broker.partition-dispatcher");
 
     private static readonly Deploy InternalDeployment = Deployment.WithDispatcher("broker.internal-partition-dispatcher");

@@ -108,6 +108,9 @@ public sealed record AppendRefused(RequestId Id, AppendError Error, Offset LogSt
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Fetch(RequestId Id, Offset From, int BytesMax, int BytesMin, LeaderEpoch CurrentEpoch) : IPartitionMessage
 {
+    /// <summary>Its consumer got <see cref="FetchParked"/> while the partition was passivated.</summary>
+    internal bool WasParked { get; init; }
+
     /// <summary>Only <see cref="FetchParked"/> tells that there is enough; it waits for <see cref="CompleteFetch"/> nevertheless. For a client
     /// that cannot take what all partitions it asks might have. It is refused, and answered when it reads nothing, as any other.</summary>
     public bool WaitsForCompletion { get; init; }

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ActorBroker.Messages;
 using ActorBroker.Observability;
 using ActorBroker.Partitions.Passivation;
+using ActorBroker.Replication;
 using Akka.Actor;
 using Akka.Dispatch.SysMsg;
 
@@ -22,10 +23,14 @@ namespace ActorBroker.Partitions;
 /// </remarks>
 internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long uid, int waitingMax) : MinimalActorRef
 {
+    /// <summary>More fetches than this activate the partition, because removing one here takes linear time.</summary>
+    private const int ParkedFetchesMax = 16;
+
     private static readonly Waiting Closed = new(null, null, null, null);
     private Way _way = Closed;
     private int _passing;
     private bool _isUsed;
+    private volatile bool _hostRunsRaft;
     private int _quietTicks;
     private ImmutableList<IInternalActorRef>? _watchers;
 
@@ -39,7 +44,7 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
 
     public override IActorRefProvider Provider => ((IInternalActorRef)owner).Provider;
 
-    /// <summary>The partition has no actor, and nobody waits for it.</summary>
+    /// <summary>The partition has no actor, and no request needs one.</summary>
     public bool IsAsleep => Volatile.Read(ref _way) is Waiting { Passivated: not null };
 
     /// <summary>Messages go to an actor.</summary>
@@ -47,6 +52,13 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
 
     /// <summary>True when a message that takes a partition to answer came since the last <see cref="CountQuietTicks"/>.</summary>
     public bool IsUsed => Volatile.Read(ref _isUsed);
+
+    /// <summary>Raft messages without records go to the host, and do not activate the replica.</summary>
+    public bool HostRunsRaft
+    {
+        get => _hostRunsRaft;
+        set => _hostRunsRaft = value;
+    }
 
     /// <summary>Ticks for which no message came, this one included.</summary>
     public int CountQuietTicks()
@@ -92,12 +104,26 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
         return false;
     }
 
-    /// <summary>The partition sleeps: the next message that the log's outline cannot answer wakes it. False: one waits already.</summary>
+    /// <summary>From now on, the first message that needs the log activates the partition.</summary>
+    /// <remarks>Called again when the replica's role changes, which fails the fetches that are parked here.</remarks>
+    /// <returns>False if such a message is already waiting.</returns>
     public bool TryPassivate(PassivatedLog log)
     {
         Figures.Show(log.End, log.End, log.Bytes);    // all of it is committed
-        var way = Volatile.Read(ref _way);
-        return way is Waiting { Count: 0 } && Interlocked.CompareExchange(ref _way, new Waiting(log, null, null, null), way) == way;
+        while (Volatile.Read(ref _way) is Waiting waiting && (waiting.Count == 0 || waiting.Passivated is not null))
+        {
+            if (Interlocked.CompareExchange(ref _way, new Waiting(log, null, null, null), waiting) == waiting)
+            {
+                foreach (var (fetch, consumer) in waiting.InOrder())
+                {
+                    Refusals.Refuse(fetch, consumer, this, AppendError.NotLeader, FetchError.NotLeader);
+                }
+
+                return true;
+            }
+        }
+
+        return false;
     }
 
     /// <summary>The node does not have the partition any more, or it has failed: what waits and what comes is refused.</summary>
@@ -136,8 +162,21 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
 
     protected override void TellInternal(object message, IActorRef sender)
     {
-        // Neither who watches offsets and sizes grow nor the janitor keeps a partition awake.
-        if (!_isUsed && message is not (FindOffset or MeasureLog or ApplyRetention))
+        if (_hostRunsRaft && message is ReplicaMail { Records: null })
+        {
+            owner.Tell(message, this);
+        }
+        else
+        {
+            TellActor(message, sender);
+        }
+    }
+
+    /// <summary>Sends a message regardless of <see cref="HostRunsRaft"/>.</summary>
+    public void TellActor(object message, IActorRef? sender = null)
+    {
+        // Monitoring, retention checks and heartbeats do not keep a partition active.
+        if (!_isUsed && message is not (FindOffset or MeasureLog or ApplyRetention or ReplicaMail { Records: null }))
         {
             Volatile.Write(ref _isUsed, true);
         }
@@ -174,7 +213,7 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
                 }
                 else
                 {
-                    TellInternal(message, sender!);
+                    TellActor(message, sender);
                 }
 
                 return;
@@ -184,6 +223,17 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
             {
                 sender?.Tell(answer, this);
                 return;
+            }
+
+            if (waiting.Passivated is { } idle && (message is CompleteFetch or AbandonFetch
+                || (message is Fetch fetch && idle.IsCaughtUp(fetch) && waiting.Count < Math.Min(ParkedFetchesMax, waitingMax / 2))))
+            {
+                if (TryServeCaughtUp(waiting, idle, message, sender))
+                {
+                    return;
+                }
+
+                continue;
             }
 
             if (waiting.Count >= waitingMax)
@@ -202,6 +252,38 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
                 return;
             }
         }
+    }
+
+    /// <summary>Parks, completes or drops a fetch at the log's end. Parked fetches are the first messages of the next actor.</summary>
+    /// <returns>False if another thread has changed the route meanwhile.</returns>
+    private bool TryServeCaughtUp(Waiting waiting, PassivatedLog log, object message, IActorRef? consumer)
+    {
+        var id = (message as Fetch)?.Id ?? (message as CompleteFetch)?.Id ?? ((AbandonFetch)message).Id;
+        var next = new Waiting(log, null, null, null);
+        foreach (var (parked, other) in waiting.InOrder())
+        {
+            next = ((Fetch)parked).Id == id && Equals(other, consumer) ? next : new Waiting(log, next, parked, other);
+        }
+
+        var parks = message is Fetch { BytesMax: > 0 } and ({ BytesMin: > 0 } or { WaitsForCompletion: true });
+        if (parks)
+        {
+            // Sent first, so that it cannot overtake the response of an actor that is activated meanwhile.
+            consumer?.Tell(new FetchParked(id, 0, log.End, log.Start) { LastStable = log.End }, this);
+            next = new Waiting(log, next, (Fetch)message with { WasParked = true }, consumer);
+        }
+
+        if (Interlocked.CompareExchange(ref _way, next, waiting) != waiting)
+        {
+            return false;
+        }
+
+        if (message is Fetch ? !parks : message is CompleteFetch && next.Count < waiting.Count)
+        {
+            consumer?.Tell(new Fetched(id, null, log.End, log.End, log.Start) { LastStable = log.End }, this);
+        }
+
+        return true;
     }
 
     private void TellTerminated(IInternalActorRef watcher) =>
@@ -227,7 +309,7 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
     }
 
     /// <summary>A message that waits, and through it all before it.</summary>
-    /// <param name="passivated">The log while the partition is passivated and no message waits; otherwise null.</param>
+    /// <param name="passivated">The log while the partition is passivated and only parked fetches wait; otherwise null.</param>
     /// <param name="before">Null with <paramref name="message"/>: nothing waits.</param>
     private sealed class Waiting(PassivatedLog? passivated, Waiting? before, object? message, IActorRef? sender) : Way
     {

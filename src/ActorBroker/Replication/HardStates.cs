@@ -22,6 +22,7 @@ internal sealed class HardStates : IDisposable
 
     private readonly NodeStorage _storage;
     private readonly HashSet<string> _doubtful = [];
+    private readonly HashSet<string> _released = [];
     private Dictionary<string, List<StateEvent>> _states;
     private ILogFile? _file;
     private long _end;
@@ -59,18 +60,54 @@ internal sealed class HardStates : IDisposable
     public static string PathIn(NodeStorage storage) => Path.Combine(storage.MetadataFolder, FileName);
 
     /// <summary>Which topic each partition's folder was for when this node last took part in it, as a member of its cluster. Only reads, also while the file is in use.</summary>
-    public static Dictionary<string, Guid> TopicsOfFolders(NodeStorage storage)
+    public static Dictionary<string, Guid> TopicsOfFolders(NodeStorage storage) =>
+        TopicsOfFolders(HardStatesFile.Read(storage.Files.ReadAll(PathIn(storage))).Events.Select(each => each.Id));
+
+    public static Dictionary<string, Guid> TopicsOfFolders(IEnumerable<string> persistenceIds)
     {
         var topics = new Dictionary<string, Guid>();
-        foreach (var each in HardStatesFile.Read(storage.Files.ReadAll(PathIn(storage))).Events)
+        foreach (var id in persistenceIds)
         {
-            if (NodeStorage.PartitionOf(each.Id) is var (folder, topic))
+            if (NodeStorage.PartitionOf(id) is var (folder, topic))
             {
                 topics[folder] = topic;
             }
         }
 
         return topics;
+    }
+
+    /// <summary>The last state of each persistence ID, if it is a passivated one. Only reads, also while the file is in use.</summary>
+    /// <returns>Null for other states, and for all if the file is or was damaged, because they may have been superseded.</returns>
+    public static Dictionary<string, byte[]?> ReadPassivated(NodeStorage storage)
+    {
+        var file = HardStatesFile.Read(storage.Files.ReadAll(PathIn(storage)));
+        var isIntact = file.DamagedAt < 0 && !storage.Files.FileExists(PathIn(storage) + ".damaged");
+        return StatesOf(file.Events).Values.Select(state => state[^1])
+            .ToDictionary(last => last.Id, last => isIntact && last.Manifest == PassivatedState.Manifest ? last.Payload : null);
+    }
+
+    /// <summary>See <see cref="WritePassivatedStates"/>.</summary>
+    public void WritePassivated(IEnumerable<(string Id, byte[]? Bytes)> states)
+    {
+        List<StateEvent> events = [];
+        foreach (var (id, bytes) in states)
+        {
+            if (bytes is null)
+            {
+                _released.Add(id);
+                continue;
+            }
+
+            _released.Remove(id);
+            var last = _states.TryGetValue(KeyOf(id), out var state) ? state[^1].SequenceNr : 0;
+            events.Add(new StateEvent(id, last + 1, IsWhole: true, SerializerId: 0, PassivatedState.Manifest, bytes));
+        }
+
+        if (events.Count > 0)
+        {
+            Write(events);
+        }
     }
 
     /// <summary>The events of an actor, from the last whole state on; a list of the caller's own.</summary>
@@ -138,7 +175,11 @@ internal sealed class HardStates : IDisposable
     {
         var (files, path) = (_storage.Files, PathIn(_storage));
         var folders = files.ListFolders(_storage.PartitionsFolder).ToHashSet();
-        var living = _states.Where(state => state.Key == NodeStorage.MetadataId || folders.Contains(Path.GetFileName(_storage.LogFolderOf(state.Value[0].Id))));
+
+        // A passivated replica has no folder before its first record.
+        var living = _states.Where(state => state.Key == NodeStorage.MetadataId
+            || (state.Value[0].Manifest == PassivatedState.Manifest && !_released.Contains(state.Value[0].Id))
+            || folders.Contains(Path.GetFileName(_storage.LogFolderOf(state.Value[0].Id)))).ToList();
         var (bytes, placed) = HardStatesFile.Write(living.SelectMany(state => state.Value));
         try
         {
@@ -155,7 +196,17 @@ internal sealed class HardStates : IDisposable
         files.Rename(path + ".new", path);
         files.FlushFolder(_storage.MetadataFolder);
         _file = files.Open(path);
-        _states = StatesOf(placed);
+        _states = living.Count == _states.Count ? _states : new(living);
+        var next = 0;
+        foreach (var (_, events) in living)
+        {
+            for (var i = 0; i < events.Count; i++)
+            {
+                events[i] = placed[next++];
+            }
+        }
+
+        _released.RemoveWhere(id => !_states.TryGetValue(KeyOf(id), out var state) || state[0].Id != id);
         (_end, _renewAt) = (bytes.Length, (2L * bytes.Length) + GrowthBytesMin);
     }
 
@@ -173,12 +224,14 @@ internal sealed class HardStates : IDisposable
     private static void Note(Dictionary<string, List<StateEvent>> states, StateEvent next)
     {
         var key = KeyOf(next.Id);
-        if (next.IsWhole || !states.TryGetValue(key, out var state) || state[0].Id != next.Id)
+        if (!states.TryGetValue(key, out var state) || state[0].Id != next.Id)
         {
             states[key] = [next];
         }
         else
         {
+            next = next with { Id = state[0].Id };    // the copy dies young
+            state.RemoveRange(0, next.IsWhole ? state.Count : 0);
             state.Add(next);
         }
     }

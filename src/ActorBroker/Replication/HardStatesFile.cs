@@ -129,6 +129,9 @@ internal sealed class HardStatesFile
         return frame;
     }
 
+    private static string ManifestOf(ReadOnlySpan<byte> bytes) =>
+        Ascii.Equals(bytes, PassivatedState.Manifest) ? PassivatedState.Manifest : string.Intern(Encoding.UTF8.GetString(bytes));
+
     private static bool TryRead(ReadOnlySpan<byte> bytes, int at, out StateEvent read, out long write, out int size)
     {
         (read, write, size) = (default, 0, 0);
@@ -160,7 +163,7 @@ internal sealed class HardStatesFile
             BinaryPrimitives.ReadInt64LittleEndian(body[1..]),
             body[0] != 0,
             BinaryPrimitives.ReadInt32LittleEndian(body[9..]),
-            string.Intern(Encoding.UTF8.GetString(body.Slice(BodyBytesMin + idBytes, manifestBytes))),
+            ManifestOf(body.Slice(BodyBytesMin + idBytes, manifestBytes)),
             body[(BodyBytesMin + idBytes + manifestBytes)..].ToArray(),
             at);
         return true;

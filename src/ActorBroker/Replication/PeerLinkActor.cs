@@ -22,6 +22,7 @@ internal sealed class PeerLinkActor : ReceiveActor, IWithTimers
     private readonly PeerLane _short;
     private readonly PeerLane _records;
     private PeerTicket? _ticket;
+    private bool _isCollecting;
 
     public PeerLinkActor(PeerIdentity self, int node, SerializerWithStringManifest serializer, TimeProvider clock)
     {
@@ -53,6 +54,11 @@ internal sealed class PeerLinkActor : ReceiveActor, IWithTimers
         });
         Receive<PeerLane.Lost>(OnLost);
         Receive<Retry>(retry => Continue(retry.Lane));
+        Receive<BulkCollected>(_ =>
+        {
+            _isCollecting = false;
+            Continue(_short);
+        });
         Receive<SilenceTick>(_ => OnSilenceTick());
     }
 
@@ -75,7 +81,15 @@ internal sealed class PeerLinkActor : ReceiveActor, IWithTimers
     {
         var lane = mail.Records is not null || (mail.Message is AppendRequest { MayOvertake: false } && _records.HasMailOf(mail.TopicId, mail.Partition)) ? _records : _short;
         lane.Add(mail);
-        Continue(lane);
+        if (!mail.IsBulk || lane == _records)
+        {
+            Continue(lane);
+        }
+        else if (!_isCollecting)
+        {
+            _isCollecting = true;
+            Self.Tell(new BulkCollected());    // behind the messages that wait now
+        }
     }
 
     private void OnTicket(PeerTicket ticket)
@@ -155,4 +169,6 @@ internal sealed class PeerLinkActor : ReceiveActor, IWithTimers
 
     /// <summary>Looks whether an answer is overdue.</summary>
     private sealed record SilenceTick;
+
+    private sealed record BulkCollected;
 }

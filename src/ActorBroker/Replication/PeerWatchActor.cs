@@ -18,10 +18,14 @@ internal sealed record PeerHungUp(int Node);
 /// <param name="Sessions">With all nodes that are looked after; <see cref="PeerSession.None"/> with those that are lost.</param>
 internal sealed record PeersSeen(ImmutableDictionary<int, PeerSession> Sessions)
 {
-    public static readonly PeersSeen Nobody = new(ImmutableDictionary<int, PeerSession>.Empty);
+    public static readonly PeersSeen Empty = new(ImmutableDictionary<int, PeerSession>.Empty);
 
     /// <summary>It changed a moment ago, and the other nodes may not know yet what this one knows.</summary>
     public bool IsFresh { get; init; }
+
+    public PeerSession SessionWith(int node) => Sessions.TryGetValue(node, out var session) ? session : PeerSession.None;
+
+    public bool Reaches(int node) => SessionWith(node) != PeerSession.None;
 }
 
 /// <summary>Notices for all partitions of a node when another node is lost: one heartbeat for each pair of nodes, in place of one for each group.</summary>
@@ -31,7 +35,7 @@ internal sealed class PeerWatchActor : ReceiveActor, IWithTimers
     private readonly Func<PeerWatch> _newWatch;
     private readonly Dictionary<int, PeerWatch> _watches = [];
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private PeersSeen _told = PeersSeen.Nobody;
+    private PeersSeen _told = PeersSeen.Empty;
     private IActorRef? _client;
     private bool _mustEnd;
 

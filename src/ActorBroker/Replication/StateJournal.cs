@@ -64,6 +64,9 @@ public sealed class StateJournal : AsyncWriteJournal
                 }
 
                 return true;
+            case WritePassivatedStates write:
+                Sender.Tell(new PassivatedStatesWritten(TryWrite(write)));
+                return true;
             case WriteTick:
                 WriteCollected();
                 return true;
@@ -124,6 +127,20 @@ public sealed class StateJournal : AsyncWriteJournal
         _collected.Clear();
     }
 
+    private LogIOException? TryWrite(WritePassivatedStates write)
+    {
+        WriteCollected();    // they may be from an earlier owner of the same folder
+        try
+        {
+            (_states ??= Open()).WritePassivated(write.States);
+            return null;
+        }
+        catch (LogIOException cause)
+        {
+            return cause;
+        }
+    }
+
     /// <summary>A disk that refuses is the caller's trouble; the next one tries again.</summary>
     private void Answer<T>(TaskCompletionSource<T> answer, Func<HardStates, T> ask)
     {
@@ -172,7 +189,9 @@ public sealed class StateJournal : AsyncWriteJournal
     {
         try
         {
-            return _serialization.Deserialize(read.Payload, read.SerializerId, read.Manifest);
+            return read.Manifest == PassivatedState.Manifest
+                ? new PassivatedState(read.Payload)
+                : _serialization.Deserialize(read.Payload, read.SerializerId, read.Manifest);
         }
         catch (Exception cause) when (cause is JsonException or SerializationException or ArgumentException or NotSupportedException)
         {

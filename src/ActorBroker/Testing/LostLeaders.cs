@@ -7,7 +7,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Testing;
 
-/// <summary>Partitions that clients of this node find without a leader. One that leads in a later term is found again.</summary>
+/// <summary>Partitions that clients of this node find without a leader. Each is hidden up to an epoch.</summary>
 /// <remarks>Any thread.</remarks>
 internal sealed class LostLeaders
 {
@@ -54,7 +54,7 @@ internal sealed class LostLeaders
     {
         public override Observability.TrafficBook Traffic => directory.Traffic;
 
-        public override ImmutableDictionary<TopicPartition, PartitionRoute> Routes => directory.Routes;
+        public override RouteView Routes => directory.Routes;
 
         public override PartitionRoute? FindLeader(TopicPartition partition) =>
             directory.FindLeader(partition) is { } route && !lost.IsLost(route.TopicId, partition.Partition, route.Epoch) ? route : null;

@@ -3,6 +3,7 @@ using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Messages;
 using ActorBroker.Partitions;
+using ActorBroker.Partitions.Hosting;
 using ActorBroker.Sessions;
 using Akka.Actor;
 
@@ -91,9 +92,11 @@ public sealed class NodeFaults
             throw new ArgumentException($"{name} has no leader on this node that could be lost, or other nodes have it, too.");
         }
 
-        _lost.Add(route.TopicId, partition, route.Epoch);
-        await route.Actor.Ask<TermEnded>(new EndTerm(), TimeSpan.FromSeconds(30)).ConfigureAwait(false);
-        var lost = new LostLeader(route);
+        // An unclean election of the only replica flushes its log and starts a new epoch, which clients see only after disposal.
+        _lost.Add(route.TopicId, partition, new Log.LeaderEpoch(int.MaxValue));
+        route.Actor.Tell(new Assign(route.Epoch, Move: null) { IsLeftAlone = true }, ActorRefs.NoSender);
+        await route.Actor.Ask<IReply>(new ListProducers(default), TimeSpan.FromSeconds(30)).ConfigureAwait(false);
+        var lost = new LostLeader(() => _lost.Add(route.TopicId, partition, route.Epoch));
         if (duration is { } time)
         {
             _system.Scheduler.Advanced.ScheduleOnce(time, lost.Dispose);
@@ -126,7 +129,7 @@ public sealed class NodeFaults
             (clientId is null || request.Header.ClientId == clientId) && (topic is null || MessageShape.Names(body, topic, _image.Current.Topic(topic)?.Id));
     }
 
-    private sealed class LostLeader(PartitionRoute route) : IDisposable
+    private sealed class LostLeader(Action restore) : IDisposable
     {
         private int _isBack;
 
@@ -134,7 +137,7 @@ public sealed class NodeFaults
         {
             if (Interlocked.Exchange(ref _isBack, 1) == 0)
             {
-                route.Actor.Tell(new BeginTerm(), ActorRefs.NoSender);
+                restore();
             }
         }
     }

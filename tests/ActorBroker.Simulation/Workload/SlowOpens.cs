@@ -7,7 +7,7 @@ namespace ActorBroker.Simulation.Workload;
 /// <summary>Hundreds of partitions queue to be opened on slow disks, while nodes restart or stall, or partitions are reassigned.
 /// Afterwards <see cref="LeaderInvariant"/> must hold within a bounded time.</summary>
 internal sealed class SlowOpens(int seed, int nodeCount, Trace trace)
-    : ClusterScenario(seed, nodeCount, trace, "broker.partition.opening-max = 2")
+    : ClusterScenario(seed, nodeCount, trace, "broker.partition { opening-max = 2, idle-timeout = off }")
 {
     private const string Topic = "wide";
     private const int Partitions = 200;

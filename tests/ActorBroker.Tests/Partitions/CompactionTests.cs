@@ -42,7 +42,7 @@ public class CompactionTests
         {
             await WriteAsync(trio, "a", $"{i}");
             route.Tell(new ApplyRetention());
-            route.Tell(new BeginTerm());
+            route.Tell(ReplicaTrio.ElectionAbove(i + 1));
         }
 
         await WriteAsync(trio, "last", "1");

@@ -24,13 +24,14 @@ public sealed class FollowerReadTests
     {
         await using var trio = await ReplicaTrio.StartAsync();
         trio.CutOff(3);
+        await trio.StoreAsync(1, "committed");
         trio.Cut(2, 1);    // it takes records, and nobody hears that it has them
         Assert.IsType<Appended>(await trio.AppendAsync(1, KafkaRequests.Batch("a"), Acks.Leader));
 
-        var fetched = await Eventually.GetAsync(() => AskAsync(trio, 2, 1), answer => answer is Fetched);    // until then it does not have it
+        var fetched = await Eventually.GetAsync(() => AskAsync(trio, 2, 2), answer => answer is Fetched);    // until then it does not have it
 
-        Assert.Equal(0, Assert.IsType<Fetched>(fetched).HighWatermark.Value);
-        Assert.Null(Assert.IsType<Fetched>(await AskAsync(trio, 2, 0)).Batches);
+        Assert.Equal(1, Assert.IsType<Fetched>(fetched).HighWatermark.Value);
+        Assert.Null(Assert.IsType<Fetched>(await AskAsync(trio, 2, 1)).Batches);
     }
 
     [Fact]

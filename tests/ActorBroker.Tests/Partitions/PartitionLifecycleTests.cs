@@ -133,7 +133,7 @@ public sealed class PartitionLifecycleTests
     {
         await using var trio = await ReplicaTrio.StartAsync([1]);
         var route = trio[1].Directory.Find(ReplicaTrio.Name)!.Actor;
-        route.Tell(new BeginTerm());
+        route.Tell(ReplicaTrio.ElectionAbove(1));
         var batch = BatchLease.CopyOf(KafkaRequests.Batch("a"));
         var response = trio.AskAsync(1, new Append(default, batch, Acks.All) { Transaction = new("id", 7, 0, MayJoin: false) });
         var check = await trio[1].NextAsync<CheckTransaction>();

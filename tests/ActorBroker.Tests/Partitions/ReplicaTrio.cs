@@ -6,6 +6,7 @@ using ActorBroker.Cluster;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Partitions;
+using ActorBroker.Partitions.Hosting;
 using ActorBroker.Replication;
 using ActorBroker.Tests.Replication;
 using ActorBroker.Tests.Support;
@@ -24,6 +25,7 @@ internal sealed class ReplicaTrio : IAsyncDisposable
     private readonly ConcurrentDictionary<(int From, int To), bool> _cut = [];
     private readonly ConcurrentDictionary<long, (GroupChanged Change, int Leader)> _done = [];
     private readonly ConcurrentDictionary<int, int> _boots = [];
+    private string[] _settings = [];
     private int _calls;
     private int _mails;
 
@@ -45,9 +47,13 @@ internal sealed class ReplicaTrio : IAsyncDisposable
     public static Task<ReplicaTrio> StartAsync(params (string Key, string Value)[] configs) => StartAsync([1, 2, 3], configs);
 
     /// <param name="replicas">The nodes that hold the partition at first.</param>
-    public static async Task<ReplicaTrio> StartAsync(int[] replicas, params (string Key, string Value)[] configs)
+    public static Task<ReplicaTrio> StartAsync(int[] replicas, params (string Key, string Value)[] configs) =>
+        StartAsync(replicas, settings: [], configs);
+
+    /// <param name="settings">Of the nodes, as path=value.</param>
+    public static async Task<ReplicaTrio> StartAsync(int[] replicas, string[] settings, (string Key, string Value)[] configs)
     {
-        var trio = new ReplicaTrio();
+        var trio = new ReplicaTrio { _settings = settings };
         trio.Topic = trio.Topic with { Partitions = [trio.Partition with { Replicas = [.. replicas.Select(node => new NodeId(node))] }] };
         trio.Topic = trio.Topic with { Configs = configs.ToImmutableDictionary(config => config.Key, config => config.Value) };
         foreach (var node in (int[])[1, 2, 3])
@@ -59,12 +65,19 @@ internal sealed class ReplicaTrio : IAsyncDisposable
         trio.Publish();
         Assert.Equal(new LeaderEpoch(1), (await trio[1].NextAsync<LeaderElected>()).Epoch);
         await Eventually.TrueAsync(() => replicas.All(node => trio[node].Directory.Find(Name) is not null));
+
+        // The clock stands still while any actor has work, so the nodes have their peer sessions once it has moved.
+        var hosted = trio.Clock.GetTimestamp();
+        await Eventually.TrueAsync(() => trio.Clock.GetElapsedTime(hosted) >= RaftTiming.Tick);
         return trio;
     }
 
+    /// <summary>Makes a single replica reopen its log in the next epoch.</summary>
+    public static Assign ElectionAbove(int epoch) => new(new LeaderEpoch(epoch), Move: null) { IsLeftAlone = true };
+
     public async Task StartNodeAsync(int id)
     {
-        var node = await PartitionsNode.StartAsync(id, Path.Combine(_folder.Path, $"node{id}"), throttled => ThrottleOf(throttled), new Peers(this, id), _boots.GetValueOrDefault(id), _time);
+        var node = await PartitionsNode.StartAsync(id, Path.Combine(_folder.Path, $"node{id}"), throttled => ThrottleOf(throttled), new Peers(this, id), _boots.GetValueOrDefault(id), _time, _settings);
         _nodes[id] = node;
         node.Seen = seen =>
         {

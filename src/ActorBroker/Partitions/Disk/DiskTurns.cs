@@ -11,6 +11,7 @@ internal sealed class DiskTurns(int max)
     private readonly HashSet<IActorRef> _busy = [];
     private readonly Queue<HostedPartition> _leaving = new();
     private readonly Queue<(Guid Topic, int Partition)> _waiting = new();
+    private readonly Queue<(Guid Topic, int Partition)> _urgent = new();
     private readonly HashSet<(Guid Topic, int Partition)> _isWaiting = [];
 
     public bool HasRoom => _busy.Count < max;
@@ -56,11 +57,11 @@ internal sealed class DiskTurns(int max)
     }
 
     /// <summary>A partition that is to be started later.</summary>
-    public void Wait(Guid topic, int partition)
+    public void Wait(Guid topic, int partition, bool isUrgent = false)
     {
         if (_isWaiting.Add((topic, partition)))
         {
-            _waiting.Enqueue((topic, partition));
+            (isUrgent ? _urgent : _waiting).Enqueue((topic, partition));
         }
     }
 
@@ -71,7 +72,7 @@ internal sealed class DiskTurns(int max)
     /// <summary>The next that may be started; null: nobody waits, or there is no room.</summary>
     public (Guid Topic, int Partition)? TakeWaiting()
     {
-        while (HasRoom && _waiting.TryDequeue(out var next))
+        while (HasRoom && (_urgent.TryDequeue(out var next) || _waiting.TryDequeue(out next)))
         {
             if (_isWaiting.Remove(next))
             {

@@ -26,12 +26,13 @@ internal static class FolderSweep
 
     /// <summary>Deletes data of partitions that an up-to-date image has on other nodes, or not at all though this node had them in this cluster: their topics were
     /// deleted. Other data that no topic has is left alone and named: it came from elsewhere, or the metadata was lost.</summary>
-    public static void Run(NodeStorage storage, ClusterImage image, NodeId node, ILoggingAdapter log)
+    /// <param name="storedIds">The journal's persistence IDs, if they were just read.</param>
+    public static void Run(NodeStorage storage, ClusterImage image, NodeId node, ILoggingAdapter log, IEnumerable<string>? storedIds = null)
     {
         var own = image.Topics.Values
             .SelectMany(topic => topic.Partitions.Where(partition => partition.IsWith(node)), (topic, partition) => (Name: new TopicPartition(topic.Name, partition.Number), topic.Id))
             .ToDictionary(each => PartitionFolder.NameOf(each.Name), each => each.Id);
-        var before = HardStates.TopicsOfFolders(storage);
+        var before = storedIds is null ? HardStates.TopicsOfFolders(storage) : HardStates.TopicsOfFolders(storedIds);
         foreach (var name in storage.Files.ListFolders(storage.PartitionsFolder))
         {
             var hadTopic = before.GetValueOrDefault(name);

@@ -17,6 +17,9 @@ internal sealed record PartitionRecovered;
 /// <param name="Passivated">The log at passivation. Its term resumes if the disk still matches. Null starts a new term.</param>
 internal sealed record Assign(LeaderEpoch EpochMin, PartitionMove? Move, bool IsFirstEpoch = false, PassivatedLog? Passivated = null)
 {
+    /// <summary>The role of a passivated replica with peers. It resumes if the journal and the log still match.</summary>
+    public SuspendedRole? Suspended { get; init; }
+
     /// <summary>The nodes that hold the partition.</summary>
     public ImmutableArray<NodeId> Replicas { get; init; } = [];
 

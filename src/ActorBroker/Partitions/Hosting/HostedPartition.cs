@@ -24,7 +24,7 @@ internal sealed class HostedPartition(TopicPartition name, Guid topicId, TopicSe
     /// <summary>Null: it is passivated, or its folder is being deleted.</summary>
     public IActorRef? Actor { get; private set; }
 
-    /// <summary>Its actor exchanges Raft messages and gets ticks. This stays so after a reassignment has removed the last peer.</summary>
+    /// <summary>It exchanges Raft messages. After a reassignment has removed the last peer, this stays so until passivation.</summary>
     public bool IsGroup { get; set; }
 
     /// <summary>Its group is quiesced, and its actor needs no ticks.</summary>
@@ -32,6 +32,12 @@ internal sealed class HostedPartition(TopicPartition name, Guid topicId, TopicSe
 
     /// <summary>The log as it was closed. With an actor: that is about to end.</summary>
     public PassivatedLog? Closed { get; set; }
+
+    /// <summary>Set together with <see cref="Closed"/> if the replica has peers, once its actor has stopped.</summary>
+    public PassivatedReplica? Replica { get; private set; }
+
+    /// <summary>The last message of a replica with peers whose actor is about to stop.</summary>
+    public ReplicaPassivated? Passivation { get; set; }
 
     /// <summary>It takes messages.</summary>
     public bool IsLeading { get; set; }
@@ -50,7 +56,13 @@ internal sealed class HostedPartition(TopicPartition name, Guid topicId, TopicSe
     /// <summary>It leads, and its actor is not about to stop.</summary>
     public bool IsServing => IsLeading && !IsLeaving && !IsPassivating && Closed is null;
 
-    public bool MayPassivate => IsServing && !IsGroup && !Assigned.IsGroup && !TopicNames.IsInternal(name.Topic);
+    public bool MayPassivate => !TopicNames.IsInternal(name.Topic) && (IsGroup
+        ? IsQuiesced && Route.IsOpen && Assigned is { Move: null, IsLeftAlone: false }
+        : IsServing && !Assigned.IsGroup);
+
+    /// <summary>Only an actor can change the group's membership.</summary>
+    public bool NeedsActor =>
+        Assigned.Move is not null || (Replica is not null && !ReplicaSummary.Decode(Replica.Summary).IsSettled(Assigned));
 
     /// <summary>It is here because of this move.</summary>
     public bool Comes(PartitionMove move) => Assigned.Move == move;
@@ -58,9 +70,23 @@ internal sealed class HostedPartition(TopicPartition name, Guid topicId, TopicSe
     /// <summary>An actor has started, and takes over the passivated log.</summary>
     public void Begin(IActorRef actor)
     {
-        (Actor, Assigned, Closed) = (actor, Assigned with { Passivated = Closed }, null);
-        (IsLeading, IsGroup) = (false, Assigned.IsGroup);
+        Assigned = Assigned with { Passivated = Replica is null ? Closed : null, Suspended = Replica?.Role };
+        (Actor, Closed, IsLeading, IsGroup) = (actor, null, false, Assigned.IsGroup);
+        IsQuiesced = false;
+        DropReplica();
     }
+
+    /// <summary>The host runs the replica's Raft from now on.</summary>
+    public PassivatedReplica Passivate(ReplicaSummary summary, byte[] encoded, SuspendedRole role)
+    {
+        (Closed, Passivation, IsGroup, Route.HostRunsRaft) = (summary.Log with { HasPeers = true }, null, true, true);
+        return Replica = new PassivatedReplica(this, encoded, role)
+        {
+            LastLeader = (role.Leader ?? summary.Hard.Vote) is { } leader ? new NodeId(leader.Node) : NodeId.None,
+        };
+    }
+
+    public void DropReplica() => (Replica, Route.HostRunsRaft) = (null, false);
 
     public void SendAssignment() => Actor.Tell(Assigned with { IsGroup = IsGroup });
 

@@ -3,6 +3,7 @@ using ActorBroker.Partitions.Passivation;
 using ActorBroker.Partitions.Reads;
 using ActorBroker.Partitions.Replicas;
 using ActorBroker.Replication;
+using ActorBroker.Topics;
 using Akka.Actor;
 using Akka.Event;
 
@@ -10,7 +11,7 @@ namespace ActorBroker.Partitions.Hosting;
 
 /// <summary>Starts and stops partition actors. A passivated partition has no actor and no open file, only its route.</summary>
 /// <remarks>Owner: <see cref="PartitionHostActor"/>.</remarks>
-internal sealed class PartitionActivator(IActorContext host, HostedNode node, CatchUpPace pace, IReplicaPeers peers)
+internal sealed class PartitionActivator(IActorContext host, HostedNode node, CatchUpPace pace, IReplicaPeers peers, SummaryJournal journal)
 {
     private readonly Dictionary<IActorRef, HostedPartition> _active = [];
     private readonly UnreadableBatches _unreadable = new(host.GetLogger(), node.Storage.Clock);
@@ -32,10 +33,14 @@ internal sealed class PartitionActivator(IActorContext host, HostedNode node, Ca
 
         if (!Turns.HasRoom)
         {
-            Turns.Wait(partition.TopicId, partition.Name.Partition);
+            // Followers go first: their leaders are already active, and wait for them.
+            var isFollower = partition.Replica is { Role.Leader: { } leader } && leader.Node != node.Id.Value;
+            partition.Replica?.IsActivating = true;
+            Turns.Wait(partition.TopicId, partition.Name.Partition, isUrgent: isFollower || TopicNames.IsInternal(partition.Name.Topic));
             return;
         }
 
+        journal.Flush();
         var identity = new PartitionIdentity(
             partition.Name, partition.TopicId, node.Id, partition.Settings, node.Settings, node.Storage,
             node.Workers.FlusherOf(partition.Name), node.Workers.Cleaner, pace, _unreadable, peers, host.Parent)
@@ -64,7 +69,7 @@ internal sealed class PartitionActivator(IActorContext host, HostedNode node, Ca
         {
             partition.Route.End();
         }
-        else if (!partition.Route.TryPassivate(log) || partition.Assigned.Move is not null)
+        else if (!partition.Route.TryPassivate(log) || partition.NeedsActor)
         {
             Activate(partition);
         }
@@ -83,6 +88,7 @@ internal sealed class PartitionActivator(IActorContext host, HostedNode node, Ca
             else
             {
                 partition.Route.End();
+                partition.DropReplica();
             }
         }
     }

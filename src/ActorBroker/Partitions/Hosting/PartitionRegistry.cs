@@ -11,7 +11,8 @@ namespace ActorBroker.Partitions.Hosting;
 /// <summary>The partitions that this node holds, active or passivated. Adds, updates and deletes them to match the metadata.</summary>
 /// <remarks>Owner: <see cref="PartitionHostActor"/>.</remarks>
 internal sealed class PartitionRegistry(
-    IActorContext host, HostedNode node, PartitionActivator activator, ReplicaGroups groups, KnownLogs known, RoutePublisher routes)
+    IActorContext host, HostedNode node, PartitionActivator activator, ReplicaGroups groups, KnownLogs known, RoutePublisher routes,
+    PassivatedGroups passivated, SummaryJournal journal)
 {
     private readonly Dictionary<TopicPartition, HostedPartition> _partitions = [];
     private readonly Dictionary<Guid, TopicImage> _topics = [];
@@ -54,7 +55,7 @@ internal sealed class PartitionRegistry(
     public void OnNodesDrained(NodesDrained drained)
     {
         _drained = drained.Nodes;
-        foreach (var partition in activator.Active.Values.Where(partition => partition is { IsGroup: true, IsLeaving: false }))
+        foreach (var partition in _partitions.Values.Where(partition => partition is { IsGroup: true, IsLeaving: false }))
         {
             if (_topics.TryGetValue(partition.TopicId, out var topic)
                 && Assignments.Of(topic, topic.Partitions[partition.Name.Partition], node.Id, _drained) is { } wanted)
@@ -98,7 +99,13 @@ internal sealed class PartitionRegistry(
     public void Remove(HostedPartition partition)
     {
         _partitions.Remove(partition.Name);
+        groups.MayHaveFewerPeers = true;
         _dropping.OnGone(partition.TopicId);
+        if (!partition.IsLeaving)
+        {
+            journal.RequireActor(partition.Name, partition.TopicId);
+        }
+
         if (partition.Next is { } topic && !activator.IsClosing)
         {
             Reconcile(topic, partition.Name.Partition);
@@ -166,24 +173,24 @@ internal sealed class PartitionRegistry(
         if (assigned.IsGroup)
         {
             assigned = assigned with { IsFirstEpoch = known.IsFirstTerm(name, topicId, assigned) };
+            if (TryAddPassivated(name, topicId, settings, assigned))
+            {
+                return;
+            }
         }
 
         var log = known.Find(name, topicId, assigned);
         if (log is null && !activator.Turns.HasRoom)
         {
-            activator.Turns.Wait(topicId, name.Partition);
+            activator.Turns.Wait(topicId, name.Partition, isUrgent: TopicNames.IsInternal(name.Topic));
             return;
         }
 
-        var route = new PartitionRef(name, host.Self, ++_routeUid, node.Settings.AppendsPendingMax)
-        {
-            Figures = new PartitionFigures(node.Directory.Traffic.Of(topicId)),
-        };
-        var partition = new HostedPartition(name, topicId, settings, assigned, route) { Closed = log };
-        _partitions.Add(name, partition);
+        var partition = Register(name, topicId, settings, assigned);
+        partition.Closed = log;
         if (log is not null)
         {
-            Check.That(route.TryPassivate(log));
+            Check.That(partition.Route.TryPassivate(log));
             routes.Leads(partition, log.Epoch);
             host.Parent.Tell(new LeaderElected(name, topicId, node.Id, log.Epoch));
         }
@@ -194,10 +201,61 @@ internal sealed class PartitionRegistry(
         }
     }
 
+    /// <summary>A replica with peers needs no actor if it is new, or was passivated when the node stopped.</summary>
+    private bool TryAddPassivated(TopicPartition name, Guid topicId, TopicSettings settings, Assign assigned)
+    {
+        var isNew = !journal.TryTake(name, topicId, out var stored) && assigned is { IsFirstEpoch: true, Move: null };
+        if (stored is null && !isNew)
+        {
+            return false;
+        }
+
+        var summary = stored is null ? ReplicaSummary.OfNew(assigned) : ReplicaSummary.Decode(stored);
+        if (node.Settings.IdleTimeout is null || TopicNames.IsInternal(name.Topic) || !summary.IsSettled(assigned)
+            || !(summary.IsEmpty || known.HadFolder(name)))
+        {
+            if (!isNew)
+            {
+                journal.RequireActor(name, topicId);
+            }
+
+            return false;
+        }
+
+        var (partition, encoded) = (Register(name, topicId, settings, assigned), stored ?? summary.Encode());
+        if (isNew)
+        {
+            journal.Write(partition, encoded);    // nothing waits for it: without it, a restarted replica is rebuilt from its peers
+        }
+
+        passivated.Add(partition, summary, encoded, isNew, groups.IsSessionFresh);
+        groups.OnAssigned(partition);
+        return true;
+    }
+
+    private HostedPartition Register(TopicPartition name, Guid topicId, TopicSettings settings, Assign assigned)
+    {
+        var route = new PartitionRef(name, host.Self, ++_routeUid, node.Settings.AppendsPendingMax)
+        {
+            Figures = new PartitionFigures(node.Directory.Traffic.Of(topicId)),
+        };
+        var partition = new HostedPartition(name, topicId, settings, assigned, route);
+        _partitions.Add(name, partition);
+        return partition;
+    }
+
     private void Update(HostedPartition partition, Assign wanted, TopicSettings settings)
     {
         var before = partition.Assigned;
-        partition.Assigned = wanted with { Passivated = before.Passivated, IsFirstEpoch = wanted.IsFirstEpoch && before.IsFirstEpoch };
+        partition.Assigned = wanted with
+        {
+            Passivated = before.Passivated,
+            Suspended = before.Suspended,
+            IsFirstEpoch = wanted.IsFirstEpoch && before.IsFirstEpoch,
+        };
+        var isReassigned = before.Move != wanted.Move || !before.Replicas.AsSpan().SequenceEqual(wanted.Replicas.AsSpan());
+        var startsCompaction = settings.IsCompacted && !partition.Settings.IsCompacted && partition.Closed is { Bytes: > 0 };
+        groups.MayHaveFewerPeers |= isReassigned;
         if (partition.Settings != settings)
         {
             partition.Settings = settings;
@@ -207,13 +265,16 @@ internal sealed class PartitionRegistry(
 
         if (partition.Actor is null)
         {
-            if (wanted.Move is not null)
+            if (startsCompaction || (isReassigned && partition.NeedsActor))
             {
                 activator.Activate(partition);
             }
+            else if (partition.Replica is { } replica)
+            {
+                passivated.Schedule(replica);
+            }
         }
-        else if (before.Move != wanted.Move || before.PreferredLeader != wanted.PreferredLeader || before.IsDrained != wanted.IsDrained
-            || !before.Replicas.AsSpan().SequenceEqual(wanted.Replicas.AsSpan()))
+        else if (isReassigned || before.PreferredLeader != wanted.PreferredLeader || before.IsDrained != wanted.IsDrained)
         {
             groups.OnAssigned(partition);
             partition.SendAssignment();
@@ -226,6 +287,12 @@ internal sealed class PartitionRegistry(
         node.Directory.Remove(partition.Name);
         partition.Route.End();
         partition.IsLeaving = true;
+        partition.DropReplica();
+        if (partition.IsGroup)
+        {
+            journal.Write(partition, summary: null);
+        }
+
         if (partition.Actor is null)
         {
             node.Workers.DeleteFolder(partition.Name);

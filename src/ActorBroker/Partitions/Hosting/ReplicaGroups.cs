@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ActorBroker.Messages;
 using ActorBroker.Partitions.Disk;
+using ActorBroker.Partitions.Passivation;
 using ActorBroker.Replication;
 using Akka.Actor;
 
@@ -12,7 +13,8 @@ namespace ActorBroker.Partitions.Hosting;
 /// <param name="self">This node.</param>
 /// <param name="watch">The node's <see cref="PeerWatchActor"/>.</param>
 internal sealed class ReplicaGroups(
-    NodeId self, IReadOnlyDictionary<IActorRef, HostedPartition> awake, DiskTurns turns, TimeProvider clock, IActorRef watch)
+    NodeId self, IReadOnlyDictionary<IActorRef, HostedPartition> awake, DiskTurns turns, TimeProvider clock, IActorRef watch,
+    PassivatedGroups passivated)
 {
     /// <summary>Time between two <see cref="ReplicaTick"/>.</summary>
     public static readonly TimeSpan Tick = RaftTiming.Tick;
@@ -27,17 +29,25 @@ internal sealed class ReplicaGroups(
     private const int FreshTicks = 30;
 
     private ImmutableHashSet<int> _peers = [];
-    private PeersSeen _seen = PeersSeen.Nobody;
+    private PeersSeen _seen = PeersSeen.Empty;
     private int _seenAt;
     private int _ticks;
     private IActorRef? _client;
     private long _since;
 
-    public void OnTick()
+    /// <summary>See <see cref="PeersSeen.IsFresh"/>.</summary>
+    public bool IsSessionFresh => _ticks - _seenAt < FreshTicks;
+
+    /// <summary>A partition has lost a replica or was deleted, so a node may no longer need to be watched.</summary>
+    public bool MayHaveFewerPeers { get; set; }
+
+    /// <param name="all">Active and passivated.</param>
+    public void OnTick(IEnumerable<HostedPartition> all)
     {
         foreach (var (actor, partition) in awake)
         {
-            if (partition is { IsGroup: true, IsLeaving: false, Assigned.IsLeftAlone: true } && TryBeginReopen(actor, partition))
+            if (partition is { IsGroup: true, IsLeaving: false, IsPassivating: false, Assigned.IsLeftAlone: true }
+                && TryBeginReopen(actor, partition))
             {
                 // An unclean election has dropped the other replicas.
                 (partition.IsGroup, partition.IsLeading) = (false, false);
@@ -56,11 +66,13 @@ internal sealed class ReplicaGroups(
             }
         }
 
-        if (++_ticks % ForgetAfterTicks == 0)
+        if (++_ticks % ForgetAfterTicks == 0 && MayHaveFewerPeers)
         {
-            Watch([.. awake.Values.SelectMany(PeersOf)]);
+            MayHaveFewerPeers = false;
+            Watch([.. all.SelectMany(PeersOf).Distinct()]);
         }
 
+        OnFollowerBegun();
         if (_client is not null && clock.GetElapsedTime(_since) > HandOverWithin)
         {
             Answer();
@@ -73,13 +85,19 @@ internal sealed class ReplicaGroups(
         partition.IsQuiesced = false;
         if (partition.IsGroup)
         {
-            partition.Actor.Tell(_seen with { IsFresh = _ticks - _seenAt < FreshTicks });
+            partition.Actor.Tell(_seen with { IsFresh = IsSessionFresh });
             OnAssigned(partition);
         }
     }
 
     /// <summary>The partition is told what the metadata says of it.</summary>
-    public void OnAssigned(HostedPartition partition) => Watch(_peers.Union(PeersOf(partition)));
+    public void OnAssigned(HostedPartition partition)
+    {
+        if (!PeersOf(partition).All(_peers.Contains))
+        {
+            Watch(_peers.Union(PeersOf(partition)));
+        }
+    }
 
     public void OnPeersSeen(PeersSeen seen)
     {
@@ -99,9 +117,12 @@ internal sealed class ReplicaGroups(
         partition.IsQuiesced = true;
         if (partition.IsGroup)
         {
-            watch.Tell(new EndSessions());
+            EndSessions();
         }
     }
+
+    /// <summary>Makes all quiesced groups with a replica here check their leader.</summary>
+    public void EndSessions() => watch.Tell(new EndSessions());
 
     public void HandOver(IActorRef client)
     {
@@ -119,7 +140,7 @@ internal sealed class ReplicaGroups(
 
     public void OnFollowerBegun()
     {
-        if (_client is not null && !awake.Values.Any(IsLed))
+        if (_client is not null && passivated.IsIdle && !awake.Values.Any(IsLed))
         {
             Answer();
         }

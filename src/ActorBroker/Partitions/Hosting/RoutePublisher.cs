@@ -7,6 +7,9 @@ namespace ActorBroker.Partitions.Hosting;
 /// <summary>Keeps the <see cref="PartitionDirectory"/> for <see cref="PartitionHostActor"/>, its only writer.</summary>
 internal sealed class RoutePublisher(PartitionDirectory directory)
 {
+    public bool IsLeader(HostedPartition partition, LeaderEpoch epoch) =>
+        directory.FindLeader(partition.Name) is { } route && route.Epoch == epoch && ReferenceEquals(route.Actor, partition.Route);
+
     public void Leads(HostedPartition partition, LeaderEpoch epoch)
     {
         Set(partition, PartitionRole.Leader, epoch, NodeId.None);

@@ -13,8 +13,12 @@ internal sealed class IdlePartitions(PartitionSettings settings, IReadOnlyDictio
     /// <summary>How many close their logs at a time, as a part of those that may open theirs: nobody waits for the former.</summary>
     private const int OpeningsPerClosing = 4;
 
+    /// <summary>Replica ticks between two extra checks while more than twice the limit is active.</summary>
+    private const int OverloadTicks = 10;
+
     private readonly Queue<HostedPartition> _candidates = new();
     private int _passivating;
+    private int _replicaTicks;
 
     private bool IsCrowded => awake.Count > settings.AwakeMax;
 
@@ -24,7 +28,7 @@ internal sealed class IdlePartitions(PartitionSettings settings, IReadOnlyDictio
         _candidates.Clear();
         foreach (var partition in awake.Values)
         {
-            if (partition.MayPassivate && partition.Route.CountQuietTicks() >= ticksMin)
+            if (partition.Route.CountQuietTicks() >= ticksMin && partition.MayPassivate)
             {
                 _candidates.Enqueue(partition);
             }
@@ -33,9 +37,23 @@ internal sealed class IdlePartitions(PartitionSettings settings, IReadOnlyDictio
         GoOn();
     }
 
-    /// <summary>A partition leads from now on.</summary>
+    /// <summary>A client that sweeps over all partitions would otherwise keep a whole idle check's worth of them in memory.</summary>
+    public void OnReplicaTick()
+    {
+        if (++_replicaTicks % OverloadTicks == 0 && awake.Count > 2 * settings.AwakeMax && settings.IdleTimeout is not null)
+        {
+            OnTick();
+        }
+    }
+
+    /// <summary>A replica has reported a role.</summary>
     public void OnOpened(HostedPartition partition)
     {
+        if (partition.IsPassivating)
+        {
+            return;    // its route stays closed, because the actor may still accept the request to passivate
+        }
+
         KeepActive(partition);
         if (IsCrowded && settings.IdleTimeout is not null && !partition.Route.IsUsed)
         {
@@ -73,7 +91,7 @@ internal sealed class IdlePartitions(PartitionSettings settings, IReadOnlyDictio
 
     public void GoOn()
     {
-        var closingMax = IsCrowded ? settings.OpeningMax : Math.Max(1, settings.OpeningMax / OpeningsPerClosing);
+        var closingMax = Math.Max(1, (IsCrowded ? 2 : 1) * settings.OpeningMax / OpeningsPerClosing);
         while (_passivating < closingMax && _candidates.TryDequeue(out var partition))
         {
             if (partition.MayPassivate && !partition.Route.IsUsed && partition.Route.TryClose())

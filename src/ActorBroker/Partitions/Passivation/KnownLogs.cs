@@ -14,6 +14,7 @@ internal sealed class KnownLogs(NodeStorage storage, PartitionSettings settings)
 {
     private Dictionary<(Guid Topic, int Partition), PassivatedLog> _book = [];
     private Dictionary<Guid, int>? _partitionsAtStart;
+    private HashSet<string>? _folders;
 
     /// <summary>Reads what the node noted when it was stopped.</summary>
     public void Read(ILoggingAdapter log)
@@ -27,7 +28,11 @@ internal sealed class KnownLogs(NodeStorage storage, PartitionSettings settings)
         _partitionsAtStart = image.Topics.Values.ToDictionary(topic => topic.Id, topic => topic.Partitions.Length);
 
     /// <summary>All partitions of the node's start are placed.</summary>
-    public void OnStarted() => _book = [];
+    public void OnStarted() => (_book, _folders) = ([], null);
+
+    /// <summary>Whether the partition had a folder when the node started.</summary>
+    public bool HadFolder(TopicPartition name) =>
+        (_folders ??= [.. storage.Files.ListFolders(storage.PartitionsFolder)]).Contains(PartitionFolder.NameOf(name));
 
     /// <summary>Null: open it.</summary>
     public PassivatedLog? Find(TopicPartition name, Guid topicId, Assign assigned)

@@ -1,11 +1,12 @@
 using ActorBroker.Log;
+using ActorBroker.Messages;
 using ActorBroker.Topics;
 
 namespace ActorBroker.Partitions.Passivation;
 
 /// <summary>What is known of a log that its partition closed cleanly: enough to lead again, to answer the usual questions and to see when
 /// retention has something to do, without opening it.</summary>
-/// <param name="Epoch">In which the partition leads.</param>
+/// <param name="Epoch">In which the replica leads; <see cref="LeaderEpoch.None"/> on a follower.</param>
 /// <param name="StartEpoch">Of the batch at <paramref name="Start"/>.</param>
 /// <param name="End">All before it is committed.</param>
 /// <param name="OldestMs">Largest timestamp of the oldest segment that holds records.</param>
@@ -17,6 +18,9 @@ internal sealed record PassivatedLog(
 {
     /// <summary>Records wait in it, and no message will come when they are due: it is closed only with its node, and opened with it.</summary>
     public bool HasWaiting { get; init; }
+
+    /// <summary>The replica has peers, so it needs them to confirm that it still leads.</summary>
+    public bool HasPeers { get; init; }
 
     /// <summary>A partition that nobody has used.</summary>
     public static PassivatedLog New(LeaderEpoch epoch) => new(epoch, Offset.Zero, LeaderEpoch.None, Offset.Zero, -1, 0, 0, IsNew: true);
@@ -34,12 +38,19 @@ internal sealed record PassivatedLog(
 
     /// <summary>Whether retention would delete the oldest segment, or might: opening the log tells.</summary>
     public bool IsRetentionDue(TopicSettings topic, long nowMs) =>
-        OldestBytes > 0
+        OldestBytes > 0 && Epoch != LeaderEpoch.None && !topic.Link.IsLinked
         && ((topic.AgeMax is { } age && nowMs - OldestMs > age.TotalMilliseconds) || (topic.BytesMax is { } kept && Bytes - OldestBytes >= kept));
+
+    /// <summary>Whether a fetch has nothing to read from this leader. A used single replica may hide an open transaction.</summary>
+    public bool IsCaughtUp(Fetch fetch) =>
+        (HasPeers || IsNew) && Epoch != LeaderEpoch.None && fetch.From == End && fetch.Near == NodeId.None
+        && (fetch.CurrentEpoch == LeaderEpoch.None || fetch.CurrentEpoch == Epoch);
 
     /// <summary>The answer to a question that needs no look into the log; null to every other message.</summary>
     public IReply? Answer(object message) => message switch
     {
+        FindOffset question when Epoch == LeaderEpoch.None => new FetchRefused(question.Id, FetchError.NotLeader, Offset.None, Offset.None),
+        FindOffset { ConfirmsLeader: true, Question: OffsetQuestion.Latest } when HasPeers => null,
         FindOffset question => Answer(question),
         MeasureLog question => new LogMeasured(question.Id, Bytes),
         _ => null,
@@ -47,7 +58,7 @@ internal sealed record PassivatedLog(
 
     private OffsetFound? Answer(FindOffset question) =>
         question.CurrentEpoch != LeaderEpoch.None && question.CurrentEpoch != Epoch ? null
-        : question is { Question: OffsetQuestion.Latest, IsCommittedOnly: true } ? null    // a transaction may have been open when it was closed
+        : question is { Question: OffsetQuestion.Latest, IsCommittedOnly: true } && !HasPeers && !IsNew ? null    // open transactions
         : question.Question == OffsetQuestion.Latest ? new OffsetFound(question.Id, End, -1, Epoch)
         : question.Question == OffsetQuestion.Earliest ? new OffsetFound(question.Id, Start, -1, StartEpoch)
         : null;

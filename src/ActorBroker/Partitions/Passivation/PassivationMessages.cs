@@ -10,6 +10,15 @@ internal sealed record PassivationDeclined : IPartitionMessage;
 /// <summary>Event from a stopping <see cref="PartitionActor"/>: its log is closed cleanly, so it can resume the same term.</summary>
 internal sealed record LogClosed(PassivatedLog Log);
 
+/// <summary>In place of <see cref="LogClosed"/>, from a replica with peers.</summary>
+internal sealed record ReplicaPassivated(ReplicaSummary Summary, SuspendedRole Role);
+
+/// <summary>Tick behind the host's waiting messages: write the summaries that they have changed.</summary>
+internal sealed record FlushSummaries;
+
+/// <summary>Tick behind the host's waiting messages: send the Raft messages that they have caused.</summary>
+internal sealed record FlushOutbox;
+
 /// <summary>Command to <see cref="PartitionHostActor"/>: a request waits in the route of a passivated partition.</summary>
 internal sealed record ActivatePartition(PartitionRef Route);
 

@@ -39,7 +39,7 @@ internal sealed class ReaderRole(ReplicatedLog raft, PartitionLog log, Partition
         {
             Answer(command, consumer);
         }
-        else if (TryPark(command, consumer) is { } parked)
+        else if (TryPark(command, consumer) is { } parked && (!command.WasParked || parked.IsNews(available, log)))
         {
             parked.Tell(available, log, self);
         }

@@ -10,6 +10,9 @@ namespace ActorBroker.Partitions.Replicas;
 /// <remarks>Owner: the leader's actor, one for each term. All count as in sync at its beginning. Kafka's rule with <c>replica.lag.time.max.ms</c>, in ticks.</remarks>
 internal sealed class InSyncReplicas
 {
+    /// <summary>A follower that lags for longer leaves the ISR.</summary>
+    public const int LagTicksMax = Interval * BehindMax;
+
     /// <summary>Ticks between two looks.</summary>
     private const int Interval = 5;
 
@@ -38,6 +41,16 @@ internal sealed class InSyncReplicas
     /// <summary>Who counts as in sync is, and nobody else: there is nothing to look for until something happens.</summary>
     public bool IsSettled => _replica.Followers.All(follower => !_replica.Membership.IsVoter(follower.Id)
         || (follower.DurableEnd >= _replica.End && follower.SilentTicks < Interval) != OutOfSync.Contains(new NodeId(follower.Id.Node)));
+
+    /// <summary>Continues with the ISR that the leader had while it was passivated.</summary>
+    public void Resume(ImmutableArray<NodeId> outOfSync)
+    {
+        OutOfSync = outOfSync;
+        foreach (var node in outOfSync)
+        {
+            _behind[node.Value] = BehindMax;
+        }
+    }
 
     public bool Has(ReplicaId replica) => _arrived.Contains(replica) && !OutOfSync.Contains(new NodeId(replica.Node));
 

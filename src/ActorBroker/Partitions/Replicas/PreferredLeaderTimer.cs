@@ -4,7 +4,7 @@ namespace ActorBroker.Partitions.Replicas;
 internal struct PreferredLeaderTimer
 {
     /// <summary>In ticks: 30 seconds.</summary>
-    private const int LengthTicks = 300;
+    public const int LengthTicks = 300;
 
     private int _since;
 

@@ -1,6 +1,7 @@
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Partitions.Hosting;
+using ActorBroker.Partitions.Passivation;
 using ActorBroker.Partitions.States;
 using ActorBroker.Partitions.Upkeep;
 using ActorBroker.Raft;
@@ -62,7 +63,8 @@ internal sealed class Replica : IReplicatedLogHost
     /// <summary>Enters <see cref="FollowerState"/>. An appointed leader leaves it again before the next message.</summary>
     /// <param name="appointed">The replica that leads without an election, if any.</param>
     /// <param name="campaigns">Start an election without waiting for the timeout.</param>
-    public void Start(ReplicaId? appointed, bool campaigns)
+    /// <param name="suspended">The role to resume after passivation.</param>
+    public void Start(ReplicaId? appointed, bool campaigns, SuspendedRole? suspended = null)
     {
         _actor.Enter(new FollowerState(_actor, this, NodeId.None));
         foreach (var (node, _) in _actor.Peers.Sessions.Where(each => each.Value == PeerSession.None))
@@ -70,7 +72,17 @@ internal sealed class Replica : IReplicatedLogHost
             Raft.PeerLost(node);
         }
 
-        if (appointed == Raft.Self)
+        if (suspended is not null)
+        {
+            Raft.Resume(core => suspended.Resume(core, _actor.Peers, isLeaderSilent: false));
+            Raft.Announce();
+        }
+        else if (appointed == Raft.Self && _actor.HasPeers && Raft.Membership.Voters.Length == 1)
+        {
+            // LeadOn would take this for a restart, and skip leader confirmation for the whole epoch, also once there are followers.
+            Raft.Resume(static core => core.ResumeLeading(ticks: 0));
+        }
+        else if (appointed == Raft.Self)
         {
             Raft.LeadOn();
             if (_actor.Peers.IsFresh)
@@ -90,6 +102,12 @@ internal sealed class Replica : IReplicatedLogHost
         if (!Raft.IsBusy)
         {
             State.AfterRaftInput();
+        }
+
+        if (suspended is not null && State is LeaderState leader)
+        {
+            leader.InSync.Resume(suspended.OutOfSync);
+            leader.Role.OutOfSync = suspended.OutOfSync.Length;
         }
 
         Upkeep.ScheduleDelivery();
@@ -129,6 +147,8 @@ internal sealed class Replica : IReplicatedLogHost
             case HandOverLeadership command:
                 TransferLeadership(command.To);
                 return true;
+            case Passivate when _actor.HasPeers:
+                return TryPassivate();
             case ClosePartition:
                 Close();
                 return true;
@@ -349,6 +369,33 @@ internal sealed class Replica : IReplicatedLogHost
             _isQuiesced = false;
             _actor.TellHost(ReplicaUnquiesced.Instance);
         }
+    }
+
+    /// <summary>Delayed records, open transactions and compaction need an actor on whichever replica leads next.</summary>
+    private bool TryPassivate()
+    {
+        if (!Raft.IsQuiet || !State.IsIdle || Raft.IsFlushing || Upkeep.IsCompactionPending || Log.Waiting is not null
+            || Log.FirstOpenTransaction != Offset.None || Assignment.Replicas.Length < 2)
+        {
+            return false;
+        }
+
+        var closed = PassivatedLog.Of(Log, Raft.IsLeader ? new LeaderEpoch(Raft.Epoch) : LeaderEpoch.None);
+        var (cleanedTo, tombstonesMax) = _actor.Topic.IsCompacted ? (Log.CleanedTo.Value, Upkeep.TombstonesMax.Value) : (0, 0);
+        var summary = new ReplicaSummary(Raft.Self.Incarnation, Raft.HardState, Raft.LogState, closed, cleanedTo, tombstonesMax);
+        if (!summary.IsSettled(Assignment))
+        {
+            return false;
+        }
+
+        Log.Close();
+        var role = new SuspendedRole(Raft.Epoch, Raft.Leader, Raft.Ticks, IsQuiesced: true, _actor.Peers)
+        {
+            OutOfSync = State is LeaderState leader ? leader.InSync.OutOfSync : [],
+        };
+        _actor.TellHost(new ReplicaPassivated(summary, role));
+        _actor.Stop();
+        return true;
     }
 
     /// <summary>Stores the commit offset, so that the next leader need not append a record to learn it.</summary>

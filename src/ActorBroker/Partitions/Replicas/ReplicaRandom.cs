@@ -1,3 +1,5 @@
+using ActorBroker.Messages;
+
 namespace ActorBroker.Partitions.Replicas;
 
 /// <summary>A replica's source of chance, which says how long it waits for a leader: another one for each replica of a group, and the same at each start.</summary>
@@ -6,5 +8,8 @@ internal static class ReplicaRandom
     public static Random Of(PartitionIdentity identity) =>
 #pragma warning disable RS0030 // seeded by the replica's name
         new(BitConverter.ToInt32(identity.TopicId.ToByteArray()) ^ (identity.Name.Partition * 7919) ^ (identity.Node.Value * 104_729));
+
+    /// <summary>For all the passivated replicas of a node.</summary>
+    public static Random Of(NodeId node) => new(node.Value);
 #pragma warning restore RS0030
 }

@@ -16,6 +16,8 @@ internal sealed class FollowerRole(ReplicatedLog raft, PartitionLog log, LeaderE
     private ReaderRole Readers =>
         _readers ??= new(raft, log, identity, static () => { }, self) { BeyondEnd = FetchError.OffsetNotAvailable };
 
+    public bool IsIdle => _readers is not { Count: > 0 };
+
     /// <returns>False: the message is no consumer's.</returns>
     public bool Serve(object message, IActorRef consumer)
     {

@@ -28,6 +28,8 @@ internal sealed class FollowerState(PartitionActor actor, Replica replica, NodeI
 
     public bool NeedsTicks => false;
 
+    public bool IsIdle => !Raft.IsLeader && _reads is { IsIdle: true };
+
     private ReplicatedLog Raft => replica.Raft;
 
     private PartitionIdentity Identity => actor.Identity;

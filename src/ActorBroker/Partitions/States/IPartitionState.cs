@@ -29,6 +29,9 @@ internal interface IActiveState : IPartitionState
     /// <summary>Whether the state waits for something that only ticks bring, even if the Raft group is quiesced.</summary>
     bool NeedsTicks { get; }
 
+    /// <summary>No request waits in this state.</summary>
+    bool IsIdle { get; }
+
     /// <summary>Writes staged appends, because Raft accepts no other input while there are any.</summary>
     void BeforeRaftInput();
 

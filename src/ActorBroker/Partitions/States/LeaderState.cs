@@ -22,6 +22,8 @@ internal sealed class LeaderState(PartitionActor actor, Replica replica) : IActi
 
     public bool NeedsTicks => !InSync.IsSettled || Assignment.Move is not null || CouldPreferredLead;
 
+    public bool IsIdle => Role.IsIdle && !Role.HasPendingDeletions;
+
     private ReplicatedLog Raft => replica.Raft;
 
     private Assign Assignment => replica.Assignment;
@@ -33,8 +35,8 @@ internal sealed class LeaderState(PartitionActor actor, Replica replica) : IActi
         Assignment is { Move: null, PreferredLeader: var preferred } && preferred != Identity.Node && !InSync.OutOfSync.Contains(preferred);
 
     public bool Handle(object message, IActorRef sender) =>
-        HandleWrite(message, sender) || HandleRead(message, sender) || (!actor.HasPeers && HandleWithoutPeers(message, sender))
-        || replica.Handle(message, sender);
+        HandleWrite(message, sender) || HandleRead(message, sender) || (!actor.HasPeers && HandleWithoutPeers(message))
+        || (message is Passivate && TryPassivateAlone()) || replica.Handle(message, sender);
 
     public bool HandleRead(object message, IActorRef sender)
     {
@@ -146,14 +148,10 @@ internal sealed class LeaderState(PartitionActor actor, Replica replica) : IActi
     }
 
     /// <summary>A group of one can commit its whole log at any time, so closing acknowledges every written append.</summary>
-    private bool HandleWithoutPeers(object message, IActorRef sender)
+    private bool HandleWithoutPeers(object message)
     {
         switch (message)
         {
-            case Passivate when Role.IsIdle && !replica.Upkeep.IsCompactionPending:
-                CloseForResume();
-                actor.Stop();
-                return true;
             case ClosePartition:
                 actor.TryClose(CloseForResume);
                 actor.Stop();
@@ -163,17 +161,27 @@ internal sealed class LeaderState(PartitionActor actor, Replica replica) : IActi
                 Role.Close();
                 actor.Reopen(assignment, replica.Encode(Raft.HardState));
                 return true;
-            case EndTerm:
-                Role.StopAppends();
-                sender.Tell(new TermEnded());
-                return true;
-            case BeginTerm:
+            case Assign { IsLeftAlone: true } assignment when assignment.EpochMin >= Role.Epoch:
+                // An unclean election has chosen this replica before it knew of any peers. The metadata waits for a higher epoch.
                 Role.Close();
-                actor.Reopen(Assignment);
+                actor.Reopen(assignment);
                 return true;
             default:
                 return false;
         }
+    }
+
+    /// <summary>Also after a reassignment has removed the last peer: the replica is then activated as a single one.</summary>
+    private bool TryPassivateAlone()
+    {
+        if (Raft.Followers.Count > 0 || Assignment.Move is not null || !IsIdle || replica.Upkeep.IsCompactionPending)
+        {
+            return false;
+        }
+
+        CloseForResume();
+        actor.Stop();
+        return true;
     }
 
     private void CloseForResume() => actor.TellHost(new LogClosed(Role.Close()));

@@ -2,6 +2,7 @@ using ActorBroker.Cluster;
 using ActorBroker.Log;
 using ActorBroker.Partitions.Disk;
 using ActorBroker.Partitions.Hosting;
+using ActorBroker.Partitions.Passivation;
 using ActorBroker.Partitions.Replicas;
 using ActorBroker.Partitions.Upkeep;
 using ActorBroker.Raft;
@@ -23,6 +24,9 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
 
     /// <summary>The replica was the only voter and led a moment ago, so there is no other leader to wait for.</summary>
     public bool CampaignsAtOnce { get; init; }
+
+    /// <summary>Set if the recovered state is that of a passivated replica.</summary>
+    public ReplicaSummary? Summary { get; init; }
 
     private PartitionIdentity Identity => actor.Identity;
 
@@ -138,7 +142,8 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
     private void StartWithPeers(Assign assignment)
     {
         var (files, now) = (Identity.Storage.Files, Identity.Storage.Clock.GetUtcNow());
-        var start = ReplicaStart.Of(assignment, Identity.Node, stored, files.FolderExists(Identity.Folder), now);
+        var hasLog = Summary is { IsEmpty: true } || files.FolderExists(Identity.Folder);
+        var start = ReplicaStart.Of(assignment, Identity.Node, stored, hasLog, now);
         if (start.Remark is { } remark)
         {
             var level = start.State is not null && stored is null ? LogLevel.InfoLevel : LogLevel.WarningLevel;
@@ -154,6 +159,10 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
         {
             ReportLost();
         }
+        else if (start.IsStored && Summary is { } summary)
+        {
+            Activate(assignment, start, summary);
+        }
         else if (start.IsStored)
         {
             Join(assignment, start, state, stored?.Boot);
@@ -162,6 +171,25 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
         {
             actor.PersistThen(Encode(start, state), () => Join(assignment, start, state, files.Boot));
         }
+    }
+
+    /// <summary>Replaces the summary in the journal before the log can change. That also keeps a restarted actor from resuming.</summary>
+    private void Activate(Assign assignment, ReplicaStart start, ReplicaSummary summary)
+    {
+        var log = OpenLog();
+        var isUnchanged = log.Offsets.End == summary.Log.End;
+        if (!isUnchanged)
+        {
+            actor.Logger.Warning(
+                "{0}: was passivated with log end {1}, but reopened with log end {2}: catching up from the other replicas",
+                Identity.Name, summary.Log.End, log.Offsets.End);
+        }
+
+        var state = isUnchanged ? summary.Hard : summary.Hard.WithoutLog();
+        var role = isUnchanged && assignment.Suspended?.Epoch == state.Epoch ? assignment.Suspended : null;
+        actor.PersistThen(Encode(start, state), () =>
+            new Replica(actor, assignment, new ReplicaId(Identity.Node.Value, start.Incarnation), state, log, mayLackTail: false)
+                .Start(appointed: null, campaigns: false, role));
     }
 
     /// <param name="storedBoot">The machine's boot id when the hard state was written.</param>

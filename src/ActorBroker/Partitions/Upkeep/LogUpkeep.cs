@@ -21,7 +21,7 @@ internal sealed class LogUpkeep(PartitionActor actor, ReplicatedLog raft, Partit
     private CleanedReplicas Cleaned => field ??= new CleanedReplicas();
 
     /// <summary>Compaction keeps tombstones from this offset on, because other replicas may still hold what they delete.</summary>
-    private Offset TombstonesMax => actor.HasPeers ? Cleaned.TombstonesMax(raft, log.CleanedTo) : new Offset(long.MaxValue);
+    public Offset TombstonesMax => actor.HasPeers ? Cleaned.TombstonesMax(raft, log.CleanedTo) : new Offset(long.MaxValue);
 
     /// <summary>Handles the messages of the node's <see cref="CleanerActor"/>.</summary>
     public bool Handle(object message)

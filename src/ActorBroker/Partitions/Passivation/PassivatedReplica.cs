@@ -1,0 +1,42 @@
+using ActorBroker.Messages;
+using ActorBroker.Partitions.Hosting;
+
+namespace ActorBroker.Partitions.Passivation;
+
+/// <summary>A member of a Raft group that has no actor, no open file and no timer.</summary>
+/// <remarks>Owner: <see cref="PartitionHostActor"/>. Times are <see cref="PassivatedRaft.Now"/>.</remarks>
+internal sealed class PassivatedReplica(HostedPartition partition, byte[] summary, SuspendedRole role)
+{
+    public const long Never = long.MaxValue;
+
+    public HostedPartition Partition => partition;
+
+    /// <summary>Its <see cref="ReplicaSummary"/>, which takes a fifth of the memory when it is encoded.</summary>
+    public byte[] Summary { get; set; } = summary;
+
+    public SuspendedRole Role { get; set; } = role;
+
+    /// <summary>The last known leader, or after a restart the last vote.</summary>
+    public NodeId LastLeader { get; set; } = NodeId.None;
+
+    /// <summary>Until then, a follower that is not quiesced withholds its vote.</summary>
+    public long HearsLeaderUntil { get; set; }
+
+    /// <summary>When <see cref="PassivatedGroups"/> looks at it next.</summary>
+    public long DueAt { get; set; } = Never;
+
+    /// <summary>When a non-preferred leader transfers its leadership.</summary>
+    public long TransferAt { get; set; } = Never;
+
+    /// <summary>The node to which a leadership transfer was requested.</summary>
+    public NodeId TransferTo { get; set; } = NodeId.None;
+
+    /// <summary>Exchanges in a row that have timed out.</summary>
+    public int Timeouts { get; set; }
+
+    /// <summary>It is queued for an actor, and until then only responds.</summary>
+    public bool IsActivating { get; set; }
+
+    /// <summary>False once the partition has an actor or is being deleted.</summary>
+    public bool IsCurrent => partition.Replica == this;
+}

@@ -1,0 +1,63 @@
+using System.Collections.Immutable;
+using ActorBroker.Cluster;
+using ActorBroker.Log;
+using ActorBroker.Messages;
+using ActorBroker.Partitions.Hosting;
+using Akka.Actor;
+
+namespace ActorBroker.Partitions.Passivation;
+
+/// <summary>Publishes the roles and ISRs of passivated replicas, as their actors would.</summary>
+/// <remarks>Owner: <see cref="PartitionHostActor"/>.</remarks>
+internal sealed class PassivatedRoles(NodeId self, RoutePublisher routes, IActorRef broker)
+{
+    /// <param name="isTransfer">The previous leader asked for the election.</param>
+    public void Publish(PassivatedReplica replica, bool isTransfer = false)
+    {
+        var (partition, role) = (replica.Partition, replica.Role);
+        var (epoch, leader) = (new LeaderEpoch(role.Epoch), role.Leader is { } known ? new NodeId(known.Node) : NodeId.None);
+        partition.Closed = partition.Closed! with { Epoch = leader == self ? epoch : LeaderEpoch.None };
+        partition.Route.TryPassivate(partition.Closed);    // if a request waits, its activation is already requested
+        if (leader == self)
+        {
+            partition.Route.Figures.ReplicaLag = 0;
+            routes.Leads(partition, epoch);
+            broker.Tell(new LeaderElected(partition.Name, partition.TopicId, self, epoch)
+            {
+                Succession = new Succession(replica.LastLeader, isTransfer, role.Peers),
+            });
+        }
+        else
+        {
+            routes.Follows(partition, epoch, leader);
+        }
+
+        replica.LastLeader = leader == NodeId.None ? replica.LastLeader : leader;
+        (replica.DueAt, replica.TransferAt, replica.TransferTo) = (PassivatedReplica.Never, PassivatedReplica.Never, NodeId.None);
+    }
+
+    public void StepDown(PassivatedReplica replica)
+    {
+        if (replica.Role.Leader is not null)
+        {
+            replica.Role = replica.Role with { Leader = null, IsQuiesced = false, OutOfSync = [] };
+            Publish(replica);
+        }
+    }
+
+    public void SetOutOfSync(PassivatedReplica replica, Func<NodeId, bool> isOutOfSync)
+    {
+        var partition = replica.Partition;
+        var lagging = partition.Assigned.Replicas.Where(node => node != self && isOutOfSync(node)).ToImmutableArray();
+        if (!lagging.SequenceEqual(replica.Role.OutOfSync))
+        {
+            replica.Role = replica.Role with { OutOfSync = lagging };
+            broker.Tell(new FollowersLag(partition.Name, partition.TopicId, new LeaderEpoch(replica.Role.Epoch), lagging));
+        }
+
+        if (lagging.IsEmpty)
+        {
+            partition.Route.Figures.ReplicaLag = 0;
+        }
+    }
+}

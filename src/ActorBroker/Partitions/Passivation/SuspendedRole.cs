@@ -1,0 +1,36 @@
+using System.Collections.Immutable;
+using ActorBroker.Messages;
+using ActorBroker.Raft;
+using ActorBroker.Replication;
+
+namespace ActorBroker.Partitions.Passivation;
+
+/// <summary>The volatile Raft state of a replica that has no core. It is never stored: a restarted replica knows no leader.</summary>
+/// <param name="Ticks">See <see cref="RaftCore.Ticks"/>.</param>
+/// <param name="IsQuiesced">Holds only while the sessions in <paramref name="Peers"/> last.</param>
+internal sealed record SuspendedRole(int Epoch, ReplicaId? Leader, long Ticks, bool IsQuiesced, PeersSeen Peers)
+{
+    /// <summary>On a leader, the followers that it has reported as outside the ISR.</summary>
+    public ImmutableArray<NodeId> OutOfSync { get; init; } = [];
+
+    /// <summary>On a follower: whether the session with the leader's node is unbroken.</summary>
+    public bool ReachesLeader(PeersSeen now) => Leader is { } leader && now.Reaches(leader.Node) && HasSameSession(leader.Node, now);
+
+    public bool HasSameSession(int node, PeersSeen now) => Peers.SessionWith(node) == now.SessionWith(node);
+
+    /// <param name="core">Just created, in this epoch.</param>
+    /// <param name="isLeaderSilent">An election timeout has passed since the last heartbeat.</param>
+    public void Resume(RaftCore core, PeersSeen now, bool isLeaderSilent)
+    {
+        Check.That(core.Epoch == Epoch);
+        if (Leader == core.Self)
+        {
+            core.ResumeLeading(Ticks);
+        }
+        else
+        {
+            var reaches = ReachesLeader(now);
+            core.ResumeFollowing(Leader, reaches && IsQuiesced, hearsLeader: reaches && (IsQuiesced || !isLeaderSilent));
+        }
+    }
+}

@@ -1,0 +1,18 @@
+using ActorBroker.Log;
+
+namespace ActorBroker.Replication;
+
+/// <summary>The journal event of a passivated replica: its hard state and a summary of its log, encoded by its host.</summary>
+internal sealed record PassivatedState(byte[] Bytes)
+{
+    public const string Manifest = "passivated-1";
+}
+
+/// <summary>Command to <see cref="StateJournal"/>: store the states of replicas that have no actor, with one flush. An actor that is
+/// started after this was sent recovers them. Answered by <see cref="PassivatedStatesWritten"/>.</summary>
+/// <param name="States">By persistence ID. Null bytes: the node no longer holds the replica.</param>
+internal sealed record WritePassivatedStates(IReadOnlyList<(string Id, byte[]? Bytes)> States);
+
+/// <summary>Reply, in the order of the commands.</summary>
+/// <param name="Failure">Null if the states are durable.</param>
+internal sealed record PassivatedStatesWritten(LogIOException? Failure);
