@@ -79,7 +79,10 @@ internal sealed class NodeSecurity
     {
         _image = image;
 #pragma warning disable RS0030 // a secret must not be predictable
-        _desk = new LoginDesk(_settings.Logins, user => image.Current.Users.GetValueOrDefault(user)?.Credentials ?? [], RandomNumberGenerator.GetBytes, ReadKeysAsync, clock);
+        _desk = new LoginDesk(_settings.Logins, user => image.Current.Users.GetValueOrDefault(user)?.Credentials ?? [], RandomNumberGenerator.GetBytes, ReadKeysAsync, clock)
+        {
+            Warn = Warn,
+        };
 #pragma warning restore RS0030
         if (_settings is { IsAudited: true, IsAuditTopicAuto: true })
         {

@@ -12,7 +12,7 @@ public sealed class TokenLoginTests : IDisposable
     private static readonly TokenSettings Settings = new(new Uri("https://issuer.example/keys"), "https://issuer.example", "brokers", "sub");
     private readonly RSA _rsa = RSA.Create(2048);
     private readonly RsaSecurityKey _key;
-    private readonly TokenLogin _login;
+    private TokenLogin _login;
     private string _published;
     private int _reads;
 
@@ -78,6 +78,31 @@ public sealed class TokenLoginTests : IDisposable
         }
 
         Assert.Equal(1, _reads);
+    }
+
+    [Theory]
+    [InlineData("a, brokers", "brokers", "alice")]
+    [InlineData("a, brokers", "", null)]
+    [InlineData("*", "", "alice")]
+    public async Task A_token_needs_one_of_the_audiences_unless_any_is_allowed(string allowed, string audience, string? user)
+    {
+        var keys = new TokenKeys(() => Task.FromResult(_published), TimeProvider.System);
+        _login = new TokenLogin(Settings with { Audience = allowed }, keys, TimeProvider.System);
+        Assert.Equal(user, (await HearAsync(Token(_key, audience: audience))).User);
+    }
+
+    [Theory]
+    [InlineData(null, "404")]
+    [InlineData("<html>", "it is not a JSON Web Key Set")]
+    [InlineData("{\"issuer\":\"x\"}", "it has no signing keys")]
+    public async Task Keys_that_cannot_be_read_are_reported_with_the_cause(string? response, string problem)
+    {
+        List<string> reported = [];
+        var keys = new TokenKeys(
+            () => Task.FromResult(response ?? throw new HttpRequestException("404")), TimeProvider.System, reported.Add);
+        _login = new TokenLogin(Settings, keys, TimeProvider.System);
+        await ExpectRefusalAsync("could not read the issuer's keys", Token(_key));
+        Assert.Contains(problem, reported);
     }
 
     public void Dispose() => _rsa.Dispose();

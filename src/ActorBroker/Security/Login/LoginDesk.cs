@@ -25,7 +25,7 @@ internal sealed class LoginDesk
     {
         (_settings, _random, _clock) = (settings, random, clock);
         Users = new UserDirectory(user => settings.Administrators.TryGetValue(user, out var administrator) ? [administrator] : find(user), SecretOf(settings) ?? random(SecretBytes));
-        _keys = settings.Tokens is { } tokens ? new TokenKeys(() => readKeys(tokens.Keys), clock) : null;
+        _keys = settings.Tokens is { } tokens ? new TokenKeys(() => readKeys(tokens.Keys), clock, WarnOfKeys) : null;
     }
 
     /// <summary>All nodes of a cluster know the same administrators, and nobody else what is kept of their passwords: so they make up the same things about users that there are not.</summary>
@@ -37,6 +37,9 @@ internal sealed class LoginDesk
 
     public UserDirectory Users { get; }
 
+    /// <summary>Writes a warning to the node's log.</summary>
+    public Action<string>? Warn { get; init; }
+
     /// <summary>Whether the node knows the user by its own settings: the password there counts, and nothing else.</summary>
     public bool IsAdministrator(string user) => _settings.Administrators.ContainsKey(user);
 
@@ -47,4 +50,11 @@ internal sealed class LoginDesk
         Token => new TokenLogin(_settings.Tokens!, _keys!, _clock),
         _ => new ScramLogin(mechanism == Mechanisms[0] ? ScramMechanism.Sha256 : ScramMechanism.Sha512, Users, Convert.ToBase64String(_random(NonceBytes))),
     };
+
+    /// <summary>The address is logged without its credentials and query.</summary>
+    private void WarnOfKeys(string problem)
+    {
+        var address = _settings.Tokens!.Keys.GetComponents(UriComponents.SchemeAndServer | UriComponents.Path, UriFormat.UriEscaped);
+        Warn?.Invoke($"Could not read the token issuer's keys from {address}: {problem}. Set broker.security.oauth.keys to its jwks_uri.");
+    }
 }

@@ -5,7 +5,8 @@ namespace ActorBroker.Security.Login;
 /// <summary>The keys that an issuer signs its tokens with. It may take new ones at any time.</summary>
 /// <remarks>Any thread; those who ask at the same time share one look.</remarks>
 /// <param name="read">Gets the issuer's JSON Web Key Set (RFC 7517).</param>
-internal sealed class TokenKeys(Func<Task<string>> read, TimeProvider clock)
+/// <param name="report">Receives the reason each time that the keys cannot be read.</param>
+internal sealed class TokenKeys(Func<Task<string>> read, TimeProvider clock, Action<string>? report = null)
 {
     /// <summary>Who sends tokens with keys that there are not does not have the issuer asked all the time.</summary>
     private static readonly TimeSpan AgeMin = TimeSpan.FromSeconds(10);
@@ -39,15 +40,19 @@ internal sealed class TokenKeys(Func<Task<string>> read, TimeProvider clock)
     private async Task ReadAsync(Look? before, TaskCompletionSource<IReadOnlyList<SecurityKey>> done)
     {
         IReadOnlyList<SecurityKey> keys;
+        string? problem;
         try
         {
             keys = [.. new JsonWebKeySet(await read().ConfigureAwait(false)).GetSigningKeys()];
+            problem = keys.Count == 0 ? "it has no signing keys" : null;
         }
-        catch (Exception)    // whatever it is, those who wait have to hear of it
+        catch (Exception cause)    // whatever it is, those who wait have to hear of it
         {
             keys = before?.Keys.Result ?? [];
+            problem = cause is ArgumentException ? "it is not a JSON Web Key Set" : cause.GetBaseException().Message.TrimEnd('.');
         }
 
+        if (problem is not null) report?.Invoke(problem);
         done.SetResult(keys);
     }
 

@@ -38,6 +38,11 @@ internal sealed class TokenLogin(TokenSettings settings, TokenKeys keys, TimePro
             result = await ValidateAsync(token, isSecond: true).ConfigureAwait(false);
         }
 
+        if (!result.IsValid && (await keys.GetAsync(isNew: false).ConfigureAwait(false)).Count == 0)
+        {
+            return LoginStep.Refused("the node could not read the issuer's keys (broker.security.oauth.keys): see its log");
+        }
+
         if (!result.IsValid)
         {
             return LoginStep.Refused(result.Exception switch
@@ -59,6 +64,8 @@ internal sealed class TokenLogin(TokenSettings settings, TokenKeys keys, TimePro
     {
         ValidIssuer = settings.Issuer,
         ValidAudience = settings.Audience,
+        ValidAudiences = settings.Audience.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries),
+        ValidateAudience = settings.Audience != TokenSettings.AnyAudience,
         ValidAlgorithms = Algorithms,
         IssuerSigningKeys = await keys.GetAsync(isSecond).ConfigureAwait(false),
         LifetimeValidator = (from, until, _, _) => until is { } end && clock.GetUtcNow().UtcDateTime is var now && now < end + Skew && (from is not { } start || now > start - Skew),

@@ -4,9 +4,12 @@ namespace ActorBroker.Security.Login;
 
 /// <summary>broker.security.oauth.* – whose tokens let clients in (OAUTHBEARER, KIP-255).</summary>
 /// <param name="Keys">Where the issuer tells its public keys (a JSON Web Key Set): an address, or a file.</param>
+/// <param name="Audience">Comma-separated audiences, of which a token needs one; <c>*</c> turns the check off.</param>
 /// <param name="UserClaim">Which claim of a token is the user's name.</param>
 public sealed record TokenSettings(Uri Keys, string Issuer, string Audience, string UserClaim)
 {
+    internal const string AnyAudience = "*";
+
     /// <returns>Null: no tokens are taken.</returns>
     public static TokenSettings? Read(SettingsReader at)
     {
@@ -20,7 +23,8 @@ public sealed record TokenSettings(Uri Keys, string Issuer, string Audience, str
 
         if (Array.IndexOf(values, null) is >= 0 and var missing)
         {
-            throw at.Wrong(names[missing], "is missing: tokens are accepted only when keys, issuer and audience are all set.");
+            throw at.Wrong(
+                names[missing], "is missing: tokens are accepted only when keys, issuer and audience are all set (audience may be \"*\").");
         }
 
         return Uri.TryCreate(values[0], UriKind.Absolute, out var keys) && (keys.IsFile || keys.Scheme == Uri.UriSchemeHttps || (keys.Scheme == Uri.UriSchemeHttp && keys.IsLoopback))
