@@ -22,6 +22,8 @@ internal sealed class ConsumeCommand
     private readonly Option<string?> _nullText = Opt.Text("--null-value", "Text to print for a null key or value. Default: null.", "TEXT");
     private readonly Option<string> _isolation = Opt.Choice("--isolation", "Isolation level; committed hides open and aborted transactions.", "uncommitted", "uncommitted", "committed");
     private readonly Option<string?> _group = Opt.Text("--group", "Start at this group's committed offsets, and commit what was printed. The group must be empty.", "GROUP");
+    private readonly Option<bool> _decode = Opt.Flag("--decode", "Print Avro, Protobuf and JSON Schema keys and values as JSON.");
+    private readonly Option<string?> _registry = RegistryAccess.UrlOption();
 
     public static Command Create(CliIo io)
     {
@@ -29,6 +31,7 @@ internal sealed class ConsumeCommand
         return new Command("consume", "Print the records of a topic.")
         {
             it._topic, it._from, it._offset, it._timestamp, it._partition, it._count, it._follow, it._format, it._nullText, it._isolation, it._group,
+            it._decode, it._registry,
         }.Does(io, it.RunAsync);
     }
 
@@ -40,6 +43,10 @@ internal sealed class ConsumeCommand
         IRecordWriter writer = context.IsJson
             ? new RecordJson(topic, context.Json)
             : new RecordFormat(context.Get(_format) ?? RecordFormat.Default, topic, context.Get(_nullText) ?? "null", context.Output);
+        var decoder = context.Get(_decode) || context.Get(_registry) is not null
+            ? new RecordDecoder(context, context.Get(_registry))
+            : null;
+        if (decoder is not null) writer.Decode = decoder.Decode;
         var group = context.Get(_group);
         var isolation = context.Get(_isolation) == "committed" ? IsolationLevel.ReadCommitted : IsolationLevel.ReadUncommitted;
         var starting = context.ClientAsync();
@@ -52,7 +59,7 @@ internal sealed class ConsumeCommand
             OffsetReset = OffsetReset.Error,
         });
         consumer.Assign(partitions);    // what has to be committed is by the end of the next line: it ends with the client
-        await new RecordPrinter(context, consumer, topic, writer, context.Get(_count), group).RunAsync();
+        await new RecordPrinter(context, consumer, topic, writer, context.Get(_count), group) { Decoder = decoder }.RunAsync();
     }
 
     private async Task<IReadOnlyList<TopicPartitionStart>> PartitionsAsync(CommandContext context, string topic, ConsumeStart start, IsolationLevel isolation)

@@ -15,6 +15,13 @@ internal sealed class ProduceCommand
     private readonly Option<string?> _file = Opt.Text("--file", "Read lines from this file instead of standard input.", "FILE");
     private readonly Option<string?> _separator = Opt.Text("--key-separator", "Split each line into key and value at this text; every line must contain it.", "TEXT");
     private readonly Option<string?> _nullMark = Opt.Text("--null-value", "Text that stands for a null key or value.", "MARK");
+    private readonly ProduceInput _input = new();
+    private readonly Option<string?> _key = Opt.Text("--key", "Comma-separated fields of a CSV or JSON row that make its key.", "FIELDS");
+    private readonly Option<string?> _valueSchema = Opt.Text(
+        "--value-schema", "Encode JSON values by a schema: latest, an ID, or a .avsc, .proto or .json file to register.", "SCHEMA");
+
+    private readonly Option<string?> _keySchema = Opt.Text("--key-schema", "Like --value-schema, for keys.", "SCHEMA");
+    private readonly Option<string?> _registry = RegistryAccess.UrlOption();
     private readonly Option<string[]> _headers = Opt.Many("--header", "A header of every record; may be repeated.", "NAME=VALUE");
     private readonly Option<long?> _partition = Opt.Number("--partition", "Target partition. Default: chosen by key, or in rotation.", "N", 0, int.MaxValue);
     private readonly Option<string> _acks = Opt.Choice("--acks", "Required acknowledgements: none, the leader, or full replication.", "all", "0", "1", "all");
@@ -26,10 +33,13 @@ internal sealed class ProduceCommand
     public static Command Create(CliIo io)
     {
         var it = new ProduceCommand();
-        return new Command("produce", "Produce each input line as a record.")
+        var command = new Command("produce", "Produce each input line as a record.")
         {
             it._topic, it._file, it._separator, it._nullMark, it._headers, it._partition, it._acks, it._codec, it._batchBytes, it._linger, it._delivery,
-        }.Does(io, it.RunAsync);
+            it._valueSchema, it._keySchema, it._registry, it._key,
+        };
+        Array.ForEach(it._input.Options, command.Add);
+        return command.Does(io, it.RunAsync);
     }
 
     private async Task RunAsync(CommandContext context)
@@ -39,13 +49,16 @@ internal sealed class ProduceCommand
         var headers = Opt.Pairs("--header", context.Get(_headers)).Select(pair => new RecordHeader(pair.Key, Encoding.UTF8.GetBytes(pair.Value))).ToList();
         if (context.Get(_separator) is "") throw new UsageException("--key-separator is empty: give the text between key and value");
         await using var file = OpenFile(context.Get(_file));
+        var lines = _input.Open(context, file ?? context.Io.Input);
+        var (keyFields, isCsv) = (context.Get(_key)?.Split(',', StringSplitOptions.TrimEntries), _input.IsCsv(context));
+        CheckKeyOptions(context, hasRows: lines is RowReader);
         var started = context.Io.Clock.GetTimestamp();
         var starting = context.ClientAsync();
         var partition = await CheckPartitionAsync(context, topic);
+        var (keys, values) = (await EncoderAsync(context, "key", _keySchema), await EncoderAsync(context, "value", _valueSchema));
         var outcomes = new ProduceOutcomes(DeliveryTimeout(context));
         await using var producer = (await starting).CreateProducer(OptionsOf(context));
         var sender = new LineProducer(producer, outcomes, topic, partition, headers);
-        var lines = new LineReader(file ?? context.Io.Input);
         if (file is null && context.Io.IsTyped) await context.Io.Error.WriteLineAsync($"each line you type is a record; {(OperatingSystem.IsWindows() ? "Ctrl-Z and Enter" : "Ctrl-D")} ends it");
         try
         {
@@ -53,6 +66,9 @@ internal sealed class ProduceCommand
             while (!outcomes.HasFailed && await lines.MoveNextAsync(context.Cancellation))
             {
                 var (key, value) = parser.Parse(lines.Current, lines.Number);
+                if (keyFields is not null) key = ((RowReader)lines).KeyOf(keyFields);
+                if (keys is not null && key is not null) key = keys.Encode(key.Value.Span, lines.Number, isCsv);
+                if (values is not null && value is not null) value = values.Encode(value.Value.Span, lines.Number, isCsv);
                 await sender.SendAsync(key, value, context.Cancellation);
                 if ((lines.Number & 0xfff) == 0) progress?.Show(lines.BytesRead);
                 if (context.IsJson) await TellAsync(context, topic, outcomes);
@@ -68,6 +84,11 @@ internal sealed class ProduceCommand
             throw new CliException($"{reason}; records written: {outcomes.Acknowledged} of {lines.Number}", failure);
         }
 
+        if (lines is LineReader { FirstBinaryLine: { } binary })
+        {
+            await context.Io.WarnAsync($"line {binary} is not UTF-8, and was not converted: give --encoding, or --input bytes");
+        }
+
         var took = context.Io.Clock.GetElapsedTime(started).TotalSeconds;
         if (context.IsJson)
         {
@@ -78,6 +99,26 @@ internal sealed class ProduceCommand
 
         await context.Io.Error.WriteLineAsync($"{Words.Count(outcomes.Acknowledged, "record")}, {Words.Size(lines.BytesRead)} in {took:0.0} s");
     }
+
+    private void CheckKeyOptions(CommandContext context, bool hasRows)
+    {
+        var (fitting, other) = hasRows ? (_key, _separator) : (_separator, _key);
+        if (context.Get(other) is not null) throw new UsageException($"{other.Name} does not apply to this --input: use {fitting.Name}");
+        if (context.Get(_keySchema) is not null && context.Get(fitting) is null)
+        {
+            throw new UsageException($"--key-schema needs {fitting.Name}");
+        }
+
+        if (context.Get(_registry) is not null && (context.Get(_keySchema) ?? context.Get(_valueSchema)) is null)
+        {
+            throw new UsageException("--schema-registry needs --value-schema or --key-schema");
+        }
+    }
+
+    private async Task<InputEncoder?> EncoderAsync(CommandContext context, string part, Option<string?> option) =>
+        context.Get(option) is { } schema
+            ? await InputEncoder.OpenAsync(context, context.Get(_registry), context.Get(_topic), part, schema)
+            : null;
 
     /// <summary>A line of JSON for each run of records that the broker has by now.</summary>
     private static async ValueTask TellAsync(CommandContext context, string topic, ProduceOutcomes outcomes)

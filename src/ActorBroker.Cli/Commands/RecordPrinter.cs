@@ -18,6 +18,8 @@ internal sealed class RecordPrinter(CommandContext context, Consumer<Ignore?, Ig
     private long _count;
     private long _committed = context.Io.Clock.GetTimestamp();
 
+    public RecordDecoder? Decoder { get; init; }
+
     private bool IsEnough => _count >= countMax;
 
     /// <summary>Prints until the partitions' ends, or enough. Ctrl-C ends it as well: it is how following ends.</summary>
@@ -29,7 +31,9 @@ internal sealed class RecordPrinter(CommandContext context, Consumer<Ignore?, Ig
             while (!IsEnough && !consumer.Board.IsAtEnd && await WaitAsync(next) is { } chunk)
             {
                 next = _chunks.TakeAsync(new ReturnedChunk(chunk, ChunkState.Consumed));    // comes while this one is printed
+                if (Decoder is not null) await Decoder.PrepareAsync(chunk);
                 Print(chunk);
+                if (Decoder is not null) await Decoder.ReportAsync();
                 await context.Output.FlushAsync(context.Cancellation);
                 if (group is not null && context.Io.Clock.GetElapsedTime(_committed) >= CommitPause) await CommitAsync();
             }

@@ -26,22 +26,41 @@ internal static class ClientConfigFile
         Dictionary<string, string> settings = [];
         try
         {
-            foreach (var line in File.ReadLines(path).Select(line => line.Trim()).Where(line => line.Length > 0 && line[0] != '#'))
-            {
-                var equals = line.IndexOf('=', StringComparison.Ordinal);
-                if (equals <= 0) throw new CliException($"{path}: a line is not NAME=VALUE");    // it may hold a password
-                settings[line[..equals].Trim()] = line[(equals + 1)..].Trim();
-            }
-
+            settings = Properties(path);
             return (ClientSecurity.Of(settings, TokenOf(settings)), settings.GetValueOrDefault(Brokers));
         }
         catch (Exception cause) when (cause is ArgumentException or IOException or UnauthorizedAccessException)
         {
-            var hint = settings.ContainsKey("sasl.jaas.config")
-                ? ". Java's sasl.jaas.config is not read: use librdkafka's sasl.username, sasl.password and ssl.ca.location"
+            var hint = settings.ContainsKey(JavaProperties.Jaas) && !settings.ContainsKey("sasl.username")
+                ? ". Java's sasl.jaas.config is not read beyond its options username and password"
                 : "";
             throw new CliException($"{path}: {cause.Message}{hint}");
         }
+    }
+
+    /// <summary>The file's properties, with those of Kafka's Java client translated; none if there is no file.</summary>
+    public static Dictionary<string, string> Properties(string? path)
+    {
+        path ??= Environment.GetEnvironmentVariable(Variable);
+        var (settings, lines) = (new Dictionary<string, string>(), string.IsNullOrEmpty(path) ? [] : File.ReadAllLines(path));
+        for (var at = 0; at < lines.Length; at++)
+        {
+            if (lines[at].Trim() is not [not ('#' or '!'), ..] line) continue;
+            var equals = line.AsSpan().IndexOfAny('=', ':');
+            if (equals <= 0) throw new CliException($"{path}: line {at + 1} is not NAME=VALUE");    // it may hold a password
+            var (name, value) = (line[..equals].Trim(), line[(equals + 1)..].Trim());
+
+            // Java continues a line after a backslash. For librdkafka, that may be the end of a password.
+            while (name is JavaProperties.Jaas or Brokers && value.EndsWith('\\') && ++at < lines.Length)
+            {
+                value = value[..^1] + lines[at].Trim();
+            }
+
+            settings[name] = value;
+        }
+
+        JavaProperties.Translate(settings);
+        return settings;
     }
 
     /// <summary>Read for each login: whoever gets tokens writes a new one there before the old one ends.</summary>

@@ -1,66 +1,68 @@
+extern alias Connect;
+
+using Connect::ActorBroker.Connect.Text;
+
 namespace ActorBroker.Cli.Input;
 
-/// <summary>Splits a stream of bytes at line feeds. Bytes stay as they are; only the line feed is taken away. Memory is that of the
-/// longest line.</summary>
-internal sealed class LineReader(Stream input)
+/// <summary>Splits a stream into lines, empty ones too. What follows the last line end is a line unless it is empty.</summary>
+/// <param name="text">Null splits at LF and keeps every other byte.</param>
+internal sealed class LineReader(Stream input, TextOptions? text = null) : InputReader(input)
 {
-    public const int LineBytesMax = 64 * ByteSizes.MiB;
-    private byte[] _buffer = new byte[64 * ByteSizes.KiB];
-    private int _start;
-    private int _end;
-    private bool _isAtEnd;
+    private TextEncoding _encoding = TextEncoding.Utf8;
+    private bool _isDetected = text is null;
+    private char _otherEnd = '\n';
+    private bool _followsCr;
 
-    /// <summary>The line that the last <see cref="MoveNextAsync"/> found; valid until the next.</summary>
-    public ReadOnlyMemory<byte> Current { get; private set; }
+    /// <summary>The first line that was taken as bytes because it is not UTF-8.</summary>
+    public long? FirstBinaryLine { get; private set; }
 
-    /// <summary>Number of the line, from 1.</summary>
-    public long Number { get; private set; }
-
-    /// <summary>Bytes of the lines so far, with their line feeds.</summary>
-    public long BytesRead { get; private set; }
-
-    /// <summary>Steps to the next line. False at the end; what follows the last line feed is a line when it is not empty.</summary>
-    /// <exception cref="CliException">A line is longer than <see cref="LineBytesMax"/>.</exception>
-    public async ValueTask<bool> MoveNextAsync(CancellationToken cancellationToken)
+    public override async ValueTask<bool> MoveNextAsync(CancellationToken cancellationToken)
     {
-        var searched = 0;
+        while (!_isDetected && !(_isDetected = Detect())) await FillAsync(cancellationToken);
+        var (searched, width) = (0, _encoding.Width);
         while (true)
         {
-            var feed = _buffer.AsSpan(_start + searched, _end - _start - searched).IndexOf((byte)'\n');
-            if (feed >= 0) return Take(searched + feed, 1);
-            searched = _end - _start;
-            if (_isAtEnd) return searched > 0 && Take(searched, 0);
+            if (_followsCr && Buffered.Length >= width)
+            {
+                if (IsLfAt(0)) Consume(width);
+                _followsCr = false;
+            }
+
+            var end = _encoding.IndexOfAny(Buffered.Span[searched..], '\n', _otherEnd);
+            if (end >= 0) return Take(searched + end, width);
+            if (IsAtEnd) return !Buffered.IsEmpty && Take(Buffered.Length, 0);
+            searched = Buffered.Length / width * width;
             await FillAsync(cancellationToken);
         }
     }
 
-    private bool Take(int length, int feed)
+    /// <summary>Decides with the first line, so that typed input is sent at once.</summary>
+    private bool Detect()
     {
-        Current = _buffer.AsMemory(_start, length);
-        _start += length + feed;
-        BytesRead += length + feed;
-        Number++;
+        var isEnough = IsAtEnd || Buffered.Length >= sizeof(int) * LineEnds.SampleUnits;
+        var layout = TextLayout.Detect(Buffered.Span, TextFormat.Lines, text!, IsAtEnd, isEnough)!;
+        (_encoding, _otherEnd) = (layout.Encoding, layout.CrEndsLines ? '\r' : '\n');
+        if (!isEnough && _encoding.IndexOfAny(Buffered.Span, '\n', _otherEnd) < 0) return false;
+        Consume(layout.First);
         return true;
     }
 
-    private async ValueTask FillAsync(CancellationToken cancellationToken)
+    private bool IsLfAt(int at) => _encoding.IndexOfAny(Buffered.Span.Slice(at, _encoding.Width), '\n', '\n') == 0;
+
+    private bool Take(int length, int end)
     {
-        if (_start > 0)
+        var line = Buffered[..length];
+        _followsCr = _otherEnd == '\r' && end > 0 && !IsLfAt(length);
+        Consume(length + end);
+        Number++;
+        if (text is not null && !_encoding.TryMakeUtf8(ref line))
         {
-            _buffer.AsSpan(_start, _end - _start).CopyTo(_buffer);
-            (_start, _end) = (0, _end - _start);
+            FirstBinaryLine ??= _encoding == TextEncoding.Utf8
+                ? Number
+                : throw new CliException($"line {Number} is not valid {_encoding}: give the right --encoding, or --input bytes");
         }
 
-        if (_end == _buffer.Length)
-        {
-            if (_buffer.Length >= LineBytesMax) throw new CliException($"line {Number + 1} is longer than {LineBytesMax / ByteSizes.MiB} MiB: split it");
-            Array.Resize(ref _buffer, _buffer.Length * 2);
-        }
-
-        // A console's read cannot be cancelled: on Ctrl-C it is left behind.
-        var reading = input.ReadAsync(_buffer.AsMemory(_end), cancellationToken);
-        var count = reading.IsCompletedSuccessfully ? reading.Result : await reading.AsTask().WaitAsync(cancellationToken);
-        _isAtEnd = count == 0;
-        _end += count;
+        Current = text is null ? line : LineEnds.Trim(line);
+        return true;
     }
 }

@@ -34,6 +34,8 @@ internal sealed class RecordFormat : IRecordWriter
 
     private delegate void Part(int partition, Record record);
 
+    public Func<NullableBytes, NullableBytes> Decode { get; set; } = bytes => bytes;
+
     public void Write(int partition, Record record)
     {
         foreach (var part in _parts) part(partition, record);
@@ -46,8 +48,8 @@ internal sealed class RecordFormat : IRecordWriter
         't' => (_, _) => _output.Write(_topic),
         'p' => (partition, _) => _output.Write(partition),
         'o' => (_, record) => _output.Write(record.Offset.Value),
-        'k' => (_, record) => Write(record.Key),
-        'v' => (_, record) => Write(record.Value),
+        'k' => (_, record) => Write(Decode(record.Key)),
+        'v' => (_, record) => Write(Decode(record.Value)),
         'T' => (_, record) => _output.Write(record.Timestamp),
         's' => (_, record) => _output.Write(record.Value.LengthOrMinusOne),
         'h' => (_, record) => WriteHeaders(record.Headers),

@@ -13,6 +13,8 @@ internal sealed class RecordJson(string topic, JsonLines lines) : IRecordWriter
     private static readonly JsonEncodedText Value = JsonEncodedText.Encode("value");
     private static readonly JsonEncodedText ValueIsBase64 = JsonEncodedText.Encode("valueIsBase64");
 
+    public Func<NullableBytes, NullableBytes> Decode { get; set; } = bytes => bytes;
+
     public void Write(int partition, Record record)
     {
         var json = lines.StartLine();
@@ -21,8 +23,8 @@ internal sealed class RecordJson(string topic, JsonLines lines) : IRecordWriter
         json.WriteNumber("partition"u8, partition);
         json.WriteNumber("offset"u8, record.Offset.Value);
         json.WriteNumber("timestamp"u8, record.Timestamp);
-        Write(json, Key, KeyIsBase64, record.Key);
-        Write(json, Value, ValueIsBase64, record.Value);
+        Write(json, Key, KeyIsBase64, Decode(record.Key));
+        Write(json, Value, ValueIsBase64, Decode(record.Value));
         if (record.HeaderCount > 0) WriteHeaders(json, record.Headers);
         json.WriteEndObject();
         lines.EndLine();

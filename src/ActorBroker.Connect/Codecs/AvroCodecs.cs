@@ -41,7 +41,7 @@ internal static class AvroCodecs
     };
 
     /// <param name="isNumber">Whether shorter values are sign-extended.</param>
-    public static Codec Fixed(int size, bool isNumber) => Codec.Scalar(DataKind.Bytes, bytes => bytes.Take(size).ToArray(), (output, value) =>
+    public static Codec Fixed(int size, bool isNumber) => Codec.Scalar(DataKind.Bytes, from => from.Take(size).ToArray(), (output, value) =>
     {
         if (isNumber ? value.Length > size : value.Length != size) throw new FormatException($"it has {value.Length} bytes, not {size}");
         output.Next(size - value.Length).Fill(value is [>= 0x80, ..] ? byte.MaxValue : byte.MinValue);

@@ -48,7 +48,9 @@ internal sealed class AvroCompiler
         }
 
         var (kind, logical) = (type["type"].Text(), type["logicalType"].Text());
-        var name = kind is "record" or "error" or "enum" or "fixed" ? FullName(type["name"].Text()!, type["namespace"].Text() ?? space) : null;
+        var name = kind is "record" or "error" or "enum" or "fixed"
+            ? FullName(type["name"].Text()!, type["namespace"].Text() ?? space)
+            : null;
         var raw = kind switch
         {
             "record" or "error" => Record(name!, [.. type["fields"].Items().Cast<JsonObject>()]),
@@ -79,7 +81,8 @@ internal sealed class AvroCompiler
     private Compiled Record(string name, JsonObject[] fields)
     {
         // Until the record is complete, a use of its name is a recursion.
-        _named[name] = new(Codec.AsJson(() => _named[name].Codec), (output, value, budget) => _named[name].WriteDefault(output, value, budget));
+        _named[name] = new(
+            Codec.AsJson(() => _named[name].Codec), (output, value, budget) => _named[name].WriteDefault(output, value, budget));
         Compiled[] types = [.. fields.Select(field => Compile(field["type"], name[..Math.Max(name.LastIndexOf('.'), 0)]))];
         var members = fields.Zip(types, (field, type) => new AvroCodecs.Field(
             field[LogicalType.NameProperty].Text() ?? field["name"].Text()!,

@@ -11,7 +11,8 @@ internal sealed class AvroSchemaWriter
 
     public static string Write(DataType type) => new AvroSchemaWriter().Of(type, "").ToJsonString(JsonText.Options);
 
-    private static JsonObject Marked(string type, string name, string property = "logicalType") => new() { ["type"] = type, [property] = name };
+    private static JsonObject Marked(string type, string name, string property = "logicalType") =>
+        new() { ["type"] = type, [property] = name };
 
     private JsonNode Of(DataType type, string space) => type.IsNullable ? new JsonArray("null", Of(type.OrNull(false), space)) : type.Kind switch
     {

@@ -19,10 +19,11 @@ internal sealed class Budget(long valuesMax)
         if ((_values += values) > valuesMax) throw new FormatException($"it expands to more than {valuesMax} values");
     }
 
-    public string Count(string text)
+    /// <summary>Counts a value that was converted to text, which may be much longer than its bytes.</summary>
+    public object CountText(object value)
     {
-        Count(text.Length / CharactersPerValue);
-        return text;
+        if (value is string text) Count(text.Length / CharactersPerValue);
+        return value;
     }
 
     /// <summary>Counts a named type each time that it is used, as everything that walks the type will.</summary>

@@ -16,7 +16,7 @@ internal sealed record Codec(DataType Type, Func<WireBytes, Budget, object?> Rea
     /// <summary>A type that the row model has no place for, as JSON. It is looked up late, so it may contain itself.</summary>
     public static Codec AsJson(Func<Codec> inner) => new(
         DataType.Of(DataKind.Json),
-        (bytes, budget) => budget.Count(RowJson.ToJson(inner().Type, inner().Read(bytes, budget))),
+        (bytes, budget) => budget.CountText(RowJson.ToJson(inner().Type, inner().Read(bytes, budget))),
         (output, value) => inner().Put(output, RowJson.Read(inner().Type, RowJson.ElementOf((string)value), isInput: true)));
 
     public void Put(WireOutput output, object? value)
@@ -27,6 +27,6 @@ internal sealed record Codec(DataType Type, Func<WireBytes, Budget, object?> Rea
 
     public Codec As(LogicalType? logical) => logical is null ? this : new(
         logical.Type,
-        (bytes, budget) => Read(bytes, budget) is { } raw ? logical.FromRaw(raw) : null,
+        (bytes, budget) => Read(bytes, budget) is { } raw ? budget.CountText(logical.FromRaw(raw)) : null,
         (output, value) => Write(output, logical.ToRaw(value)));
 }

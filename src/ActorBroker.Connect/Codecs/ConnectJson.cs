@@ -16,7 +16,8 @@ internal sealed class ConnectJson
     public TypedValue? Decode(ReadOnlySpan<byte> bytes)
     {
         if (bytes.IndexOf("\"payload\""u8) < 0 || bytes.IndexOf("\"schema\""u8) < 0 || Parse(bytes) is not { } root
-            || root.GetPropertyCount() != 2 || !root.TryGetProperty("schema", out var schema) || !root.TryGetProperty("payload", out var payload))
+            || root.GetPropertyCount() != 2 || !root.TryGetProperty("schema", out var schema)
+            || !root.TryGetProperty("payload", out var payload))
         {
             return null;
         }

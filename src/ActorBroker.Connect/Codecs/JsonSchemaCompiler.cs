@@ -47,7 +47,8 @@ internal sealed class JsonSchemaCompiler(JsonSchema schema)
             ["boolean"] => JsonShape.Of(DataKind.Boolean),
             ["integer"] => JsonShape.Of(format == "int32" ? DataKind.Int32 : DataKind.Int64),
             ["number"] or ["integer", "number"] or ["number", "integer"] => JsonShape.Of(DataKind.Float64),
-            ["string"] => JsonShape.Of(format == "byte" || Keyword("contentEncoding").Text() == "base64" ? DataKind.Bytes : DataKind.String),
+            ["string"] =>
+                JsonShape.Of(format == "byte" || Keyword("contentEncoding").Text() == "base64" ? DataKind.Bytes : DataKind.String),
             [] when Keyword("enum") is JsonArray symbols && symbols.Items().All(symbol => symbol.Text() is not null) =>
                 JsonShape.Of(DataKind.String).OrNull(symbols.Contains(null)),
             ["array"] when Keyword("items") is JsonObject item && Keyword("prefixItems") is null => JsonShape.Array(Compile(item)),

@@ -31,7 +31,8 @@ internal static class JsonSchemaWriter
         var schema = type.Kind switch
         {
             DataKind.Boolean => new() { ["type"] = "boolean" },
-            DataKind.Int16 or DataKind.Int32 or DataKind.Int64 => new() { ["type"] = "integer", ["connect.type"] = $"{type.OrNull(false)}" },
+            DataKind.Int16 or DataKind.Int32 or DataKind.Int64 =>
+                new() { ["type"] = "integer", ["connect.type"] = $"{type.OrNull(false)}" },
             DataKind.Float32 or DataKind.Float64 => Number("connect.type", $"{type.OrNull(false)}"),
             DataKind.Decimal => Number(LogicalType.TypeProperty, "decimal"),
             DataKind.String => new() { ["type"] = "string" },

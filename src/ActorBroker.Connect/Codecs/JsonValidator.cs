@@ -75,7 +75,10 @@ internal sealed class JsonValidator(JsonSchema root, Budget budget)
         if (value.ValueKind == JsonValueKind.Array)
         {
             var (first, others) = JsonInclusion.ItemsOf(schema);
-            foreach (var (i, item) in value.EnumerateArray().Index()) yield return (first.ElementAtOrDefault(i) ?? others, item, $"{path}[{i}]");
+            foreach (var (i, item) in value.EnumerateArray().Index())
+            {
+                yield return (first.ElementAtOrDefault(i) ?? others, item, $"{path}[{i}]");
+            }
         }
 
         if (value.ValueKind != JsonValueKind.Object) yield break;
@@ -83,7 +86,10 @@ internal sealed class JsonValidator(JsonSchema root, Budget budget)
         {
             var parts = (schema["patternProperties"] as JsonObject ?? []).Where(each => Matches(member.Name, each.Key))
                 .Select(each => each.Value).Concat((schema["properties"]?[member.Name]).Items());
-            foreach (var part in parts.DefaultIfEmpty(schema["additionalProperties"])) yield return (part, member.Value, $"{path}.{member.Name}");
+            foreach (var part in parts.DefaultIfEmpty(schema["additionalProperties"]))
+            {
+                yield return (part, member.Value, $"{path}.{member.Name}");
+            }
         }
     }
 }

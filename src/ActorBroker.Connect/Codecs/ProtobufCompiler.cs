@@ -64,7 +64,8 @@ internal sealed class ProtobufCompiler(ProtobufSchema schema)
         {
             IsRepeated = isRepeated,
             IsMessage = isMessage,
-            IsPacked = wire != WireType.Sized && (field.Options?.ShouldSerializePacked() == true ? field.Options.Packed : syntax != "proto2"),
+            IsPacked = wire != WireType.Sized
+                && (field.Options?.ShouldSerializePacked() == true ? field.Options.Packed : syntax != "proto2"),
             HasPresence = !isRepeated
                 && (isMessage || field.Proto3Optional || field.ShouldSerializeOneofIndex() || (syntax != "proto3" && !isInMap)),
             IsRequired = field.label == LabelRequired || parameters.ContainsKey(ProtobufSchemaWriter.Required),

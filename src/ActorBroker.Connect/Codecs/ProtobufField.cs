@@ -66,7 +66,7 @@ internal sealed record ProtobufField(string Name, int Number, WireType Wire, Cod
     /// <summary>The field's value at the end of its message.</summary>
     public object? Complete(object? found, Budget budget) => found switch
     {
-        _ when IsRepeated && (((List<object?>?)found)?.ToArray() ?? []) is var items => Map?.FromRaw(items) ?? items,
+        _ when IsRepeated && (((List<object?>?)found)?.ToArray() ?? []) is var items => budget.CountText(Map?.FromRaw(items) ?? items),
         List<ReadOnlyMemory<byte>> parts =>
             Item.Read(new(parts.Count == 1 ? parts[0] : parts.SelectMany(part => part.ToArray()).ToArray()), budget),
         null when IsRequired => throw Misfit.Null(Item.Type),

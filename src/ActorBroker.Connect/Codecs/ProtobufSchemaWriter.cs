@@ -30,7 +30,8 @@ internal sealed partial class ProtobufSchemaWriter
         foreach (Match old in OwnMessage().Matches(previous ?? "")) writer._messages.TryAdd(old.Groups[1].Value, old.Value);
         var body = string.Join('\n', writer._messages.OrderBy(each => each.Key != root).Select(each => each.Value));
         var package = string.Join('.', SchemaNames.Qualified(type.Name).Split('.')[..^1]);
-        var imports = Imports.Where(each => body.Contains(each.Name, StringComparison.Ordinal)).Select(each => $"import \"{each.File}\";\n");
+        var imports = Imports.Where(each => body.Contains(each.Name, StringComparison.Ordinal))
+            .Select(each => $"import \"{each.File}\";\n");
         return $"syntax = \"proto3\";\n{(package.Length > 0 ? $"package {package};\n" : "")}\n{string.Concat(imports)}\n{body}";
     }
 

@@ -23,7 +23,8 @@ internal static class ProtobufTypes
         (output, number) => BinaryPrimitives.WriteInt64LittleEndian(output.Next(sizeof(long)), number));
 
     private static readonly LogicalType Int32 =
-        new(DataType.Of(DataKind.Int32), raw => (long)(int)(long)raw, value => LogicalType.InRange((long)value, int.MinValue, int.MaxValue));
+        new(
+            DataType.Of(DataKind.Int32), raw => (long)(int)(long)raw, value => LogicalType.InRange((long)value, int.MinValue, int.MaxValue));
 
     private static readonly LogicalType UInt32 =
         new(DataType.Of(DataKind.Int64), raw => (long)(uint)(long)raw, value => LogicalType.InRange((long)value, 0, uint.MaxValue));
@@ -50,7 +51,8 @@ internal static class ProtobufTypes
         ProtoType.TypeSfixed64 => (WireType.Fixed64, Fixed64),
         ProtoType.TypeFixed64 => (WireType.Fixed64, Fixed64.As(UInt64)),
         ProtoType.TypeDouble => (WireType.Fixed64, AvroCodecs.Primitives["double"]),
-        ProtoType.TypeString => (WireType.Sized, Codec.Scalar(DataKind.String, from => from.Text(from.Length), (to, text) => to.Text(text))),
+        ProtoType.TypeString =>
+            (WireType.Sized, Codec.Scalar(DataKind.String, from => from.Text(from.Length), (to, text) => to.Text(text))),
         ProtoType.TypeBytes =>
             (WireType.Sized, Codec.Scalar(DataKind.Bytes, from => from.Take(from.Length).ToArray(), (to, bytes) => to.Bytes(bytes))),
         _ => throw new FormatException("Protobuf groups are not supported: use a nested message"),
@@ -64,7 +66,8 @@ internal static class ProtobufTypes
         return Varint.As(new(
             DataType.Of(DataKind.String),
             raw => names.GetValueOrDefault((int)(long)raw) ?? ((long)raw).ToString(CultureInfo.InvariantCulture),
-            name => numbers.TryGetValue((string)name, out var number) || int.TryParse((string)name, CultureInfo.InvariantCulture, out number)
+            name => numbers.TryGetValue((string)name, out var number)
+                || int.TryParse((string)name, CultureInfo.InvariantCulture, out number)
                 ? (long)number
                 : throw new FormatException($"{Misfit.Excerpt((string)name)} is none of {string.Join(", ", numbers.Keys)}")));
     }

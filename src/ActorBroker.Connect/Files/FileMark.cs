@@ -28,7 +28,11 @@ internal sealed record FileMark(string Format, long Offset = 0, long HeadBytes =
     public FileMark At(OpenFile file, long offset)
     {
         var headBytes = Math.Min(file.Length, OpenFile.SampleBytes);
-        return new(Format, offset, headBytes, file.HashBefore(headBytes), file.HashBefore(offset)) { Separator = Separator, HeaderRow = HeaderRow };
+        return new(Format, offset, headBytes, file.HashBefore(headBytes), file.HashBefore(offset))
+        {
+            Separator = Separator,
+            HeaderRow = HeaderRow,
+        };
     }
 
     public bool Begins(OpenFile file) => file.HashBefore(HeadBytes) == Head;

@@ -57,7 +57,11 @@ internal sealed class FileSource(ConnectorContext context) : SourceConnector
             for (var before = -1L; before < mark.Offset && mark.Offset < listed.Length && !batch.IsFull;)
             {
                 // Rotated just now: its rest comes before the files behind it.
-                if (file is null || _reader.Read(file, listed.Path, mark, takesLastLine ? listed.Length : null, age >= _settle, batch) is not { } after) return;
+                if (file is null || _reader.Read(file, listed.Path, mark, takesLastLine ? listed.Length : null, age >= _settle, batch) is not { } after)
+                {
+                    return;
+                }
+
                 before = mark.Offset;
                 survey.Marks[listed.Path] = mark = after;
             }

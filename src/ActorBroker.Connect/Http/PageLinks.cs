@@ -10,7 +10,8 @@ internal sealed partial class PageLinks(Uri first)
     private readonly (string Text, string Stored)[] _parts =
     [
         (first.AbsolutePath, "{path}"),
-        .. first.Query.TrimStart('?').Split('&', StringSplitOptions.RemoveEmptyEntries).DistinctBy(NameOf).Select(p => (p, $"{{{NameOf(p)}=}}")),
+        .. first.Query.TrimStart('?').Split('&', StringSplitOptions.RemoveEmptyEntries)
+            .DistinctBy(NameOf).Select(p => (p, $"{{{NameOf(p)}=}}")),
     ];
 
     /// <returns>Null on the last page.</returns>

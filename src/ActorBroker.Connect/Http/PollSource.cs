@@ -33,7 +33,8 @@ internal sealed class PollSource(ConnectorContext context) : SourceConnector
 
     public override async IAsyncEnumerable<SourceBatch> ReadAsync(IReadOnlyDictionary<string, string> positions, [EnumeratorCancellation] CancellationToken ct)
     {
-        var place = new Place(positions.GetValueOrDefault("cursor"), positions.GetValueOrDefault("etag"), positions.GetValueOrDefault("seen"))
+        var place = new Place(
+            positions.GetValueOrDefault("cursor"), positions.GetValueOrDefault("etag"), positions.GetValueOrDefault("seen"))
         {
             Largest = int.Parse(positions.GetValueOrDefault("largest", "0"), CultureInfo.InvariantCulture),
             Alarm = positions.GetValueOrDefault("alarm"),
@@ -121,7 +122,8 @@ internal sealed class PollSource(ConnectorContext context) : SourceConnector
         { ValueKind: JsonValueKind.Array } found => [.. found.EnumerateArray()],
         { ValueKind: JsonValueKind.Object } found => [found],
         { ValueKind: JsonValueKind.Null } => [],
-        _ => throw new ConnectorException($"the response of {_peer} has no array or object at {_items ?? "its top"}: see the setting items"),
+        _ => throw new ConnectorException(
+            $"the response of {_peer} has no array or object at {_items ?? "its top"}: see the setting items"),
     };
 
     private Place Take(Poll poll, Place before, SourceBatch batch)
@@ -170,7 +172,11 @@ internal sealed class PollSource(ConnectorContext context) : SourceConnector
     private JsonElement Parse(HttpAnswer answer)
     {
         if (!answer.IsSuccess) throw new ConnectorException(_peer.Describe(answer));
-        if (answer.IsCut) throw new ConnectorException($"the response of {_peer} has more than {_answerMax} bytes: ask for less, or raise the setting answer-max");
+        if (answer.IsCut)
+        {
+            throw new ConnectorException($"the response of {_peer} has more than {_answerMax} bytes: ask for less, or raise the setting answer-max");
+        }
+
         try
         {
             return JsonElement.Parse(answer.Body.AsSpan(answer.Body.AsSpan().StartsWith(Encoding.UTF8.Preamble) ? 3 : 0));

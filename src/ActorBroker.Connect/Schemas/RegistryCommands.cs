@@ -88,7 +88,11 @@ internal static class RegistryCommands
         }
 
         var body = RegistryJson.Read<LevelBody>(request.Body.Span);
-        if (body is not { Compatibility: null, Normalize: not null }) body = body with { Compatibility = Compatibility.Checked(body.Compatibility) };
+        if (body is not { Compatibility: null, Normalize: not null })
+        {
+            body = body with { Compatibility = Compatibility.Checked(body.Compatibility) };
+        }
+
         var level = state.Levels.GetValueOrDefault(subject ?? "");
         var change = body.Normalize is { } flag ? state.ChangeOf(subject, Normalize, $"{flag}") : null;
         return new(body, (body.Compatibility ?? level) == level ? change : (change ?? new(subject)) with { Level = body.Compatibility });

@@ -26,7 +26,8 @@ internal static class RegistryModes
     }
 
     /// <inheritdoc cref="Of"/>
-    public static Decision Delete(RegistryState state, string? subject) => new(new Body(Of(state, subject)), state.ChangeOf(subject, Setting, null));
+    public static Decision Delete(RegistryState state, string? subject) =>
+        new(new Body(Of(state, subject)), state.ChangeOf(subject, Setting, null));
 
     /// <summary>Refuses a change that the subject's mode does not allow. The mode itself can always be changed.</summary>
     public static void Check(RegistryState state, string? subject, RegistryChange? change)
@@ -60,7 +61,11 @@ internal static class RegistryModes
         var added = new SubjectVersion(subject, candidate.Version ?? state.NextVersion(subject), id);
         return new(
             new SchemaView(candidate.Text, added),
-            new VersionAdded(subject, added.Version, id, request.User) { Text = existing is null ? candidate.Text : null, IsImported = true });
+            new VersionAdded(subject, added.Version, id, request.User)
+            {
+                Text = existing is null ? candidate.Text : null,
+                IsImported = true,
+            });
     }
 
     private static RegistryException NotPermitted(string message) => new(RegistryError.NotPermitted, message);

@@ -28,7 +28,8 @@ internal sealed class RegistryQueries(RegistryState state, RegistryRequest reque
     }
 
     public object Versions(string subject) =>
-        Page(state.Subject(subject, request.WantsDeleted).Where(each => each.IsDeleted || !request.WantsOnlyDeleted).Select(each => each.Version));
+        Page(state.Subject(subject, request.WantsDeleted)
+            .Where(each => each.IsDeleted || !request.WantsOnlyDeleted).Select(each => each.Version));
 
     public SchemaView Version(string subject, string version) => ViewOf(state.Version(subject, version, request.WantsDeleted));
 
@@ -99,9 +100,14 @@ internal sealed class RegistryQueries(RegistryState state, RegistryRequest reque
     {
         var text = state.Text(version.Id);
         if (text.Type != ProtobufSchema.Type) return text;
-        if (request.Query("format") == "serialized") return text with { Schema = ((ProtobufSchema)Candidate.Parse(state, text)).Serialized };
+        if (request.Query("format") == "serialized")
+        {
+            return text with { Schema = ((ProtobufSchema)Candidate.Parse(state, text)).Serialized };
+        }
+
         return Base64.IsValid(text.Schema)
-            ? Printed.GetValue(text, _ => text with { Schema = ProtoPrinter.Print(text.Schema, Candidate.ImportsOf(state, text)) ?? text.Schema })
+            ? Printed.GetValue(
+                text, _ => text with { Schema = ProtoPrinter.Print(text.Schema, Candidate.ImportsOf(state, text)) ?? text.Schema })
             : text;
     }
 }

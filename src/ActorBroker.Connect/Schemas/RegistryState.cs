@@ -69,7 +69,8 @@ internal sealed record RegistryState
 
     public static string TextKeyOf(string token) => token.StartsWith(ImportedToken, StringComparison.Ordinal) ? token : TextKey + token;
 
-    public int NextVersion(string subject) => Successor(VersionsOf(subject, withDeleted: true) is [.., var last] ? last.Version : 0, "version");
+    public int NextVersion(string subject) =>
+        Successor(VersionsOf(subject, withDeleted: true) is [.., var last] ? last.Version : 0, "version");
 
     public string? OwnSettingOf(string? subject, string name) => Settings.GetValueOrDefault((subject ?? "", name));
 
@@ -77,7 +78,9 @@ internal sealed record RegistryState
 
     /// <returns>Null if the setting has that value.</returns>
     public LevelSet? ChangeOf(string? subject, string name, string? value) =>
-        OwnSettingOf(subject, name) == value ? null : new(subject, Levels.GetValueOrDefault(subject ?? "")) { Setting = name, Value = value };
+        OwnSettingOf(subject, name) == value
+            ? null
+            : new(subject, Levels.GetValueOrDefault(subject ?? "")) { Setting = name, Value = value };
 
     /// <summary>The versions whose schemas refer to this one.</summary>
     public IEnumerable<SubjectVersion> UsersOf(SubjectVersion used, bool withDeleted) =>

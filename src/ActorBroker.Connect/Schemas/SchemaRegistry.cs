@@ -18,7 +18,8 @@ public sealed class SchemaRegistry
     private readonly SchemaStore _store;
 
     /// <param name="newId">Generates unique IDs; <see cref="Guid.NewGuid"/> by default.</param>
-    public SchemaRegistry(ActorSystem system, Func<Guid>? newId = null) => _store = new(BrokerClient.Get(system), system, newId ?? Guid.NewGuid);
+    public SchemaRegistry(ActorSystem system, Func<Guid>? newId = null) =>
+        _store = new(BrokerClient.Get(system), system, newId ?? Guid.NewGuid);
 
     /// <summary>A registry for one request at a time. It starts no actors, so it can simply be dropped.</summary>
     internal SchemaRegistry(BrokerClient client) => _store = new(client, null, Guid.NewGuid);

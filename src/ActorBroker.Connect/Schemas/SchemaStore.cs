@@ -32,7 +32,10 @@ internal sealed class SchemaStore(BrokerClient client, ActorSystem? system, Func
             {
                 var state = await ReadAsync(ct);
                 var decision = decide(state);
-                if (decision.Change is not { } change || await TryAsync(change with { Number = state.History.Count }, state, ct)) return decision;
+                if (decision.Change is not { } change || await TryAsync(change with { Number = state.History.Count }, state, ct))
+                {
+                    return decision;
+                }
             }
         },
         ct);

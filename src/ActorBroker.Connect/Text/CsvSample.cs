@@ -79,7 +79,11 @@ internal sealed class CsvSample
         var at = Array.FindIndex(Rows, row => HasWidth(row) && row.Filled + (row.Fields[0].Length == 0 ? 1 : 0) >= full);
 
         // The punctuation of a title or comment can give it as many fields as the table has.
-        if (at == 0 && HeadsValues(1) && (Rows[1].Number > first.Number + 1 || first.Text.StartsWith("# ", StringComparison.Ordinal))) at = 1;
+        if (at == 0 && HeadsValues(1) && (Rows[1].Number > first.Number + 1 || first.Text.StartsWith("# ", StringComparison.Ordinal)))
+        {
+            at = 1;
+        }
+
         var (candidate, above) = (Rows[at], Rows[..at]);
         if (above.All(row => row.Text.StartsWith('#') && !HasWidth(row))) return candidate;
 

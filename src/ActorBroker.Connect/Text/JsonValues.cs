@@ -1,6 +1,6 @@
 namespace ActorBroker.Connect.Text;
 
-/// <summary>Finds the values of a JSON array, or indented objects in a row. It keeps no state, so reading resumes after any value.</summary>
+/// <summary>Finds the values of a JSON array, or indented objects in a row. Reading can resume after any value.</summary>
 internal static class JsonValues
 {
     private static ReadOnlySpan<byte> Space => " \t\r\n"u8;

@@ -37,7 +37,8 @@ internal sealed record TextLayout(TextFormat Format, TextOptions Options, TextEn
     }
 
     /// <summary>One byte for each code unit, with an LF at each line end.</summary>
-    public ReadOnlySpan<byte> UnitsOf(ReadOnlySpan<byte> bytes) => CrEndsLines ? LineEnds.AsLf(Encoding.Narrow(bytes)) : Encoding.Narrow(bytes);
+    public ReadOnlySpan<byte> UnitsOf(ReadOnlySpan<byte> bytes) =>
+        CrEndsLines ? LineEnds.AsLf(Encoding.Narrow(bytes)) : Encoding.Narrow(bytes);
 
     private TextLayout? WithTable(ReadOnlySpan<byte> head, bool isFinal, bool isSettled)
     {
@@ -69,7 +70,8 @@ internal sealed record TextLayout(TextFormat Format, TextOptions Options, TextEn
 
         if (header is { Fields: [] })
         {
-            throw new FormatException($"has a quote out of place in its header, row {header.Number}: fix it, or see {Options.Prefix}separator");
+            throw new FormatException(
+                $"has a quote out of place in its header, row {header.Number}: fix it, or see {Options.Prefix}separator");
         }
 
         sample.Table.NameColumns(header?.Text, Options.Columns);

@@ -53,7 +53,8 @@ internal sealed class TextRecords
     public bool IsSkipping { get; private set; }
 
     /// <summary>Zeros are the hole that a writer leaves when it continues at its old position in a truncated file.</summary>
-    private int Gap(ReadOnlySpan<byte> units) => _layout.HasJsonValues ? JsonValues.Gap(units) : units.Length - units.TrimStart((byte)0).Length;
+    private int Gap(ReadOnlySpan<byte> units) =>
+        _layout.HasJsonValues ? JsonValues.Gap(units) : units.Length - units.TrimStart((byte)0).Length;
 
     /// <summary>There is no safe place to resume after a value without an end: its inner objects would become records.</summary>
     private (int Length, int Taken, string? Flaw)? NextValue(ReadOnlySpan<byte> window, bool isFinal) =>
@@ -90,7 +91,8 @@ internal sealed class TextRecords
         if (flaw is not null || _layout.Format == TextFormat.Lines) return new(at, line, flaw);
         if (!isDecoded)
         {
-            return new(at, line, $"it is not in {_layout.Encoding}: name the encoding, such as windows-1252, with {_layout.Options.Prefix}encoding");
+            return new(
+                at, line, $"it is not in {_layout.Encoding}: name the encoding, such as windows-1252, with {_layout.Options.Prefix}encoding");
         }
 
         if (line.AsSpan().Trim(" \t"u8).IsEmpty) return null;

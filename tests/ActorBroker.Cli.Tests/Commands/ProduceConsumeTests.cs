@@ -30,11 +30,35 @@ public sealed class ProduceConsumeTests(BrokerFixture broker) : IClassFixture<Br
     {
         var topic = await broker.NewTopicAsync();
 
-        var produced = (await broker.RunAsync("one\n\nthree\r\nlast", ["produce", topic])).Ok();
+        var produced = (await broker.RunAsync("one\n\nthree\r\nlast", ["produce", topic, "--input", "bytes"])).Ok();
 
         Assert.Empty(produced.Output);
         Assert.Contains("4 records", produced.Error, StringComparison.Ordinal);
         Assert.Equal("one\n\nthree\r\nlast\n", (await broker.RunAsync("consume", topic)).Ok().Output);
+    }
+
+    [Theory]
+    [InlineData("utf-8", "\uFEFFk|ü\r\nk|NULL\r\n")]
+    [InlineData("utf-16", "\uFEFFk|ü\r\nk|NULL")]
+    [InlineData("utf-16BE", "k|ü\rk|NULL\r")]
+    [InlineData("latin1", "k|ü\r\nk|NULL\r", "--encoding", "windows-1252", "--line-end", "cr")]
+    public async Task Text_from_Windows_gives_the_same_records(string encoding, string text, params string[] options)
+    {
+        var topic = await broker.NewTopicAsync();
+        var input = Encoding.GetEncoding(encoding).GetBytes(text);
+        (await broker.RunAsync(input, ["produce", topic, "--key-separator", "|", "--null-value", "NULL", .. options])).Ok();
+        Assert.Equal("k=ü;k=null;", (await broker.RunAsync("consume", topic, "--format", "%k=%v;")).Ok().Output);
+    }
+
+    [Theory]
+    [InlineData("csv", "Report;\r\n;\r\na;b\r\n1;x\r\n;\r\n2")]
+    [InlineData("json", "[\n {\"a\": \"1\",\n \"b\": \"x\"}, 2\n]")]
+    public async Task Rows_become_objects_until_a_bad_one(string input, string text)
+    {
+        var topic = await broker.NewTopicAsync();
+        var run = (await broker.RunAsync(text, ["produce", topic, "--input", input, "--key", "a"])).FailedWith(1);
+        Assert.Contains("row 2 cannot be read", run.Error, StringComparison.Ordinal);
+        Assert.Equal("""{"a":"1"}{"a":"1","b":"x"}""", (await broker.RunAsync("consume", topic, "--format", "%k%v")).Ok().Output);
     }
 
     [Fact]

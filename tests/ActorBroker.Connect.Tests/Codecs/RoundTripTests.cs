@@ -29,7 +29,7 @@ public sealed class RoundTripTests(SharedBed shared) : IClassFixture<SharedBed>
         (DataType.Array(DataType.Of(DataKind.Int32)), "[[1,0],[]]"),
     ];
 
-    private static readonly DataType AllTypes = DataType.Row("shop.public.2026-orders.Value", Samples.SelectMany((each, i) => new DataField[]
+    private static readonly DataType AllTypes = DataType.Row("shop.2026-orders.Value", Samples.SelectMany((each, i) => new DataField[]
     {
         new($"plain{i}", each.Type), new($"{i} größe", each.Type.OrNull()),
         new($"list{i}", DataType.Array(each.Type)), new($"List_{i}", DataType.Array(each.Type.OrNull()).OrNull()),
@@ -51,7 +51,8 @@ public sealed class RoundTripTests(SharedBed shared) : IClassFixture<SharedBed>
             Assert.Equal(json, RowJson.ToJson(type, value));
         }
 
-        Assert.StartsWith("field plain0: ", Assert.Throws<FormatException>(() => encoder.Encode(new object[AllTypes.Fields.Count])).Message);
+        Assert.StartsWith(
+            "field plain0: ", Assert.Throws<FormatException>(() => encoder.Encode(new object[AllTypes.Fields.Count])).Message);
     }
 
     [Theory]
@@ -84,10 +85,12 @@ public sealed class RoundTripTests(SharedBed shared) : IClassFixture<SharedBed>
         Assert.Equal("""{"before":null,"after":{"id":1,"note":"n"}}""", RowJson.ToJson(type, value));
         Assert.Equal(second.SchemaId, (await RegisterAsync(format, "changes", Envelope(id, note))).SchemaId);
         var retyped = Envelope(id with { Type = DataType.Of(DataKind.String) }, note);
-        Assert.Contains("incompatible", (await Assert.ThrowsAsync<ConnectorException>(() => RegisterAsync(format, "changes", retyped))).Message);
+        Assert.Contains(
+            "incompatible", (await Assert.ThrowsAsync<ConnectorException>(() => RegisterAsync(format, "changes", retyped))).Message);
 
         static DataType Envelope(params DataField[] fields) =>
-            DataType.Row("t.Envelope", new[] { "before", "after" }.Select(name => new DataField(name, DataType.Row("t.Value", fields).OrNull())));
+            DataType.Row(
+                "t.Envelope", new[] { "before", "after" }.Select(name => new DataField(name, DataType.Row("t.Value", fields).OrNull())));
     }
 
     [Fact]
@@ -95,7 +98,8 @@ public sealed class RoundTripTests(SharedBed shared) : IClassFixture<SharedBed>
     {
         var record = """
             {'schema':{'type':'struct','fields':[
-              {'field':'a','type':'bytes','name':'org.apache.kafka.connect.data.Decimal','parameters':{'scale':'2','connect.decimal.precision':'9'}},
+              {'field':'a','type':'bytes','name':'org.apache.kafka.connect.data.Decimal',
+                  'parameters':{'scale':'2','connect.decimal.precision':'9'}},
               {'field':'b','type':'bytes','name':'org.apache.kafka.connect.data.Decimal','parameters':{'scale':'1'}},
               {'field':'c','type':'struct','name':'io.debezium.data.VariableScaleDecimal','optional':true,
                'fields':[{'field':'scale','type':'int32'},{'field':'value','type':'bytes'}]},

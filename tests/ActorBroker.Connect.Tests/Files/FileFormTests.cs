@@ -28,7 +28,8 @@ public sealed class FileFormTests : IDisposable
     [InlineData("a.txt", "{'no':'7','town':'Köln'}\n{'no':'8','town':'Graz'}\n")]
     public async Task Each_form_gives_the_same_rows_in_every_encoding_line_end_and_separator(string name, string content)
     {
-        Encoding[] encodings = [Encoding.UTF8, Encoding.Unicode, Encoding.BigEndianUnicode, Encoding.UTF32, new UnicodeEncoding(false, false)];
+        Encoding[] encodings =
+            [Encoding.UTF8, Encoding.Unicode, Encoding.BigEndianUnicode, Encoding.UTF32, new UnicodeEncoding(false, false)];
         var forms = from encoding in encodings
                     from end in new[] { "\n", "\r\n", "\r", "\r\r\n" }
                     from separator in name == "a.csv" ? ",;\t|" : ","

@@ -229,5 +229,6 @@ public sealed class RegistryTests(RegistryTests.Cluster cluster) : IClassFixture
         }
     }
 
-    private sealed record Given(string Schema, string? SchemaType = null, SchemaReference[]? References = null, int? Id = null, int? Version = null);
+    private sealed record Given(
+        string Schema, string? SchemaType = null, SchemaReference[]? References = null, int? Id = null, int? Version = null);
 }

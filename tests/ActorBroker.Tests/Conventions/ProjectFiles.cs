@@ -23,7 +23,7 @@ public static class ProjectFiles
         ["ActorBroker.Samples"] = ["ActorBroker.Streams", "ActorBroker.Connect"],
         ["ActorBroker.WebConsole"] = ["ActorBroker", "ActorBroker.Connect"],
         ["ActorBroker.Node"] = ["ActorBroker", "ActorBroker.Connect", "ActorBroker.WebConsole"],
-        ["ActorBroker.Cli"] = ["ActorBroker.Client", "ActorBroker.Kafka", "ActorBroker.Log"],
+        ["ActorBroker.Cli"] = ["ActorBroker.Client", "ActorBroker.Connect", "ActorBroker.Kafka", "ActorBroker.Log"],
     };
 
     /// <summary>The packages that a project may reference, where they are few on purpose.</summary>

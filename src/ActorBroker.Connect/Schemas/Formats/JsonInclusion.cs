@@ -4,12 +4,14 @@ using System.Text.Json.Nodes;
 namespace ActorBroker.Connect.Schemas.Formats;
 
 /// <summary>Whether a reader's JSON Schema takes every value that a writer's does: each of its keywords has to follow from the writer's. In doubt it does not.</summary>
-/// <remarks>A schema that is null takes everything. <c>oneOf</c> counts as <c>anyOf</c>. Patterns are compared as text, and run only on property names.</remarks>
+/// <remarks>A schema that is null takes everything. <c>oneOf</c> counts as <c>anyOf</c>.
+/// Patterns are compared as text, and run only on property names.</remarks>
 /// <param name="targets">Where each schema with a <c>$ref</c> leads.</param>
 internal sealed class JsonInclusion(IReadOnlyDictionary<JsonNode, JsonNode> targets, Effort effort)
 {
     /// <summary>With these, it depends on the value which properties and items count as evaluated.</summary>
-    private static readonly string[] Conditional = ["anyOf", "oneOf", "if", "dependentSchemas", "dependencies", "$dynamicRef", "$recursiveRef"];
+    private static readonly string[] Conditional =
+        ["anyOf", "oneOf", "if", "dependentSchemas", "dependencies", "$dynamicRef", "$recursiveRef"];
     private readonly Dictionary<JsonObject, Properties> _properties = [];
     private readonly JsonObject _empty = [];
     private readonly JsonLimits _limits = new(effort);
@@ -105,13 +107,15 @@ internal sealed class JsonInclusion(IReadOnlyDictionary<JsonNode, JsonNode> targ
         if (keyword is "additionalProperties" or "unevaluatedProperties")
         {
             var read = PropertiesOf(reader);
-            return named.Where(each => !read.Named.ContainsKey(each.Key) && !read.Patterns.Keys.Any(key => _limits.Matches(key, each.Key) == true))
+            return named
+                .Where(each => !read.Named.ContainsKey(each.Key) && !read.Patterns.Keys.Any(key => _limits.Matches(key, each.Key) == true))
                 .Concat(patterns.Where(each => !read.Patterns.ContainsKey(each.Key)))
                 .Select(each => each.Value).Append(others).Select(written => Compare(read.Others, written));
         }
 
         return reader[keyword]!.AsObject()
-            .SelectMany(each => keyword == "properties" ? ForName(each.Key) : ForPattern(each.Key), (each, written) => Compare(each.Value, written));
+            .SelectMany(
+                each => keyword == "properties" ? ForName(each.Key) : ForPattern(each.Key), (each, written) => Compare(each.Value, written));
 
         // What the writer does not have by this name may be anything that it allows otherwise.
         IEnumerable<JsonNode?> ForName(string name) =>
@@ -152,7 +156,9 @@ internal sealed class JsonInclusion(IReadOnlyDictionary<JsonNode, JsonNode> targ
     {
         if (reader is not JsonArray names) return Compare(reader, writer);
         effort.Spend(names.Count + writer.Items().Count());
-        return names.Select(name => name.Text()).Except(writer.Items().Select(name => name.Text())).Any() ? new(names, writer ?? names) : null;
+        return names.Select(name => name.Text()).Except(writer.Items().Select(name => name.Text())).Any()
+            ? new(names, writer ?? names)
+            : null;
     }
 
     private Misfit? CompareItems(JsonObject reader, JsonObject writer)

@@ -34,7 +34,8 @@ internal sealed class ProtoOptions(params ProtobufSchema[] definitions)
             var (name, field) = own.Concat(definitions.Select(each => each.Extensions.GetValueOrDefault((message, given.Key))))
                 .FirstOrDefault(each => each.Field is not null);
             if (field is null) throw new FormatException($"option {given.Key} of {message} is not defined");
-            yield return (name, [.. given.Select(each => each.Value is { } number ? Scalar(field, number) : Sized(field, each.Bytes, depth))]);
+            yield return (name, [.. given.Select(
+                each => each.Value is { } number ? Scalar(field, number) : Sized(field, each.Bytes, depth))]);
         }
     }
 

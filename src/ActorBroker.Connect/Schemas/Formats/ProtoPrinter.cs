@@ -20,7 +20,8 @@ internal sealed class ProtoPrinter(ProtobufSchema schema, ProtoOptions options)
             var files = schema.Own.Dependencies.Union([Descriptor]).Select(name => $"import {ProtoOptions.Quoted(name)};");
             var imported = new ProtobufSchema($"syntax = \"proto3\"; {string.Concat(files)}", imports);
             var text = string.Join('\n', new ProtoPrinter(schema, new(imported, schema)).File(schema.Own)) + "\n";
-            return new ProtobufSchema(text, imports).Messages.Count(each => each.Value.IsOwn) == schema.Messages.Count(each => each.Value.IsOwn)
+            return new ProtobufSchema(text, imports).Messages.Count(each => each.Value.IsOwn)
+                == schema.Messages.Count(each => each.Value.IsOwn)
                 ? text
                 : null;
         }
@@ -30,15 +31,18 @@ internal sealed class ProtoPrinter(ProtobufSchema schema, ProtoOptions options)
         }
     }
 
-    private static IEnumerable<string> Block(string head, IEnumerable<string> lines) => [$"{head} {{", .. lines.Select(line => $"  {line}"), "}"];
+    private static IEnumerable<string> Block(string head, IEnumerable<string> lines) =>
+        [$"{head} {{", .. lines.Select(line => $"  {line}"), "}"];
 
     private static string Bracketed(IEnumerable<string> options) => string.Join(", ", options) is [_, ..] text ? $" [{text}]" : "";
 
-    private static string Range(string keyword, int first, int last) => first == last ? $"{keyword} {first};" : $"{keyword} {first} to {last};";
+    private static string Range(string keyword, int first, int last) =>
+        first == last ? $"{keyword} {first};" : $"{keyword} {first} to {last};";
 
     private static string Reserved(string name) => $"reserved {ProtoOptions.Quoted(name)};";
 
-    private static int? OneofOf(FieldDescriptorProto field) => field.ShouldSerializeOneofIndex() && !field.Proto3Optional ? field.OneofIndex : null;
+    private static int? OneofOf(FieldDescriptorProto field) =>
+        field.ShouldSerializeOneofIndex() && !field.Proto3Optional ? field.OneofIndex : null;
 
     private static string TypeOf(FieldDescriptorProto field) => field.type switch
     {
@@ -86,7 +90,11 @@ internal sealed class ProtoPrinter(ProtobufSchema schema, ProtoOptions options)
         var (lines, nested) = (Statements(message.Options).ToList(), new Queue<DescriptorProto>(message.NestedTypes));
         foreach (var fields in message.Fields.GroupBy(field => OneofOf(field) ?? -field.Number))
         {
-            while (EntryOf(fields.First()) is { } entry && nested.Dequeue() is var before && before != entry) lines.AddRange(Message(before));
+            while (EntryOf(fields.First()) is { } entry && nested.Dequeue() is var before && before != entry)
+            {
+                lines.AddRange(Message(before));
+            }
+
             lines.AddRange(fields.Key >= 0 && message.OneofDecls[fields.Key] is var oneof
                 ? Block($"oneof {oneof.Name}", [.. Statements(oneof.Options), .. fields.Select(Field)])
                 : fields.Select(Field));
@@ -113,11 +121,16 @@ internal sealed class ProtoPrinter(ProtobufSchema schema, ProtoOptions options)
             _ => field.Proto3Optional || (schema.Own.Syntax != "proto3" && OneofOf(field) is null) ? "optional " : "",
         } + TypeOf(field);
         var given = options.Of(field.Options);
-        if (field.ShouldSerializeJsonName() && field.Extendee.Length == 0) given = given.Prepend($"json_name = {ProtoOptions.Quoted(field.JsonName)}");
+        if (field.ShouldSerializeJsonName() && field.Extendee.Length == 0)
+        {
+            given = given.Prepend($"json_name = {ProtoOptions.Quoted(field.JsonName)}");
+        }
+
         if (field.ShouldSerializeDefaultValue())
         {
             var text = field.DefaultValue;
-            given = given.Prepend($"default = {field.type switch { TypeString => ProtoOptions.Quoted(text), TypeBytes => $"\"{text}\"", _ => text }}");
+            given = given.Prepend(
+                $"default = {field.type switch { TypeString => ProtoOptions.Quoted(text), TypeBytes => $"\"{text}\"", _ => text }}");
         }
 
         return $"{type} {field.Name} = {field.Number}{Bracketed(given)};";

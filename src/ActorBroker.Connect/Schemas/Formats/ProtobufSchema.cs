@@ -63,7 +63,11 @@ internal sealed class ProtobufSchema : IParsedSchema
         for (var step = 0; step < Math.Max(steps, 1); step++)
         {
             var index = steps == 0 ? 0 : bytes.ZigZag();
-            if (index < 0 || index >= messages.Count) throw new FormatException($"It does not match its schema: message {index} of {messages.Count}.");
+            if (index < 0 || index >= messages.Count)
+            {
+                throw new FormatException($"It does not match its schema: message {index} of {messages.Count}.");
+            }
+
             (name, messages) = ($"{name}.{messages[(int)index].Name}", messages[(int)index].NestedTypes);
         }
 
@@ -78,9 +82,10 @@ internal sealed class ProtobufSchema : IParsedSchema
         var found = all.Find(each => name is null || each.Name == $".{name}" || each.Name == $"{ScopeOf(Own)}.{name}");
         return found.Name is not null
             ? found
-            : throw new FormatException($"the schema has no message {name}: it has [{string.Join(", ", all.Select(each => each.Name[1..]))}]");
+            : throw new FormatException(
+                $"the schema has no message {name}: it has [{string.Join(", ", all.Select(each => each.Name[1..]))}]");
 
-        static IEnumerable<(string Name, int[] Path)> Below(List<DescriptorProto> messages, string scope, int[] path) => messages.SelectMany(
+        static IEnumerable<(string Name, int[] Path)> Below(List<DescriptorProto> types, string scope, int[] path) => types.SelectMany(
             (each, i) => Below(each.NestedTypes, $"{scope}.{each.Name}", [.. path, i]).Prepend(($"{scope}.{each.Name}", [.. path, i])));
     }
 
@@ -145,7 +150,11 @@ internal sealed class ProtobufSchema : IParsedSchema
         {
             var name = $"{scope}.{message.Name}";
             ProtoText.Limit(name.Length, ProtoText.NameLettersMax, "characters in the full name of a message");
-            if (!Messages.TryAdd(name, (message, file == Own))) throw new FormatException($"message {name[1..]} is there twice. Rename one.");
+            if (!Messages.TryAdd(name, (message, file == Own)))
+            {
+                throw new FormatException($"message {name[1..]} is there twice. Rename one.");
+            }
+
             if (message.Fields.DistinctBy(field => field.Number).Count() < message.Fields.Count) throw new FormatException($"two fields of {name[1..]} have one number. Change one.");
             foreach (var field in message.Fields.Where(field => field.JsonName == JsonNameOf(field.Name))) field.ResetJsonName();
             _syntaxes[name] = string.IsNullOrEmpty(file.Syntax) ? "proto2" : file.Syntax;

@@ -1,0 +1,101 @@
+extern alias Connect;
+
+using System.CommandLine;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+using ActorBroker.Cli.Input;
+using ActorBroker.Client;
+using Connect::ActorBroker.Connect.Codecs;
+using Connect::ActorBroker.Connect.Schemas;
+
+namespace ActorBroker.Cli.Commands;
+
+/// <summary>Reaches a schema registry: the one at a given URL, or else the built-in one through its topic.</summary>
+internal static class RegistryAccess
+{
+    public const string Hint = "To use a registry over HTTP, give --schema-registry";
+    private const int ResponseBytesMax = 8 * ByteSizes.MiB;
+
+    public static Option<string?> UrlOption() => Opt.Text(
+        "--schema-registry", "URL of the schema registry. Default: schema.registry.url of the client config, or the built-in one.", "URL");
+
+    public static RegistryClient Open(CommandContext context, string? url)
+    {
+        var settings = ClientConfigFile.Properties(context.Get(SharedOptions.ClientConfig));
+        if ((url ?? settings.GetValueOrDefault("schema.registry.url")?.Split(',')[0]) is not { } text) return BuiltIn(context);
+        return Uri.TryCreate($"{text.TrimEnd('/')}/", UriKind.Absolute, out var root) && root is { Scheme: "http" or "https", UserInfo: "" }
+            ? new((request, ct) => SendAsync(root, settings, request, ct))
+            : throw new UsageException(
+                "the schema registry's URL must begin with http:// or https://; " +
+                "credentials go into the client config as basic.auth.user.info");
+    }
+
+    private static RegistryClient BuiltIn(CommandContext context)
+    {
+        SchemaRegistry? registry = null;
+        return new(async (request, ct) =>
+        {
+            // Reading would create the topic, also on a cluster whose registry is elsewhere.
+            return registry is null && !await HasTopicAsync(context, ct) && request.Method == "GET"
+                ? throw new RegistryException(RegistryError.SchemaNotFound, "The built-in registry is empty.")
+                : await (registry ??= new(await context.ClientAsync())).AnswerAsync(request, ct);
+        });
+    }
+
+    private static async Task<bool> HasTopicAsync(CommandContext context, CancellationToken ct)
+    {
+        try
+        {
+            return await context.Admin.FindTopicAsync(SchemaRegistry.Topic, ct) is not null;
+        }
+        catch (BrokerException cause)
+        {
+            throw new CliException($"the topic {SchemaRegistry.Topic} cannot be read ({cause.Message}). {Hint}", cause);
+        }
+    }
+
+    private static async Task<RegistryAnswer> SendAsync(
+        Uri root, Dictionary<string, string> settings, RegistryRequest request, CancellationToken ct)
+    {
+        var path = string.Join('/', request.Path.Select(Uri.EscapeDataString)) + (request.WantsDeleted ? "?deleted=true" : "");
+        using var message = new HttpRequestMessage(new(request.Method), new Uri(root, path));
+        if (!request.Body.IsEmpty)
+        {
+            message.Content = new ReadOnlyMemoryContent(request.Body) { Headers = { ContentType = new(RegistryAnswer.ContentType) } };
+        }
+
+        if ((Setting("schema.registry.basic.auth.user.info") ?? Setting("basic.auth.user.info")) is { } credentials)
+        {
+            message.Headers.Authorization = new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes(credentials)));
+        }
+
+        try
+        {
+            using var http = new HttpClient(Handler(Setting("schema.registry.ssl.ca.location") ?? Setting("ssl.ca.location")));
+            http.MaxResponseContentBufferSize = ResponseBytesMax;
+            using var response = await http.SendAsync(message, ct);
+            return (int)response.StatusCode == 401
+                ? throw new CliException(
+                    $"the schema registry {root} answers 401: set basic.auth.user.info=USER:PASSWORD in the client config")
+                : new((int)response.StatusCode, Encoding.UTF8.GetString(await response.Content.ReadAsByteArrayAsync(ct)));
+        }
+        catch (Exception cause) when (cause is HttpRequestException or OperationCanceledException or CryptographicException)
+        {
+            var why = cause is OperationCanceledException ? "no response in time" : cause.GetBaseException().Message;
+            throw new CliException($"the schema registry {root} cannot be reached: {why}", cause);
+        }
+
+        string? Setting(string name) => settings.GetValueOrDefault(name) is [_, ..] value ? value : null;
+    }
+
+    private static SocketsHttpHandler Handler(string? authorities)
+    {
+        var handler = new SocketsHttpHandler { AllowAutoRedirect = false };
+        if (authorities is null) return handler;
+        var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
+        policy.CustomTrustStore.ImportFromPemFile(authorities);
+        handler.SslOptions.CertificateChainPolicy = policy;
+        return handler;
+    }
+}
