@@ -64,6 +64,12 @@ public static class ApiVersions
         [ApiKey.ConsumerGroupDescribe] = (0, 1),
         [ApiKey.DescribeTopicPartitions] = (0, 0),
         [ApiKey.ShareGroupHeartbeat] = (1, 1),
+        [ApiKey.ShareGroupDescribe] = (1, 1),
+        [ApiKey.ShareFetch] = (1, 2),
+        [ApiKey.ShareAcknowledge] = (1, 2),
+        [ApiKey.DescribeShareGroupOffsets] = (0, 1),
+        [ApiKey.AlterShareGroupOffsets] = (0, 0),
+        [ApiKey.DeleteShareGroupOffsets] = (0, 0),
     }.ToFrozenDictionary();
 
     /// <summary>Versions whose bodies can be read and written; null for an API that is not known.</summary>

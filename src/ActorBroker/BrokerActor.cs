@@ -15,6 +15,7 @@ using ActorBroker.Sessions;
 using ActorBroker.Sessions.Door;
 using ActorBroker.Sessions.Fetching;
 using ActorBroker.Sessions.Transport;
+using ActorBroker.Shares;
 using ActorBroker.Storage;
 using ActorBroker.Testing;
 using ActorBroker.Topics;
@@ -111,6 +112,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
             Props.Create(() => new TransactionsActor(self, transactions, metadata, served, clock, positions, transport)), "transactions");
         var deadLetters = Context.ActorOf(
             Props.Create(() => new DeadLettersActor(self, defaults, metadata, served, world.NewId, transport)), "dead-letters");
+        var shares = StartShares(new ShareServices(self, groups, defaults, metadata, served, clock, _groups, transport, deadLetters));
         Context.ActorOf(Props.Create(() => new JanitorActor(partitions, interval)), "janitor");
         var space = settings.Space;
         Context.ActorOf(Props.Create(() => new DiskWatchActor(disk, space, events)).WithDispatcher("broker.io-dispatcher"), "disk-watch");
@@ -122,6 +124,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         {
             Security = security,
             Transactions = _transactions,
+            Shares = shares,
             BuiltInDefaults = settings.BuiltInTopicDefaults,
             DefaultReplicas = settings.DefaultReplicas,
             DefaultPartitions = settings.DefaultPartitions,
@@ -176,6 +179,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         Receive<MajorityReach>(reach => _events?.AddOutage(reach.Lost));
         Receive<WriteEvent>(command => EventWriter().Tell(command));
         Receive<IDeadLetterMessage>(deadLetters.Forward);
+        Receive<IShareRpc>(_services.Shares.Forward);
         Receive<INodeLetter>(_transactions.Forward);
         Receive<ClusterLeft>(_ => OnLeft());
         Receive<LeadershipHandedOver>(_ => OnHandedOver());
@@ -250,6 +254,8 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         return _eventWriter;
     }
 
+    private static IActorRef StartShares(ShareServices node) => Context.ActorOf(Props.Create(() => new SharesActor(node)), "shares");
+
     private static IActorRef StartAudit(NodeStorage storage, string? topic)
     {
         var (files, folder) = (storage.Files, Path.Combine(storage.DataFolder, "audit"));
@@ -266,6 +272,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
     {
         _partitions.Tell(new ApplyRetention());
         _groups.Tell(new ExpireOffsets());
+        _services.Shares.Tell(ShareTick.Instance);
     }
 
     private void OnLeaderElected(LeaderElected elected)
@@ -414,6 +421,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
     private void OnHandedOver()
     {
         Context.Stop(_kafka);
+        Context.Stop(_services.Shares);
         Context.Stop(_groups);
         Context.Stop(_transactions);
         _partitions.Tell(new ClosePartitions());

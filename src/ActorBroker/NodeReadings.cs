@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using ActorBroker.Cluster;
 using ActorBroker.Groups;
 using ActorBroker.Limits;
@@ -92,29 +91,11 @@ internal sealed class NodeReadings(
         }
     }
 
-    public IEnumerable<GroupPosition> Lags
-    {
-        get
-        {
-            Dictionary<(Guid TopicId, int Partition), TopicPartition> elsewhere = [];
-            foreach (var (group, partition, offset) in Committed)
-            {
-                if (EndOf(partition, offset.TopicId) is { } here)
-                {
-                    yield return new GroupPosition(group, partition, Math.Max(0, here - offset.Offset.Value));
-                    continue;
-                }
+    public IEnumerable<GroupPosition> Lags => LagsOf(Committed);
 
-                elsewhere[(offset.TopicId, partition.Partition)] = partition;
-                if (remote?.Ends.Find(offset.TopicId, partition.Partition) is { } there)
-                {
-                    yield return new GroupPosition(group, partition, Math.Max(0, there - offset.Offset.Value));
-                }
-            }
+    public IEnumerable<GroupPosition> ShareLags => LagsOf(positions.OfShareGroups(published.Current));
 
-            remote?.Actor.Tell(new FindEnds(elsewhere), ActorRefs.NoSender);    // for the next time
-        }
-    }
+    public IEnumerable<KeyValuePair<(string Group, TopicPartition Partition), ShareCounters>> Shares => positions.ShareCounters;
 
     public IEnumerable<(string Pool, SharedLimit Limit, long Max)> Memory =>
     [
@@ -155,13 +136,36 @@ internal sealed class NodeReadings(
         }
     }
 
+    private IEnumerable<GroupPosition> LagsOf(IEnumerable<(string Group, TopicPartition Partition, CommittedOffset Offset)> offsets)
+    {
+        foreach (var (group, partition, offset) in offsets)
+        {
+            if ((EndOf(partition, offset.TopicId) ?? remote?.Ends.Find(offset.TopicId, partition.Partition)) is { } end)
+            {
+                yield return new GroupPosition(group, partition, Math.Max(0, end - offset.Offset.Value));
+            }
+        }
+
+        // For the next reading, of both types of group: ends that are not asked for are forgotten.
+        Dictionary<(Guid TopicId, int Partition), TopicPartition> elsewhere = [];
+        foreach (var (_, partition, offset) in Committed.Concat(positions.OfShareGroups(published.Current)))
+        {
+            if (EndOf(partition, offset.TopicId) is null)
+            {
+                elsewhere[(offset.TopicId, partition.Partition)] = partition;
+            }
+        }
+
+        remote?.Actor.Tell(new FindEnds(elsewhere), ActorRefs.NoSender);
+    }
+
     /// <summary>Null: no replica is here.</summary>
     private long? EndOf(TopicPartition partition, Guid topicId) =>
         directory.Find(partition) is { Figures: { } figures } route && route.TopicId == topicId ? figures.HighWatermark : null;
 
     private static bool IsLed(PartitionRoute route) => route is { Role: PartitionRole.Leader, Fenced: null };
 
-    private static PartitionCounts Count(ImmutableDictionary<TopicPartition, PartitionRoute> routes, ClusterImage image)
+    private static PartitionCounts Count(IReadOnlyDictionary<TopicPartition, PartitionRoute> routes, ClusterImage image)
     {
         var counts = default(PartitionCounts);
         foreach (var (name, route) in routes)
@@ -191,5 +195,5 @@ internal sealed class NodeReadings(
         return counts;
     }
 
-    private sealed record Counted(ImmutableDictionary<TopicPartition, PartitionRoute> Routes, ClusterImage Image, PartitionCounts Counts);
+    private sealed record Counted(IReadOnlyDictionary<TopicPartition, PartitionRoute> Routes, ClusterImage Image, PartitionCounts Counts);
 }

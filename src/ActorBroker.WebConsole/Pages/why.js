@@ -8,7 +8,7 @@ import { badge, button, card, empty, heading, live, muted } from './widgets.js';
 const tones = {
   'member-left': 'warning', 'partitions-revoked': 'warning', 'in-sync': 'warning', throttle: 'warning', disconnect: 'warning', 'transaction-aborted': 'warning', gap: 'warning',
   loss: 'error', fence: 'error', refusal: 'error',
-  election: 'accent', move: 'accent', node: 'accent', coordinator: 'accent', delivery: 'warn',
+  election: 'accent', move: 'accent', node: 'accent', coordinator: 'accent', delivery: 'warning',
   'member-joined': 'ok', 'partitions-assigned': 'ok',
 };
 const takeMax = 1000;

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace ActorBroker.Cluster;
 
 /// <summary>Event: a group overrides exactly these settings of the nodes. They outlive the group, as in Kafka.</summary>
@@ -7,5 +9,9 @@ internal sealed record GroupConfigured(string Group, int? SessionTimeoutMs = nul
     public const string SessionTimeout = "consumer.session.timeout.ms";
     public const string HeartbeatInterval = "consumer.heartbeat.interval.ms";
 
-    internal bool IsEmpty => SessionTimeoutMs is null && HeartbeatIntervalMs is null;
+    /// <summary>A share group's settings by name; null for none. Since <see cref="IShareRpc.Since"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Dictionary<string, string>? Share { get; init; }
+
+    internal bool IsEmpty => SessionTimeoutMs is null && HeartbeatIntervalMs is null && Share is null;
 }

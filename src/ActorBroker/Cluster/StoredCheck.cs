@@ -14,6 +14,7 @@ internal static class StoredCheck
         TopicCreated topic => ProblemOf(topic),
         PartitionsAdded added => ProblemOf(added.Replicas),
         TopicConfigured configured => ProblemOf(configured.Configs),
+        GroupConfigured { Share: { } share } => ProblemOf(share),
         LeadersElected elected => elected.Topics.Contains(null!) ? "a topic is null" : null,
         InSyncChanged changed => changed.Partitions.Contains(null!) ? "a partition is null" : null,
         PartitionsPlaced placed when Array.Exists(placed.Partitions, partition => partition?.Nodes is []) => "a partition is placed on no node",
@@ -51,6 +52,7 @@ internal static class StoredCheck
         : snapshot.Quotas?.DistinctBy(quota => quota.Entity).Count() < snapshot.Quotas?.Length ? "an entity has two quotas"
         : snapshot.Groups?.Contains(null!) == true ? "a group is null"
         : snapshot.Groups?.DistinctBy(config => config.Group).Count() < snapshot.Groups?.Length ? "two groups have the same name"
+        : snapshot.Groups?.Any(config => IsProblem(ProblemOf(config.Share ?? []))) == true ? "a group's setting is null"
         : snapshot.Users?.Contains(null!) == true ? "a user is null"
         : snapshot.Users?.DistinctBy(user => user.Name).Count() < snapshot.Users?.Length ? "two users have the same name"
         : (snapshot.Users ?? []).Select(ProblemOf).FirstOrDefault(IsProblem) ?? ProblemOf(snapshot.Access ?? []) ?? ProblemOf(snapshot.TopicDefaults ?? []) ?? snapshot.Topics.Select(ProblemOf).FirstOrDefault(IsProblem);

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Runtime.Serialization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using ActorBroker.Cluster;
 using ActorBroker.Kafka.Wire;
 using ActorBroker.Membership;
 using ActorBroker.Messages;
@@ -51,6 +52,10 @@ public sealed class ControllerSerializer(ExtendedActorSystem system) : Serialize
         ["dead-letters"] = typeof(PassDeadLetters),
         ["dead-letters-passed"] = typeof(DeadLettersPassed),
         ["written"] = typeof(WrittenForNode),
+        ["store-share-state"] = typeof(StoreShareState),
+        ["share-state-stored"] = typeof(ShareStateStored),
+        ["find-share-ends"] = typeof(FindShareEnds),
+        ["share-ends-found"] = typeof(ShareEndsFound),
     };
 
     /// <summary>What travels by Akka.Remote, too: how nodes find each other. Whoever reaches a node's Akka port could send it; so

@@ -8,7 +8,11 @@ namespace ActorBroker.Controller;
 /// <param name="Changes">By setting name; null returns a setting to its default.</param>
 internal sealed record ConfigureGroup(
     RequestId Id, string Group, ImmutableDictionary<string, int?> Changes, int DefaultSessionMs, int DefaultIntervalMs, bool ValidateOnly)
-    : IControllerCommand;
+    : IControllerCommand
+{
+    /// <summary>As <see cref="Changes"/>, for the settings of share groups.</summary>
+    public ImmutableDictionary<string, string?> ShareChanges { get; init; } = ImmutableDictionary<string, string?>.Empty;
+}
 
 /// <summary>Reply to <see cref="ConfigureGroup"/>.</summary>
 internal sealed record GroupConfigChanged(RequestId Id) : IReply;
@@ -28,6 +32,10 @@ internal static class GroupConfigCommands
             command.Group,
             command.Changes.GetValueOrDefault(GroupConfigured.SessionTimeout, before?.SessionTimeoutMs),
             command.Changes.GetValueOrDefault(GroupConfigured.HeartbeatInterval, before?.HeartbeatIntervalMs));
+        var share = (before?.Share ?? []).Where(setting => !command.ShareChanges.ContainsKey(setting.Key))
+            .Concat(command.ShareChanges.Where(each => each.Value is not null).Select(each => KeyValuePair.Create(each.Key, each.Value!)))
+            .OrderBy(setting => setting.Key, StringComparer.Ordinal).ToDictionary();
+        after = after with { Share = share.Count > 0 ? share : null };
         if (leader.Peers.WhoReadsLess(leader.Tip.Image, leader.Settings.Node.Id, MetadataState.GroupConfigsSince) is { } node)
         {
             leader.Reply(sender, new ControllerRefused(command.Id, ControllerError.NotAvailable, NotUpgraded(node)));

@@ -9,7 +9,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Delays;
 
-/// <summary>Carries dead letters from the partitions of retry topics on this node to those of their partners, wherever these are led.</summary>
+/// <summary>Carries dead letters from this node's retry topics and share groups to their dead-letter topics, wherever these are led.</summary>
 /// <remarks>It keeps nothing that could not be lost: a partition sends its batch until it hears that it is committed, and has one under way at a time.</remarks>
 internal sealed class DeadLettersActor : ReceiveActor, IWithTimers
 {
@@ -46,13 +46,15 @@ internal sealed class DeadLettersActor : ReceiveActor, IWithTimers
     {
         var (partition, image) = (Sender, _metadata.Current);
         void Reply(string? problem) => partition.Tell(new DeadLettersWritten(command.Batch, problem));
-        if (RetryPartner.WhyNot(command.From.Topic, image, _defaults) is { } reason)
+        var reason = command.To is null ? RetryPartner.WhyNot(command.From.Topic, image, _defaults)
+            : image.Topic(command.To) is null ? $"topic {command.To} does not exist" : null;
+        if (reason is not null)
         {
             Reply(reason);
             return;
         }
 
-        var topic = image.Topic(RetryTopics.DeadLettersOf(RetryTopics.GroupOf(command.From.Topic)!))!;
+        var topic = image.Topic(command.To ?? RetryTopics.DeadLettersOf(RetryTopics.GroupOf(command.From.Topic)!))!;
         var to = new TopicPartition(topic.Name, command.From.Partition % topic.Partitions.Length);
         var (leader, _) = _directory.LeaderOf(image, topic, topic.Partitions[to.Partition], _node);
         if (leader == _node || leader == NodeId.None)

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ActorBroker.Cluster;
 using ActorBroker.Coordination;
 using ActorBroker.Groups.Consumers;
+using ActorBroker.Groups.Sharing;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Partitions;
@@ -23,6 +24,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
     private GroupTable _store;
     private GroupTransitions _transitions;
     private ConsumerGroupKeeper _consumers;
+    private ShareGroupManager _shares;
     private bool _ticks;
 
     /// <param name="leader">Of the partition, in the term that the coordinator is for.</param>
@@ -34,6 +36,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
         _store = new GroupTable(_settings);
         _transitions = new GroupTransitions(Records, Self);
         _consumers = Keeper();
+        _shares = Shares();
     }
 
     /// <summary>What the members' times are measured with, in milliseconds: it only goes forward, whatever is done to the wall clock.</summary>
@@ -55,6 +58,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
         _store = new GroupTable(_settings);
         _transitions = new GroupTransitions(Records, Self);
         _consumers = Keeper();
+        _shares = Shares();
     }
 
     protected override object? RefusalOf(object message, CoordinatorRefusal reason)
@@ -71,6 +75,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
             IGroupCommand command => new GroupRefused(command.Id, error),
             ListGroups list => new GroupsListed(list.Id, reason == CoordinatorRefusal.Elsewhere ? GroupError.None : error, []),
             EndGroupTransaction end => end.Refusal,
+            StoreShareState store => store.Reply(ShareStoreOutcome.Unavailable),
             _ => null,
         };
     }
@@ -78,7 +83,8 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
     protected override void Serve()
     {
         // What is not about a group of the new protocol goes on to the next that takes it.
-        Receive<IGroupCommand>(m => _transitions.TryHold(m, Sender) || _consumers.ServeClassic(m, Sender));
+        Receive<IGroupCommand>(m => _transitions.TryHold(m, Sender) || ServeShareGroup(m) || _consumers.ServeClassic(m, Sender));
+        Receive<StoreShareState>(m => _shares.Store(m, Sender));
         Receive<JoinGroup>(OnJoin);
         Receive<SyncGroup>(m => WithKnownGroup(m.GroupId, group => group.Sync(m, Sender, Now), () => SyncedGroup.Refused(m.Id, GroupError.UnknownMember)));
         Receive<GroupHeartbeat>(OnHeartbeat);
@@ -119,6 +125,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
         }
 
         _consumers.Resume();
+        _shares.Resume(Partition);
         var inUse = _store.Groups.Where(group => group.Members.Count > 0).Select(group => group.History)
             .Concat(_store.Consumers.Groups.Where(group => group.Members.Count > 0).Select(group => group.History));
         foreach (var history in inUse)
@@ -155,6 +162,17 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
         {
             Records.Write(records.Select(record => (record.Key, (byte[]?)record.Value)), _ => { });
         }
+    }
+
+    private bool ServeShareGroup(IGroupCommand command)
+    {
+        var isServed = _shares.TryServe(command, Sender);
+        if (isServed)
+        {
+            EnsureTicks();
+        }
+
+        return isServed;
     }
 
     private void OnHeartbeat(GroupHeartbeat command)
@@ -372,7 +390,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
         [.. _store.Ids.Select(id => _store.FindGroup(id) is { } group
             ? new ListedGroup(id, group.ProtocolType, group.State.ToString())
             : _store.Consumers.Find(id) is { } consumers ? new ListedGroup(id, ConsumerSubscription.ProtocolType, consumers.State, IsClassic: false)
-            : new ListedGroup(id, "", nameof(GroupState.Empty)))]));
+            : new ListedGroup(id, "", nameof(GroupState.Empty))), .. _shares.Listed]));
 
     private void OnJoin(JoinGroup command)
     {
@@ -444,7 +462,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
 
     private void EnsureTicks()
     {
-        if (!_ticks && (_consumers.NeedsTicks || _store.Groups.Any(NeedsTicks)))
+        if (!_ticks && (_consumers.NeedsTicks || _shares.NeedsTicks || _store.Groups.Any(NeedsTicks)))
         {
             _ticks = true;
             Timers.StartPeriodicTimer(nameof(GroupTick), new GroupTick(), TickInterval);
@@ -454,7 +472,8 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
     private void OnTick()
     {
         _consumers.Tick();
-        var isNeeded = _consumers.NeedsTicks;
+        _shares.Tick();
+        var isNeeded = _consumers.NeedsTicks || _shares.NeedsTicks;
         foreach (var group in _store.Groups.ToArray())
         {
             if (NeedsTicks(group))
@@ -490,6 +509,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
     private void OnExpiry()
     {
         OnTick();    // after a clock jump, member ids that have already expired would protect their group's offsets
+        _shares.ForgetDeletedTopics();
         foreach (var (group, positions, alsoGroup) in _store.Expired(_metadata.Current, WallNow).ToArray())
         {
             Delete(group, positions, alsoGroup, _ => { });
@@ -498,6 +518,8 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
 
     private ConsumerGroupKeeper Keeper() =>
         new(_settings, _store, Records, _transitions, _metadata, new TopicPatterns(_matcher, Self), () => Now, () => WallNow);
+
+    private ShareGroupManager Shares() => new(_settings.Shares, _store, Records, _metadata, () => Now, Reload);
 
     private sealed record GroupTick;
 }

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using ActorBroker.Groups.Consumers;
+using ActorBroker.Groups.Sharing;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Kafka.Wire;
 using ActorBroker.Log;
@@ -93,6 +94,8 @@ internal static class GroupRecords
                 return reader.Error == WireError.None && ApplyGroup(store, groupKey.Group, value);
             case >= (short)GroupRecord.Epoch and <= (short)GroupRecord.Assigned and var record:
                 return ConsumerGroupRecords.Apply(store, (GroupRecord)record, ref reader, value);
+            case >= ShareGroupTable.GroupType and <= ShareGroupTable.OffsetType and var type:
+                return store.Shares.Apply(type, ref reader, value);
             default:
                 return true;
         }

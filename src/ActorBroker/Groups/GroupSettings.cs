@@ -1,5 +1,6 @@
 using ActorBroker.Cluster;
 using ActorBroker.Groups.Consumers;
+using ActorBroker.Groups.Sharing;
 using ActorBroker.History;
 using ActorBroker.Messages.Configuration;
 
@@ -29,6 +30,8 @@ public sealed record GroupSettings(
     /// <summary>Holds the groups' own settings; null: no group has any.</summary>
     internal IClusterMetadata? Metadata { get; init; }
 
+    internal ShareSettings Shares { get; init; } = new();
+
     internal ConsumerGroupSettings ConsumersOf(string group) => Consumers.With(Metadata?.Current.GroupConfigs.GetValueOrDefault(group));
 
     public static GroupSettings Read(SettingsReader at)
@@ -45,6 +48,9 @@ public sealed record GroupSettings(
             MembersMax: at.Count("members-max", 1, 100_000),
             OffsetsRetention: at.Duration("offsets-retention", TimeSpan.FromSeconds(1), TimeSpan.FromDays(36500)),
             OffsetsRetentionCheckInterval: at.Duration("offsets-retention-check-interval", TimeSpan.FromMilliseconds(10), longest),
-            Consumers: ConsumerGroupSettings.Read(at.At("consumer")));
+            Consumers: ConsumerGroupSettings.Read(at.At("consumer")))
+        {
+            Shares = ShareSettings.Read(at.At("share")),
+        };
     }
 }

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using ActorBroker.Cluster;
 using ActorBroker.Groups.Consumers;
+using ActorBroker.Groups.Sharing;
 using ActorBroker.Messages;
 
 namespace ActorBroker.Groups;
@@ -22,6 +23,9 @@ internal sealed class GroupTable(GroupSettings settings)
 
     /// <summary>Those of the new protocol; the others are of the classic one. A group is in one of both.</summary>
     public ConsumerGroupTable Consumers { get; } = new(settings);
+
+    /// <summary>Not in <see cref="Ids"/>: they never expire. A name belongs to one type of group.</summary>
+    public ShareGroupTable Shares { get; } = new(settings);
 
     public IEnumerable<(string Group, TopicPartition Partition, CommittedOffset Offset)> Offsets =>
         _offsets.SelectMany(group => group.Value.Select(offset => (group.Key, offset.Key, offset.Value)));
@@ -45,6 +49,9 @@ internal sealed class GroupTable(GroupSettings settings)
     }
 
     public Group? FindGroup(string id) => _groups.GetValueOrDefault(id);
+
+    /// <summary>Whether the name is a consumer group's, or about to be.</summary>
+    public bool IsTaken(string group) => Knows(group) || _commits.ContainsKey(group);
 
     public bool Knows(string group) =>
         _groups.ContainsKey(group) || Consumers.Find(group) is not null || _offsets.ContainsKey(group) || _pending.Groups.Contains(group);

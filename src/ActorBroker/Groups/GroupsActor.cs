@@ -20,6 +20,7 @@ internal sealed class GroupsActor : CoordinatorsActor
         (_settings, _directory, _clock) = (settings, directory, clock);
         Receive<IGroupCommand>(OnGroupCommand);
         Receive<EndGroupTransaction>(OnEndTransaction);
+        Receive<StoreShareState>(OnStoreShareState);
         Receive<ListGroups>(OnList);
         Receive<ExpireOffsets>(OnExpire);
         Receive<CoordinateAll>(_ => CoordinateAll());
@@ -56,6 +57,18 @@ internal sealed class GroupsActor : CoordinatorsActor
         else
         {
             Sender.Tell(command.Refusal);
+        }
+    }
+
+    private void OnStoreShareState(StoreShareState command)
+    {
+        if (Topic is { } topic && Find(topic, command.Key.Group) is { } coordinator)
+        {
+            coordinator.Forward(command);
+        }
+        else
+        {
+            Sender.Tell(command.Reply(ShareStoreOutcome.Unavailable));
         }
     }
 

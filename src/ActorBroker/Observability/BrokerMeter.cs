@@ -26,6 +26,7 @@ internal sealed class BrokerMeter : IDisposable
         ShowPartitions(node);
         ShowDelivery(node);
         ShowGroups(node);
+        ShareInstruments.Show(_meter, node);
         ShowCluster(node);
         ShowResources(node);
     }

@@ -4,7 +4,7 @@ using ActorBroker.Messages;
 namespace ActorBroker.Observability;
 
 /// <summary>What <see cref="BrokerMeter"/> shows of a node. Read from any thread, each time somebody asks; no actor is waited for.</summary>
-internal interface INodeReadings
+internal interface INodeReadings : IShareReadings
 {
     /// <summary>Topics with partitions that this node holds, or has held.</summary>
     IEnumerable<(string Topic, TopicTraffic Traffic)> Traffic { get; }

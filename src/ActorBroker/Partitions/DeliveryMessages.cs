@@ -16,7 +16,11 @@ internal interface IDeadLetterMessage;
 
 /// <summary>Command of a retry topic's partition: put this batch into the dead-letter topic. Answered by <see cref="DeadLettersWritten"/>, unless something gets lost.</summary>
 /// <param name="Batch">Nobody changes it.</param>
-internal sealed record WriteDeadLetters(TopicPartition From, byte[] Batch) : IDeadLetterMessage;
+internal sealed record WriteDeadLetters(TopicPartition From, byte[] Batch) : IDeadLetterMessage
+{
+    /// <summary>A share group's dead-letter topic. Null: the partner of the retry topic.</summary>
+    public string? To { get; init; }
+}
 
 /// <summary>Reply: the batch is committed there, or may not be.</summary>
 /// <param name="Batch">That of the command.</param>

@@ -33,6 +33,9 @@ internal sealed record NodeServices(
     /// <summary>The node's <see cref="Transactions.TransactionsActor"/>.</summary>
     public IActorRef Transactions { get; init; } = ActorRefs.Nobody;
 
+    /// <summary>Owns the node's share sessions.</summary>
+    public IActorRef Shares { get; init; } = ActorRefs.Nobody;
+
     public ClientSecurity Security { get; init; } = ClientSecurity.Open;
 
     /// <summary>That the client has come through; null: one where nobody has to log in.</summary>

@@ -1,6 +1,7 @@
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Sessions.Handlers;
+using ActorBroker.Sessions.Sharing;
 
 namespace ActorBroker.Sessions;
 
@@ -83,13 +84,24 @@ internal sealed class RequestTable
             new DescribeAclsHandler(),
             new CreateAclsHandler(),
             new DeleteAclsHandler(),
-            .. FixedHandlers.All(),
+            .. ShareHandlers(),
             new PeerHelloHandler(),
             new PeerProofHandler(),
             new PeerMessagesHandler(),
         ]);
         return table;
     }
+
+    private static RequestHandler[] ShareHandlers() =>
+    [
+        new ShareGroupHeartbeatHandler(),
+        new ShareGroupDescribeHandler(),
+        new ShareFetchHandler(),
+        new ShareAcknowledgeHandler(),
+        new DescribeShareGroupOffsetsHandler(),
+        new AlterShareGroupOffsetsHandler(),
+        new DeleteShareGroupOffsetsHandler(),
+    ];
 
     /// <summary>The same APIs, each handler of clients' requests with another before it.</summary>
     public RequestTable With(Func<RequestHandler, RequestHandler> before) => new([.. _byKey.OfType<RequestHandler>().Select(before), .. _forPeers.Values]);

@@ -141,7 +141,7 @@ internal sealed class SessionQuotas(NodeServices node, string address, Action<Ti
         var (rate, debt) = request switch
         {
             ApiKey.Produce => (QuotaKey.ProducerByteRate, DebtOf(QuotaKey.ProducerByteRate)),
-            ApiKey.Fetch => (QuotaKey.ConsumerByteRate, DebtOf(QuotaKey.ConsumerByteRate)),
+            ApiKey.Fetch or ApiKey.ShareFetch => (QuotaKey.ConsumerByteRate, DebtOf(QuotaKey.ConsumerByteRate)),
             _ when MutationQuota.Covers(request) => (QuotaKey.ControllerMutationRate, DebtOf(QuotaKey.ControllerMutationRate) - MutationQuota.Burst),
             _ => (QuotaKey.RequestPercentage, TimeSpan.Zero),
         };

@@ -46,7 +46,13 @@ public sealed record DeliverySettings(long DelayMs, long DelayMaxMs, string Dela
             ? $"{name} can only be set for a single topic, and not for an internal one."
             : null;
 
-    internal static IEnumerable<TopicSetting> All() => Define().Select(setting => setting with { Since = Since });
+    internal static IEnumerable<TopicSetting> All() => Define().Select(setting => setting with { Since = Since }).Append(
+        new TopicSetting(
+            ShareSettingNames.AcceptsDeadLetters, TopicSettingType.Boolean, "it must be true or false",
+            "Share groups may write their dead letters to this topic.", (s, text) => bool.TryParse(text, out _) ? s : null, _ => "false")
+        {
+            Since = 9,
+        });
 
     /// <summary>What does not go together; null when all does.</summary>
     /// <param name="configs">What the topic was given.</param>

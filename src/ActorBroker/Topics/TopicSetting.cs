@@ -45,6 +45,7 @@ public sealed record TopicSetting(
     /// <summary>What Kafka calls the default of all topics; null: there is none.</summary>
     public string? BrokerName => Name switch
     {
+        ShareSettingNames.AcceptsDeadLetters => null,
         "segment.ms" => "log.roll.ms",
         "segment.jitter.ms" => "log.roll.jitter.ms",
         "segment.index.bytes" => "log.index.size.max.bytes",

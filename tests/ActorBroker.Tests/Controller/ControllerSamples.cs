@@ -58,6 +58,10 @@ internal static class ControllerSamples
         new WriteForNode("audit", 2, [1, 2], From: 3, Correlation: 7),
         new WrittenForNode("audit", 2, 40, 7),
         new PassDeadLetters(new Guid(1, 2, 3, new byte[8]), new TopicPartition("billing.dead-letters", 1), [1, 2]),
+        new StoreShareState(new ShareKey("g", Guid.AllBitsSet, 1), 2, Guid.AllBitsSet, 3, [0, 1]),
+        new ShareStateStored(new ShareKey("g", Guid.AllBitsSet, 1), Guid.AllBitsSet, 3, ShareStoreOutcome.Fenced, null),
+        new FindShareEnds(Guid.AllBitsSet, Guid.AllBitsSet, [0, 1]),
+        new ShareEndsFound(Guid.AllBitsSet, [7, -1]),
         new DeadLettersPassed(new Guid(1, 2, 3, new byte[8]), "no leader"),
         new PartitionsTold("tx", 9, [new TopicPartition("orders", 1)]),
     ];

@@ -46,6 +46,7 @@ public static class BannedCalls
             new Allowance(Broker + "Security/Login/TokenLogin.cs", "compares with the dates of tokens"),
             new Allowance(Broker + "Security/Tls/", "compares with the dates of certificates"),
             new Allowance(Broker + "Security/Audit/", "entries are dated"),
+            new Allowance(Broker + "Shares/ShareServices.cs", "dead letters are dated, and back-offs outlive the node"),
             new Allowance(Broker + "History/", "events are dated"),
             new Allowance(Streams + "Running/GlobalFeed.cs", "dead letters are dated"),
             new Allowance(Streams + "Running/TaskTable.cs", "compares with the dates of records"),

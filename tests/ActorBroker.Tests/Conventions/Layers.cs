@@ -16,14 +16,14 @@ public static class Layers
         "ActorBroker.Configuration", "ActorBroker.Limits", "ActorBroker.Security", "ActorBroker.Observability", "ActorBroker.History",
         "ActorBroker.Topics", "ActorBroker.Storage", "ActorBroker.Replication", "ActorBroker.Cluster",
         "ActorBroker.Partitions", "ActorBroker.Membership", "ActorBroker.Controller",
-        "ActorBroker.Coordination", "ActorBroker.Groups", "ActorBroker.Transactions", "ActorBroker.Delays", "ActorBroker.Sessions", "ActorBroker.Testing",
+        "ActorBroker.Coordination", "ActorBroker.Groups", "ActorBroker.Transactions", "ActorBroker.Delays", "ActorBroker.Shares", "ActorBroker.Sessions", "ActorBroker.Testing",
     ];
 
     /// <summary>The folders of other projects. What lies in no folder is the project's door: it uses all, and all use it.</summary>
     private static readonly Dictionary<string, string[]> FoldersOf = new()
     {
-        ["ActorBroker.Cli"] = ["Output", "Input", "Administration", "Security", "Backup", "Bench", "Commands", "Connectors", "DeadLetters", "Doctor", "Top", "Completion"],
-        ["ActorBroker.Client"] = ["Errors", "Serialization", "Groups", "Wire", "Cluster", "Admin", "DeadLetters", "Retrying", "Consuming", "Producing", "Processing", "Connectors"],
+        ["ActorBroker.Cli"] = ["Output", "Input", "Administration", "Security", "Backup", "Bench", "Commands", "Connectors", "Migration", "DeadLetters", "Doctor", "Top", "Completion"],
+        ["ActorBroker.Client"] = ["Errors", "Serialization", "Groups", "Wire", "Cluster", "Admin", "Links", "DeadLetters", "Retrying", "Consuming", "Producing", "Processing", "Sharing", "Connectors"],
         ["ActorBroker.Connect"] = ["Schemas", "Rows", "Codecs", "Text", "Running", "Files", "Http", "Postgres", "Lake", "Mirror", "Search", "Sql", "Testing"],
         ["ActorBroker.Streams"] = ["Flows", "State", "Tasks", "Windows", "Queries", "Topologies", "Running", "Testing"],
         ["ActorBroker.WebConsole"] = ["Figures", "Http", "Records", "Api"],

@@ -54,6 +54,7 @@ public sealed class GroupConfigTests(GroupProtocolTests.SharedNode shared) : ICl
     {
         var request = new DescribeConfigsRequest { Resources = [new() { ResourceType = Group, ResourceName = group }] };
         var answer = await shared.Client.AskAsync<DescribeConfigsResponse>(request, 4);
-        return answer.Results[0].Configs.ConvertAll(config => (config.Value, (int)config.ConfigSource));
+        return answer.Results[0].Configs.FindAll(config => config.Name is Session or Interval)
+            .ConvertAll(config => (config.Value, (int)config.ConfigSource));
     }
 }

@@ -28,14 +28,14 @@ public sealed class AdminProtocolTests : KafkaKit
 
     [Theory]
     [InlineData(3, 1)]
-    [InlineData(4, 3)]
+    [InlineData(4, 4)]
     public async Task ApiVersions_has_the_features_of_Kafka_4(short version, int supported)
     {
         var request = new ApiVersionsRequest { ClientSoftwareName = "test", ClientSoftwareVersion = "1" };
         var response = await AskAsync<ApiVersionsResponse>(request, version);
 
         Assert.Equal(
-            ["transaction.version=2", "group.version=1", "metadata.version=25"],
+            ["transaction.version=2", "group.version=1", "share.version=2", "metadata.version=25"],
             response.FinalizedFeatures.Select(feature => $"{feature.Name}={feature.MaxVersionLevel}"));
         Assert.Equal(supported, response.SupportedFeatures.Count);
     }

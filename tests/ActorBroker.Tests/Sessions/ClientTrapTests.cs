@@ -70,7 +70,7 @@ public sealed class ClientTrapTests(PlainNode shared) : IClassFixture<PlainNode>
     /// <summary>Clients have another way, or say clearly what the broker lacks.</summary>
     [Theory]
     [InlineData(ApiKey.CreateDelegationToken)]
-    [InlineData(ApiKey.ShareGroupDescribe)]
+    [InlineData(ApiKey.ReadShareGroupState)]
     [InlineData(ApiKey.GetTelemetrySubscriptions)]
     [InlineData(ApiKey.PushTelemetry)]
     [InlineData(ApiKey.ListClientMetricsResources)]

@@ -24,9 +24,11 @@ public sealed class RefusalTests : KafkaKit
     }
 
     [Fact]
-    public async Task A_share_group_is_refused()
+    public async Task A_share_group_is_refused_until_all_nodes_are_upgraded()
     {
-        Assert.Equal(ErrorCode.UnsupportedVersion, Error((await AskAsync<ShareGroupHeartbeatResponse>(new ShareGroupHeartbeatRequest { GroupId = "g" }, 1)).ErrorCode));
+        Image = Image with { ClusterVersion = 8 };
+        var join = new ShareGroupHeartbeatRequest { GroupId = "g", MemberId = "m", SubscribedTopicNames = ["t"] };
+        Assert.Equal(ErrorCode.UnsupportedVersion, Error((await AskAsync<ShareGroupHeartbeatResponse>(join, 1)).ErrorCode));
         ExpectLine("ShareGroupHeartbeat v1 refused");
     }
 

@@ -7,6 +7,7 @@ using ActorBroker.Partitions;
 using ActorBroker.Security.Access;
 using ActorBroker.Security.Tls;
 using ActorBroker.Sessions;
+using ActorBroker.Shares;
 using ActorBroker.Tests.Support;
 using Akka.Actor;
 using static ActorBroker.Messages.AccessOperation;
@@ -55,7 +56,16 @@ public sealed class RequestRulesTests : KafkaKit
         new(new SyncGroupRequest { GroupId = "g" }, 3, (Read, ResourceKind.Group, "g")),
         new(new HeartbeatRequest { GroupId = "g" }, 3, (Read, ResourceKind.Group, "g")),
         new(new LeaveGroupRequest { GroupId = "g" }, 2, (Read, ResourceKind.Group, "g")),
-        new(new ShareGroupHeartbeatRequest { GroupId = "g" }, 1, (Read, ResourceKind.Group, "g")),
+        new(new ShareGroupHeartbeatRequest { GroupId = "g", SubscribedTopicNames = ["t"] }, 1,
+            (Read, ResourceKind.Group, "g"), (Describe, ResourceKind.Topic, "t")),
+        new(new ShareFetchRequest { GroupId = "g" }, 2, (Read, ResourceKind.Group, "g")),
+        new(new ShareAcknowledgeRequest { GroupId = "g" }, 2, (Read, ResourceKind.Group, "g")),
+        new(new ShareGroupDescribeRequest { GroupIds = ["g"] }, 1, (Describe, ResourceKind.Group, "g")),
+        new(new DescribeShareGroupOffsetsRequest { Groups = [new() { GroupId = "g" }] }, 1, (Describe, ResourceKind.Group, "g")),
+        new(new AlterShareGroupOffsetsRequest { GroupId = "g", Topics = [new() { TopicName = "t", Partitions = [new()] }] }, 0,
+            (Read, ResourceKind.Group, "g"), (Read, ResourceKind.Topic, "t")),
+        new(new DeleteShareGroupOffsetsRequest { GroupId = "g", Topics = [new() { TopicName = "t" }] }, 0,
+            (AccessOperation.Delete, ResourceKind.Group, "g"), (Read, ResourceKind.Topic, "t")),
         new(new ConsumerGroupHeartbeatRequest { GroupId = "g", SubscribedTopicNames = ["t"] }, 0, (Read, ResourceKind.Group, "g"), (Describe, ResourceKind.Topic, "t")),
         new(new OffsetCommitRequest { GroupId = "g", Topics = [new() { Name = "t", Partitions = [new()] }] }, 8, (Read, ResourceKind.Group, "g"), (Read, ResourceKind.Topic, "t")),
         new(new OffsetFetchRequest { GroupId = "g", Topics = [new() { Name = "t", PartitionIndexes = [0] }] }, 7, (Describe, ResourceKind.Group, "g"), (Describe, ResourceKind.Topic, "t")),
@@ -117,6 +127,21 @@ public sealed class RequestRulesTests : KafkaKit
         var topic = (await asked).Topics[0];
         Assert.Equal((0, ErrorCode.TopicAuthorizationFailed), (topic.ErrorCode, Error(topic.TopicConfigErrorCode)));
         Assert.Empty(topic.Configs ?? []);
+    }
+
+    [Fact]
+    public async Task A_share_fetch_needs_Read_on_each_topic_of_its_session()
+    {
+        Topic("t");
+        var shares = CreateTestProbe();
+        using var client = Connect([(Read, ResourceKind.Group, "g"), (Describe, ResourceKind.Topic, "t")], handler => handler, shares);
+        var fetch = new ShareFetchRequest { GroupId = "g", MemberId = "m", ShareSessionEpoch = 1, MaxRecords = 1 };
+        var asked = client.AskAsync<ShareFetchResponse>(fetch, 2);
+
+        var id = shares.ExpectMsg<AdvanceShareSession>().Id;
+        shares.Reply(new ShareSessionAdvanced(id, null, [new(new(Image.Topic("t")!.Id, 0), shares, IsFetched: true)]));
+
+        Assert.Equal(ErrorCode.TopicAuthorizationFailed, Error((await asked).Responses[0].Partitions[0].ErrorCode));
     }
 
     /// <summary>A new kind of request has to say here, too, who may ask it.</summary>
@@ -298,11 +323,13 @@ public sealed class RequestRulesTests : KafkaKit
         return isServed && !MessageValues.Of(answer, "ErrorCode").Any(code => NotAllowed.Contains((ErrorCode)(short)code));
     }
 
-    private ProbedConnection Connect((AccessOperation Operation, ResourceKind Resource, string Name)[] rights, Func<RequestHandler, RequestHandler> before)
+    private ProbedConnection Connect((AccessOperation Operation, ResourceKind Resource, string Name)[] rights, Func<RequestHandler, RequestHandler> before,
+        IActorRef? shares = null)
     {
         Image = Image with { Access = new AccessBook([.. rights.Select(right => new AccessRule(right.Resource, right.Name, false, Principal, "*", right.Operation, true))]) };
         var connection = new ProbedConnection();
         var node = Node() with { Security = new ClientSecurity(new AccessSettings(true, ImmutableHashSet.Create("User:root")), CertificateUser.Cn, null) };
+        node = node with { Shares = shares ?? ActorRefs.Nobody };
         var table = RequestTable.Default().With(before);
         Sys.ActorOf(Props.Create(() => new ClientSessionActor(connection, node, table, new SessionClock(node.Settings))));
         return connection;

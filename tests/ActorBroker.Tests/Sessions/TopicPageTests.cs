@@ -79,11 +79,11 @@ public sealed class TopicPageTests
         var removed = await client.AskAsync<UpdateFeaturesResponse>(request, version);
         Assert.Equal((0, null), (removed.ErrorCode, removed.ErrorMessage));
 
-        request.FeatureUpdates.Add(new() { Feature = "share.version", MaxVersionLevel = 1 });
+        request.FeatureUpdates.Add(new() { Feature = "streams.version", MaxVersionLevel = 1 });
         var refused = await client.AskAsync<UpdateFeaturesResponse>(request, version);
 
         var (error, message) = version < 2 ? (refused.Results[1].ErrorCode, refused.Results[1].ErrorMessage) : (refused.ErrorCode, refused.ErrorMessage);
         Assert.Equal(ErrorCode.InvalidUpdateVersion, (ErrorCode)error);
-        Assert.Contains("no feature share.version", message, StringComparison.Ordinal);
+        Assert.Contains("no feature streams.version", message, StringComparison.Ordinal);
     }
 }

@@ -68,7 +68,7 @@ internal static class CurrentLeaders
     private static bool IsElsewhere(short error) => (ErrorCode)error == ErrorCode.NotLeaderOrFollower;
 
     /// <summary>Null: nobody who can be reached leads it, or this node is about to.</summary>
-    private static (NodeImage Node, LeaderEpoch Epoch)? Find(NodeServices node, TopicPartition name)
+    public static (NodeImage Node, LeaderEpoch Epoch)? Find(NodeServices node, TopicPartition name)
     {
         var image = node.Metadata.Current;
         if (image.Topic(name.Topic) is not { } topic || topic.Partition(name.Partition) is not { } partition)

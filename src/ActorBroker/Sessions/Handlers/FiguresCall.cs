@@ -76,7 +76,7 @@ internal sealed class FiguresCall(PendingRequest request, DescribeClusterRespons
         // After a restart nobody may ask for a group whose consumers are away: it is in the next answer.
         node.Groups.Tell(new CoordinateAll(), Akka.Actor.ActorRefs.NoSender);
         var image = node.Metadata.Current;
-        foreach (var (group, partition, offset) in node.Positions.All)
+        foreach (var (group, partition, offset) in node.Positions.All.Concat(node.Positions.OfShareGroups(image)))
         {
             if (offset.BelongsTo(image.Topic(partition.Topic)) && MayDescribe(ResourceKind.Group, group) && MayDescribe(ResourceKind.Topic, partition.Topic))
             {

@@ -3,17 +3,19 @@ using System.Globalization;
 using ActorBroker.Cluster;
 using ActorBroker.Controller;
 using ActorBroker.Groups;
+using ActorBroker.Groups.Sharing;
 using ActorBroker.Kafka;
 using ActorBroker.Topics;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>A group's settings in the config requests (KIP-848). The group need not exist.</summary>
+/// <summary>A group's settings in the config requests (KIP-848, KIP-932). The group need not exist.</summary>
 internal static class GroupConfigs
 {
     public const sbyte Resource = 32;
     public const string Nameless = "a group resource needs a group id; the defaults for all groups are in broker.groups.consumer";
     public static readonly ImmutableArray<string> Names = [GroupConfigured.HeartbeatInterval, GroupConfigured.SessionTimeout];
+    public static readonly ImmutableArray<string> AllNames = [.. Names, .. ShareGroupSetting.All.Select(setting => setting.Name)];
 
     private const int IdLengthMax = 1000;
 
@@ -26,6 +28,12 @@ internal static class GroupConfigs
         yield return Setting(
             GroupConfigured.SessionTimeout, own?.SessionTimeoutMs, settings.Consumers.SessionTimeout,
             "A member with group.protocol=consumer is removed after this time without a heartbeat.");
+        var config = settings.Shares.Of(group, image);
+        foreach (var setting in ShareGroupSetting.All)
+        {
+            var source = own?.Share?.ContainsKey(setting.Name) == true ? ConfigSource.Group : ConfigSource.Default;
+            yield return new NodeSetting(setting.Name, setting.Show(config), source, setting.Type, setting.Documentation, false);
+        }
     }
 
     /// <param name="isWhole">Settings that are not named return to their defaults.</param>
@@ -38,6 +46,15 @@ internal static class GroupConfigs
             .SetItems(changes.Select(change => KeyValuePair.Create(change.Name, ValueOf(change))));
         var defaults = settings.Consumers;
         command = new(default, group, values, Milliseconds(defaults.SessionTimeout), Milliseconds(defaults.HeartbeatIntervalMax), false);
+        var share = (isWhole ? ShareGroupSetting.All : []).ToImmutableDictionary(setting => setting.Name, _ => (string?)null)
+            .SetItems(changes.Where(change => ShareGroupSetting.Find(change.Name) is not null).Select(change =>
+                KeyValuePair.Create(change.Name, change.Operation == SettingOperation.Set ? change.Value : null)));
+        command = command with { ShareChanges = share };
+        if (share.Values.Any(value => value is not null) && !node.Metadata.Current.Supports(IShareRpc.Since))
+        {
+            return (ErrorCode.InvalidConfig, Sharing.ShareGroupErrors.NotUpgraded);
+        }
+
         if (group.Length is 0 or > IdLengthMax)
         {
             return (ErrorCode.InvalidRequest, group.Length == 0 ? Nameless : $"the group id is longer than {IdLengthMax} characters");
@@ -64,13 +81,21 @@ internal static class GroupConfigs
         return change.Operation switch
         {
             SettingOperation.Delete => null,
-            _ when !Names.Contains(change.Name) => $"{change.Name} is not a group setting; use {string.Join(" or ", Names)}",
+            SettingOperation.Set when ShareGroupSetting.Find(change.Name) is { } share => ProblemOf(share, change.Value!, settings.Shares),
+            _ when !AllNames.Contains(change.Name) => $"{change.Name} is not a group setting; use one of {string.Join(", ", AllNames)}",
             not SettingOperation.Set => $"{change.Name} is not a list: set it or delete it",
             _ when ValueOf(change) is { } value && value >= min && value <= max => null,
             _ => $"{change.Name}={change.Value} must be from {min} (broker.groups.{minSetting}) "
                 + $"to {max} (broker.groups.session-timeout-max)",
         };
     }
+
+    private static string? ProblemOf(ShareGroupSetting setting, string value, ShareSettings settings) =>
+        value.Length > TopicNames.LengthMax || setting.Apply(settings.Defaults, value) is not { } config
+            ? $"{setting.Name}={TopicNames.Shorten(value)} must be {setting.Rule}"
+        : config.DeadLetterTopic.Length > 0 && !value.StartsWith(settings.DeadLetterPrefix, StringComparison.Ordinal)
+            ? $"{setting.Name}={value} must begin with {settings.DeadLetterPrefix} (broker.groups.share.dead-letter-prefix)"
+        : null;
 
     private static int? ValueOf(SettingChange change) =>
         change.Operation == SettingOperation.Set && int.TryParse(change.Value, CultureInfo.InvariantCulture, out var value) ? value : null;

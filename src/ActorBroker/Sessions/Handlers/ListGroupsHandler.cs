@@ -1,4 +1,5 @@
 using ActorBroker.Groups;
+using ActorBroker.Groups.Sharing;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
 
@@ -39,7 +40,7 @@ internal sealed class ListGroupsHandler() : RequestHandler<ListGroupsRequest>(Ap
             _response.ErrorCode = (short)listed.Error.ToErrorCode();
             foreach (var group in listed.Groups)
             {
-                var type = group.IsClassic ? ClassicType : ConsumerType;
+                var type = group.IsClassic ? ClassicType : group.ProtocolType == ShareGroup.Type ? ShareGroup.Type : ConsumerType;
                 if (Fits(body.StatesFilter, group.State) && Fits(body.TypesFilter, type))
                 {
                     _response.Groups.Add(new() { GroupId = group.GroupId, ProtocolType = group.ProtocolType, GroupState = group.State, GroupType = type });

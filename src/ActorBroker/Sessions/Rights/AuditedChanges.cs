@@ -30,6 +30,8 @@ internal static class AuditedChanges
             Setting(SubjectOf(resource.ResourceType, resource.ResourceName), config.Name, config.Value, (SettingOperation)config.ConfigOperation)),
         DeleteGroupsRequest body => body.GroupsNames.Select(Cut),
         OffsetDeleteRequest body => body.Topics.Select(topic => $"{Cut(body.GroupId)}: positions in {Cut(topic.Name)}"),
+        AlterShareGroupOffsetsRequest body => body.Topics.Select(topic => $"{Cut(body.GroupId)}: offsets in {Cut(topic.TopicName)}"),
+        DeleteShareGroupOffsetsRequest body => body.Topics.Select(topic => $"{Cut(body.GroupId)}: offsets in {Cut(topic.TopicName)}"),
         WriteTxnMarkersRequest body => body.Markers.SelectMany(marker => marker.Topics, (marker, topic) => $"{Cut(topic.Name)}: the transaction of producer {marker.ProducerId}"),
         ElectLeadersRequest body => (body.TopicPartitions?.Select(topic => Cut(topic.Topic)) ?? ["all topics"]).Select(topic => $"{topic}: {(body.ElectionType == 0 ? "preferred" : "unclean")}"),
         AlterPartitionReassignmentsRequest body => body.Topics.Select(topic => $"{Cut(topic.Name)}: {Words.Count(topic.Partitions.Count, "partition")}"),
@@ -58,7 +60,7 @@ internal static class AuditedChanges
     private static string Setting(string subject, string name, string? value, SettingOperation operation = SettingOperation.Set)
     {
         var isKnown = TopicSetting.All.ContainsKey(name) || name == NodeConfigs.Drain || NodeConfigs.RateOf(name) is not null || NodeConfigs.DefaultOf(name) is not null
-            || GroupConfigs.Names.Contains(name);
+            || GroupConfigs.AllNames.Contains(name);
         var change = !isKnown ? "" : operation switch
         {
             SettingOperation.Delete => " reset",

@@ -60,7 +60,6 @@ internal static class RequestRules
         OnGroup<SyncGroupRequest>(ApiKey.SyncGroup, Read, body => body.GroupId),
         OnGroup<HeartbeatRequest>(ApiKey.Heartbeat, Read, body => body.GroupId),
         OnGroup<LeaveGroupRequest>(ApiKey.LeaveGroup, Read, body => body.GroupId),
-        OnGroup<ShareGroupHeartbeatRequest>(ApiKey.ShareGroupHeartbeat, Read, body => body.GroupId),
         OnGroup<ConsumerGroupHeartbeatRequest>(ApiKey.ConsumerGroupHeartbeat, Read, body => body.GroupId)
             .Lacks((_, rights, body) => (body.SubscribedTopicNames ?? []).Select(name => new Need(Describe, Topic, name)).Cast<Need?>().FirstOrDefault(need => !need!.Value.IsMet(rights))),
         OnGroup<OffsetCommitRequest>(ApiKey.OffsetCommit, Read, body => body.GroupId).Each(body => body.Topics, (node, _, topic) => On(Read, node, topic.Name, topic.TopicId)),
@@ -77,6 +76,20 @@ internal static class RequestRules
             .Hides<ConsumerGroupDescribeResponse>(HideMembers),
         new RequestRule<ListGroupsRequest>(ApiKey.ListGroups).Shows((ListGroupsResponse answer) => answer.Groups, group => new Need(Describe, Group, group.GroupId, OrOnCluster: true)),
         new RequestRule<DeleteGroupsRequest>(ApiKey.DeleteGroups).Each(body => body.GroupsNames, (_, _, group) => new Need(Delete, Group, group)),
+
+        // Share groups. Where a request need not name its topics, its handler authorizes them.
+        OnGroup<ShareGroupHeartbeatRequest>(ApiKey.ShareGroupHeartbeat, Read, body => body.GroupId)
+            .Lacks((_, rights, body) => On(Describe, body.SubscribedTopicNames?.Find(name => !rights.Allows(Describe, Topic, name)))),
+        OnGroup<ShareFetchRequest>(ApiKey.ShareFetch, Read, body => body.GroupId ?? ""),
+        OnGroup<ShareAcknowledgeRequest>(ApiKey.ShareAcknowledge, Read, body => body.GroupId ?? ""),
+        new RequestRule<ShareGroupDescribeRequest>(ApiKey.ShareGroupDescribe)
+            .Each(body => body.GroupIds, (_, _, group) => new Need(Describe, Group, group)),
+        new RequestRule<DescribeShareGroupOffsetsRequest>(ApiKey.DescribeShareGroupOffsets)
+            .Each(body => body.Groups, (_, _, group) => new Need(Describe, Group, group.GroupId)),
+        OnGroup<AlterShareGroupOffsetsRequest>(ApiKey.AlterShareGroupOffsets, Read, body => body.GroupId)
+            .Each(body => body.Topics, (_, _, topic) => On(Read, topic.TopicName)),
+        OnGroup<DeleteShareGroupOffsetsRequest>(ApiKey.DeleteShareGroupOffsets, Delete, body => body.GroupId)
+            .Each(body => body.Topics, (_, _, topic) => On(Read, topic.TopicName)),
 
         // Transactions. Who may write somewhere may do so idempotently.
         new RequestRule<InitProducerIdRequest>(ApiKey.InitProducerId)

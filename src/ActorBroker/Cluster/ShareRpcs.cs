@@ -1,0 +1,45 @@
+using ActorBroker.Replication;
+
+namespace ActorBroker.Cluster;
+
+/// <summary>A partition as one share group consumes it.</summary>
+internal sealed record ShareKey(string Group, Guid TopicId, int Partition);
+
+/// <summary>A peer RPC of share groups. Sent only to nodes of version <see cref="Since"/> or later.</summary>
+internal interface IShareRpc : INodeLetter
+{
+    /// <summary>The first metadata version with share groups and their settings.</summary>
+    const int Since = 9;
+}
+
+/// <summary>
+/// Command from a partition's leader to the group's coordinator. Answered by <see cref="ShareStateStored"/>; may be repeated.
+/// </summary>
+/// <param name="Owner">New for every claim. Only the last claim's owner can write.</param>
+/// <param name="Sequence">Rises with every write of the owner.</param>
+/// <param name="State">Replaces the stored state. Null claims the partition and reads its state.</param>
+internal sealed record StoreShareState(ShareKey Key, int LeaderEpoch, Guid Owner, long Sequence, byte[]? State) : IShareRpc
+{
+    public ShareStateStored Reply(ShareStoreOutcome outcome, byte[]? state = null) => new(Key, Owner, Sequence, outcome, state);
+}
+
+internal enum ShareStoreOutcome
+{
+    Stored,
+
+    /// <summary>The coordinator is loading or moving. The state may have been stored.</summary>
+    Unavailable,
+
+    /// <summary>Another leader has claimed the partition, or the operator has changed its offset.</summary>
+    Fenced,
+    UnknownGroup,
+}
+
+/// <summary>Reply to <see cref="StoreShareState"/>, with the state after a claim.</summary>
+internal sealed record ShareStateStored(ShareKey Key, Guid Owner, long Sequence, ShareStoreOutcome Outcome, byte[]? State) : IShareRpc;
+
+/// <summary>Request for the high watermarks of partitions, to compute lag. Answered by <see cref="ShareEndsFound"/>.</summary>
+internal sealed record FindShareEnds(Guid Call, Guid TopicId, int[] Partitions) : IShareRpc;
+
+/// <summary>Reply: an offset for each partition, or −1 where the node is not the leader.</summary>
+internal sealed record ShareEndsFound(Guid Call, long[] Ends) : IShareRpc;

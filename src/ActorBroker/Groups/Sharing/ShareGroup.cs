@@ -1,0 +1,194 @@
+using System.Collections.Immutable;
+using ActorBroker.Cluster;
+using ActorBroker.Groups.Consumers;
+using ActorBroker.Messages;
+
+namespace ActorBroker.Groups.Sharing;
+
+internal sealed class ShareMember(ShareProfile profile)
+{
+    public ShareProfile Profile { get; set; } = profile;
+
+    /// <summary>Null after a coordinator change, until the next heartbeat.</summary>
+    public int? Epoch { get; set; }
+
+    public int PreviousEpoch { get; set; }
+
+    public PartitionSet Assigned { get; set; } = PartitionSet.Empty;
+
+    public long HeardAt { get; set; }
+
+    public MemberName Name => new(Profile.Id, null, Profile.ClientId, Profile.Host);
+}
+
+/// <summary>A share group's members, assignment and offsets (KIP-932), without I/O. Times are monotonic milliseconds.</summary>
+/// <remarks>Assignments are not stored: they are not exclusive, so a new coordinator can compute its own.</remarks>
+internal sealed class ShareGroup
+{
+    public const string Type = "share";
+
+    private ImmutableDictionary<GroupPartition, StoredShare> _offsets = ImmutableDictionary<GroupPartition, StoredShare>.Empty;
+    private TopicShape[] _topics = [];
+    private long _imageVersion = -1;
+    private long? _assignedAt;
+
+    public ShareGroup(string id, GroupSettings settings)
+    {
+        Id = id;
+        History = settings.Events is { } events ? new GroupHistory(id, events, () => Epoch) : null;
+    }
+
+    public string Id { get; }
+
+    public GroupHistory? History { get; }
+
+    public int Epoch { get; set; }
+
+    public int AssignmentEpoch { get; private set; }
+
+    public Dictionary<string, ShareMember> Members { get; } = [];
+
+    /// <summary>Members whose record has to be written or deleted.</summary>
+    public HashSet<string> Unsaved { get; } = [];
+
+    /// <summary>May be read from any thread.</summary>
+    public ImmutableDictionary<GroupPartition, StoredShare> Offsets
+    {
+        get => Volatile.Read(ref _offsets);
+        set => Volatile.Write(ref _offsets, value);
+    }
+
+    public string State => Members.Count == 0 ? nameof(GroupState.Empty) : nameof(GroupState.Stable);
+
+    public IReply Heartbeat(ShareHeartbeat beat, ShareSettings settings, ClusterImage image, long now)
+    {
+        var member = Members.GetValueOrDefault(beat.MemberId);
+        if (member is null && (beat.Epoch != ShareHeartbeat.Join || Members.Count >= settings.MembersMax))
+        {
+            return new GroupRefused(beat.Id, beat.Epoch == ShareHeartbeat.Join ? GroupError.GroupFull : GroupError.UnknownMember);
+        }
+
+        if (beat.Epoch == ShareHeartbeat.Leave)
+        {
+            History?.Left(member!.Name, "left", []);
+            Remove(beat.MemberId);
+            return new ShareHeartbeatAnswered(beat.Id, ShareHeartbeat.Leave, 0, null);
+        }
+
+        if (beat.Epoch != ShareHeartbeat.Join && member!.Epoch is { } epoch && beat.Epoch != epoch && beat.Epoch != member.PreviousEpoch)
+        {
+            return new GroupRefused(beat.Id, GroupError.FencedEpoch);
+        }
+
+        member = Update(member, beat);
+        member.HeardAt = now;
+        FollowTopics(image);
+        var config = settings.Of(Id, image);
+        var interval = Math.Min(config.HeartbeatMs, config.SessionMs / 2);
+        if (AssignmentEpoch != Epoch && _assignedAt + config.AssignmentMs - now is > 0 and var wait)
+        {
+            interval = (int)Math.Min(interval, Math.Max(100, wait));
+        }
+        else if (AssignmentEpoch != Epoch)
+        {
+            Assign(image, now);
+        }
+
+        var isNews = member.Epoch != AssignmentEpoch || beat.Epoch != AssignmentEpoch || beat.Topics is not null;
+        if (member.Epoch != AssignmentEpoch)
+        {
+            (member.PreviousEpoch, member.Epoch) = (beat.Epoch, AssignmentEpoch);
+        }
+
+        return new ShareHeartbeatAnswered(beat.Id, AssignmentEpoch, interval, isNews ? member.Assigned : null);
+    }
+
+    public void ExpireMembers(int sessionMs, long now)
+    {
+        foreach (var member in Members.Values.Where(member => now - member.HeardAt >= sessionMs).ToArray())
+        {
+            History?.FellSilent(member.Name, TimeSpan.FromMilliseconds(now - member.HeardAt), []);
+            Remove(member.Profile.Id);
+        }
+    }
+
+    private ShareMember Update(ShareMember? member, ShareHeartbeat beat)
+    {
+        var before = member?.Profile;
+        var topics = beat.Topics is { } given && before?.Topics.SequenceEqual(given) != true ? given : before!.Topics;
+        var profile = new ShareProfile(beat.MemberId, beat.ClientId, beat.Host, beat.Rack ?? before?.Rack, topics);
+        if (member is null)
+        {
+            Members[beat.MemberId] = member = new ShareMember(profile);
+            History?.Joined(member.Name);
+            Bump();
+        }
+        else if (topics != before!.Topics)
+        {
+            History?.Because($"{member.Name} changed its subscription");
+            Bump();
+        }
+
+        if (profile != before)
+        {
+            member.Profile = profile;
+            Unsaved.Add(profile.Id);
+        }
+
+        return member;
+    }
+
+    private void Remove(string member)
+    {
+        Members.Remove(member);
+        Unsaved.Add(member);
+        Bump();
+        if (Members.Count == 0)
+        {
+            _assignedAt = null;
+            History?.Settled();
+        }
+    }
+
+    private void Bump() => (Epoch, _imageVersion) = (Epoch + 1, -1);
+
+    private void FollowTopics(ClusterImage image)
+    {
+        if (_imageVersion == image.Version)
+        {
+            return;
+        }
+
+        TopicShape[] topics =
+        [
+            .. Members.Values.SelectMany(member => member.Profile.Topics).Distinct().Order(StringComparer.Ordinal)
+                .Select(image.Topic).OfType<TopicImage>().Select(topic => new TopicShape(topic.Name, topic.Id, topic.Partitions.Length)),
+        ];
+        if (AssignmentEpoch == Epoch && !topics.SequenceEqual(_topics))
+        {
+            History?.Because("a subscribed topic was created, deleted or given more partitions");
+            Bump();
+        }
+
+        (_topics, _imageVersion) = (topics, image.Version);
+    }
+
+    private void Assign(ClusterImage image, long now)
+    {
+        ShareMember[] members = [.. Members.Values];
+        foreach (var (member, assigned) in members.Zip(SimpleAssignor.Assign(members, _topics)))
+        {
+            History?.Reassigned(member.Name, Named(member.Assigned), Named(assigned), History.Cause);
+            member.Assigned = assigned;
+        }
+
+        History?.Settled();
+        (AssignmentEpoch, _assignedAt) = (Epoch, now);
+
+        TopicPartition[] Named(PartitionSet partitions) =>
+        [
+            .. partitions.Where(each => image.Topic(each.TopicId) is not null)
+                .Select(each => new TopicPartition(image.Topic(each.TopicId)!.Name, each.Number)),
+        ];
+    }
+}

@@ -1,0 +1,47 @@
+using System.Collections.Immutable;
+using ActorBroker.Groups.Consumers;
+using ActorBroker.Messages;
+
+namespace ActorBroker.Groups.Sharing;
+
+/// <summary>Command: join, stay in or leave a share group. Answered by <see cref="ShareHeartbeatAnswered"/>.</summary>
+/// <param name="Topics">Null, like the rack: unchanged.</param>
+internal sealed record ShareHeartbeat(
+    RequestId Id, string GroupId, string MemberId, int Epoch, string ClientId, string Host, string? Rack, ImmutableArray<string>? Topics)
+    : IGroupCommand
+{
+    public const int Join = 0;
+    public const int Leave = -1;
+}
+
+/// <summary>Reply to <see cref="ShareHeartbeat"/>. A null assignment is unchanged.</summary>
+internal sealed record ShareHeartbeatAnswered(RequestId Id, int Epoch, int IntervalMs, PartitionSet? Assigned) : IReply;
+
+/// <summary>Command: describe members and offsets. Answered by <see cref="ShareGroupDescribed"/>.</summary>
+internal sealed record DescribeShareGroup(RequestId Id, string GroupId) : IGroupCommand;
+
+/// <summary>Reply to <see cref="DescribeShareGroup"/>.</summary>
+internal sealed record ShareGroupDescribed(
+    RequestId Id,
+    string State,
+    int Epoch,
+    int AssignmentEpoch,
+    ImmutableArray<(ShareProfile Profile, int Epoch, PartitionSet Assigned)> Members,
+    ImmutableDictionary<GroupPartition, StoredShare> Offsets) : IReply;
+
+/// <summary>Command: set start offsets of an empty group, which is created if needed. Answered by <see cref="GroupAnswered"/>.</summary>
+internal sealed record AlterShareOffsets(RequestId Id, string GroupId, ImmutableArray<(GroupPartition Partition, long Start)> Offsets)
+    : IGroupCommand;
+
+/// <summary>Command: delete an empty group's state for these topics. Answered by <see cref="ShareOffsetsDeleted"/>.</summary>
+internal sealed record DeleteShareOffsets(RequestId Id, string GroupId, ImmutableHashSet<Guid> Topics) : IGroupCommand;
+
+/// <summary>Reply: these of the topics had any state.</summary>
+internal sealed record ShareOffsetsDeleted(RequestId Id, ImmutableHashSet<Guid> Topics) : IReply;
+
+/// <summary>What is stored of a member.</summary>
+internal sealed record ShareProfile(string Id, string ClientId, string Host, string? Rack, ImmutableArray<string> Topics);
+
+/// <summary>A partition's state at the coordinator, with the claim of the leader that may write it.</summary>
+/// <param name="MetadataVersion">One that had the topic, so that a coordinator with older metadata does not take it for deleted.</param>
+internal sealed record StoredShare(int LeaderEpoch, Guid Owner, long Sequence, long MetadataVersion, ShareState State);

@@ -1,0 +1,144 @@
+using System.Collections.Immutable;
+using ActorBroker.Groups.Consumers;
+using ActorBroker.Kafka.Wire;
+
+namespace ActorBroker.Groups.Sharing;
+
+/// <summary>The share groups of one partition of <c>__consumer_offsets</c>, and their records there.</summary>
+/// <remarks>The key types are outside Kafka's range, so its tools and older nodes skip them. Strings and arrays are compact.
+/// <code>
+/// key                                        value, after an int16 version
+/// 10000 | group                              epoch int32
+/// 10001 | group | member                     client id | host | rack | topics
+/// 10002 | group | topic id | partition       leader epoch int32 | owner uuid | sequence int64 | metadata version int64 | ShareState
+/// </code></remarks>
+internal sealed class ShareGroupTable(GroupSettings settings)
+{
+    public const short GroupType = 10_000;
+    public const short MemberType = 10_001;
+    public const short OffsetType = 10_002;
+
+    private ImmutableSortedDictionary<string, ShareGroup> _groups =
+        ImmutableSortedDictionary.Create<string, ShareGroup>(StringComparer.Ordinal);
+
+    /// <summary>May be enumerated from any thread, and while groups are added.</summary>
+    public IEnumerable<ShareGroup> Groups => Volatile.Read(ref _groups).Values;
+
+    public ShareGroup? Find(string id) => _groups.GetValueOrDefault(id);
+
+    public ShareGroup FindOrAdd(string id)
+    {
+        if (!_groups.TryGetValue(id, out var group))
+        {
+            Volatile.Write(ref _groups, _groups.Add(id, group = new ShareGroup(id, settings)));
+        }
+
+        return group;
+    }
+
+    public void Remove(string id) => Volatile.Write(ref _groups, _groups.Remove(id));
+
+    public static (byte[] Key, byte[]? Value) GroupRecord(ShareGroup group) =>
+        (Key(GroupType, group, _ => { }), Encode(0, writer => writer.WriteInt32(group.Epoch)));
+
+    /// <summary>A tombstone if the group has no such member.</summary>
+    public static (byte[] Key, byte[]? Value) MemberRecord(ShareGroup group, string member) => (
+        Key(MemberType, group, writer => writer.WriteString(member, true)),
+        group.Members.GetValueOrDefault(member)?.Profile is not { } profile ? null : Encode(0, writer =>
+        {
+            writer.WriteString(profile.ClientId, true);
+            writer.WriteString(profile.Host, true);
+            writer.WriteNullableString(profile.Rack, true);
+            writer.WriteArrayCount(profile.Topics.Length, true);
+            foreach (var topic in profile.Topics)
+            {
+                writer.WriteString(topic, true);
+            }
+        }));
+
+    /// <summary>A tombstone if the group has no state for the partition.</summary>
+    public static (byte[] Key, byte[]? Value) OffsetRecord(ShareGroup group, GroupPartition partition) => (
+        Key(OffsetType, group, writer =>
+        {
+            writer.WriteUuid(partition.TopicId);
+            writer.WriteInt32(partition.Number);
+        }),
+        group.Offsets.GetValueOrDefault(partition) is not { } stored ? null : Encode(0, writer =>
+        {
+            writer.WriteInt32(stored.LeaderEpoch);
+            writer.WriteUuid(stored.Owner);
+            writer.WriteInt64(stored.Sequence);
+            writer.WriteInt64(stored.MetadataVersion);
+            writer.WriteBytes(stored.State.ToBytes(), true);
+        }));
+
+    /// <returns>False if the record is damaged or has a newer format.</returns>
+    public bool Apply(short type, ref WireReader key, ReadOnlyMemory<byte>? bytes)
+    {
+        var id = key.ReadString(true);
+        var member = type == MemberType ? key.ReadString(true) : "";
+        var partition = type == OffsetType ? new GroupPartition(key.ReadUuid(), key.ReadInt32()) : default;
+        var value = new WireReader(bytes ?? default);
+        if (key.Error != WireError.None || (bytes is not null && value.ReadInt16() != 0))
+        {
+            return false;
+        }
+
+        switch (type)
+        {
+            case GroupType when bytes is null:
+                Remove(id);
+                break;
+            case GroupType:
+                FindOrAdd(id).Epoch = value.ReadInt32();
+                break;
+            case MemberType when bytes is null:
+                Find(id)?.Members.Remove(member);
+                break;
+            case MemberType:
+                FindOrAdd(id).Members[member] = new ShareMember(ReadProfile(member, ref value));
+                break;
+            case OffsetType when bytes is null:
+                Find(id)?.Offsets = _groups[id].Offsets.Remove(partition);
+                break;
+            default:
+                var (epoch, owner, sequence, version) = (value.ReadInt32(), value.ReadUuid(), value.ReadInt64(), value.ReadInt64());
+                if (ShareState.Read(value.ReadBytes(true)) is not { } state)
+                {
+                    return false;
+                }
+
+                var group = FindOrAdd(id);
+                group.Offsets = group.Offsets.SetItem(partition, new StoredShare(epoch, owner, sequence, version, state));
+                break;
+        }
+
+        return value.Error == WireError.None;
+    }
+
+    private static ShareProfile ReadProfile(string member, ref WireReader value)
+    {
+        var (client, host, rack) = (value.ReadString(true), value.ReadString(true), value.ReadNullableString(true));
+        List<string> topics = [];
+        for (var left = value.ReadArrayCount(true, 1); left > 0; left--)
+        {
+            topics.Add(value.ReadString(true));
+        }
+
+        return new ShareProfile(member, client, host, rack, [.. topics.Distinct()]);
+    }
+
+    private static byte[] Key(short type, ShareGroup group, Action<WireWriter> rest) => Encode(type, writer =>
+    {
+        writer.WriteString(group.Id, true);
+        rest(writer);
+    });
+
+    private static byte[] Encode(short head, Action<WireWriter> body)
+    {
+        using var writer = new WireWriter();
+        writer.WriteInt16(head);
+        body(writer);
+        return writer.ToArray();
+    }
+}

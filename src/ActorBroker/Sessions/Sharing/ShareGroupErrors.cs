@@ -1,0 +1,34 @@
+using ActorBroker.Cluster;
+using ActorBroker.Groups;
+using ActorBroker.Kafka;
+using ActorBroker.Kafka.Messages;
+
+namespace ActorBroker.Sessions.Sharing;
+
+/// <summary>Refusals that the requests to a share group's coordinator have in common.</summary>
+internal static class ShareGroupErrors
+{
+    public const string NotUpgraded = "the cluster has nodes of a version without share groups: upgrade or remove them first";
+
+    public static string? MessageOf(GroupError error) => error switch
+    {
+        GroupError.GroupNotFound => "there is no share group with this id, or the id belongs to a consumer group",
+        GroupError.NonEmptyGroup => "the share group has members: stop them first",
+        GroupError.GroupFull => "the share group is at its member limit (broker.groups.share.members-max)",
+        GroupError.FencedEpoch or GroupError.UnknownMember => "join the share group again with epoch 0",
+        _ => null,
+    };
+
+    /// <summary>An older node could neither coordinate the group nor deliver its records.</summary>
+    public static bool RefuseDuringUpgrade(PendingRequest request, IRequest body)
+    {
+        if (request.Node.Metadata.Current.Supports(IShareRpc.Since))
+        {
+            return false;
+        }
+
+        request.TellRefusal(NotUpgraded);
+        request.Refuse(body, ErrorCode.UnsupportedVersion, NotUpgraded);
+        return true;
+    }
+}

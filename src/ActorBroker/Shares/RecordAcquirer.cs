@@ -1,0 +1,151 @@
+using System.Buffers;
+using System.Runtime.InteropServices;
+using ActorBroker.Log;
+
+namespace ActorBroker.Shares;
+
+/// <summary>Chooses the records for a fetch, locks them and builds the response's batches.</summary>
+internal sealed class RecordAcquirer(LockWindow window, BatchCache cache)
+{
+    private readonly List<long> _offsets = [];
+    private byte[] _buffer = [];
+    private int _length;
+
+    /// <summary>Where the log must be read before more can be acquired; null if reading would not help.</summary>
+    public long? Wanted { get; private set; }
+
+    public bool HasRecords() => Next(window.Start) is not null;
+
+    /// <returns>Null if nothing was acquired.</returns>
+    public (BatchLease Batches, List<AcquiredRange> Ranges)? Acquire(string member, AcquireBudget budget, long now)
+    {
+        List<AcquiredRange> ranges = [];
+        (_buffer, _length) = ([], 0);
+        for (var from = window.Start; budget.RecordsLeft > 0 && Next(from) is var (first, batch); from = batch.End)
+        {
+            var isSuspect = IsSuspect(first);
+            if (isSuspect && ranges.Count > 0)
+            {
+                break;
+            }
+
+            var offsets = Choose(first, batch, budget);
+            offsets = offsets[..budget.Take(offsets.Length, batch.SizeOf(offsets))];
+            if (offsets.IsEmpty)
+            {
+                break;
+            }
+
+            batch.CopyTo(Reserve(batch.SizeOf(offsets)), offsets);
+            Lock(offsets, member, now, ranges, budget.BatchSize);
+            if (isSuspect)
+            {
+                budget.Close();
+            }
+        }
+
+        return ranges.Count == 0 ? null : (BatchLease.Over(_buffer, _length), ranges);
+    }
+
+    /// <summary>The next record that can be acquired. Scans more of the log only when the window has none.</summary>
+    private (long Offset, CachedBatch Batch)? Next(long from)
+    {
+        Wanted = null;
+        while (window.NextAvailable(from) is var offset && (offset >= 0 || window.CanScan))
+        {
+            var needed = offset >= 0 ? offset : window.Scanned;
+            if (cache.Find(needed) is not { } batch)
+            {
+                Wanted = needed;
+                break;
+            }
+
+            if (offset >= 0 && batch.RecordFrom(offset).Offset != offset)
+            {
+                window.Vanish(offset);
+            }
+            else if (window.Scanned < batch.End && window.CanScan)
+            {
+                Scan(batch);
+            }
+            else
+            {
+                return (offset, batch);
+            }
+
+            from = Math.Max(from, needed);
+        }
+
+        return null;
+    }
+
+    private void Scan(CachedBatch batch)
+    {
+        while (window.Scanned < batch.End && window.CanScan)
+        {
+            var (offset, key) = batch.RecordFrom(window.Scanned);
+            if (offset == window.Scanned)
+            {
+                window.ScanRecord(key);
+            }
+            else
+            {
+                window.ScanGap(offset);
+            }
+        }
+    }
+
+    /// <summary>
+    /// A record that fails repeatedly may be crashing its consumer. It gets fewer companions each time, and none on its last delivery.
+    /// </summary>
+    private ReadOnlySpan<long> Choose(long first, CachedBatch batch, AcquireBudget budget)
+    {
+        var (isSuspect, deliveries) = (IsSuspect(first), window.DeliveriesOf(first));
+        var countMax = budget.IsStrict || isSuspect ? Math.Max(1, budget.RecordsLeft) : int.MaxValue;
+        _offsets.Clear();
+        for (var offset = first; offset >= 0; offset = _offsets.Count < countMax ? window.NextAvailable(offset + 1, batch.End) : -1)
+        {
+            if ((isSuspect ? window.DeliveriesOf(offset) == deliveries : !IsSuspect(offset)) && batch.RecordFrom(offset).Offset == offset)
+            {
+                _offsets.Add(offset);
+            }
+        }
+
+        var count = !isSuspect ? _offsets.Count : deliveries + 1 >= window.Config.DeliveryLimit ? 1 : Math.Max(1, _offsets.Count / 2);
+        return CollectionsMarshal.AsSpan(_offsets)[..count];
+    }
+
+    private bool IsSuspect(long offset) => window.DeliveriesOf(offset) >= Math.Max(2, (window.Config.DeliveryLimit + 1) / 2);
+
+    private void Lock(ReadOnlySpan<long> offsets, string member, long now, List<AcquiredRange> ranges, int batchSize)
+    {
+        foreach (var offset in offsets)
+        {
+            window.Acquire(offset, member, now);
+            var deliveries = (short)window.DeliveriesOf(offset);
+            if (ranges is [.., var last] && last.Last + 1 == offset && last.Deliveries == deliveries
+                && (offset != offsets[0] || offset - last.First < batchSize))
+            {
+                ranges[^1] = last with { Last = offset };
+            }
+            else
+            {
+                ranges.Add(new AcquiredRange(offset, offset, deliveries));
+            }
+        }
+    }
+
+    private Span<byte> Reserve(int bytes)
+    {
+        if (_length + bytes > _buffer.Length)
+        {
+            var larger = ArrayPool<byte>.Shared.Rent(_length + bytes);
+            _buffer.AsSpan(0, _length).CopyTo(larger);
+            ArrayPool<byte>.Shared.Return(_buffer);
+            _buffer = larger;
+        }
+
+        _length += bytes;
+        return _buffer.AsSpan(_length - bytes, bytes);
+    }
+}

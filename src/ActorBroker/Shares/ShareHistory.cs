@@ -1,0 +1,59 @@
+using ActorBroker.Groups.Sharing;
+using ActorBroker.History;
+using ActorBroker.Messages;
+using Akka.Event;
+
+namespace ActorBroker.Shares;
+
+/// <summary>
+/// Reports why a share partition's records are redelivered, archived or held up: each kind of cause at most once a minute.
+/// </summary>
+internal sealed class ShareHistory(ShareServices node, string group, TopicPartition partition, ILoggingAdapter log)
+{
+    private const int QuietMs = 60_000;
+
+    private readonly Dictionary<string, long> _quietUntil = [];
+
+    public void LocksExpired(string member, ShareGroupConfig config) => Add(
+        "took back records of",
+        $"member {member} did not acknowledge or renew them within {config.LockMs} ms (share.record.lock.duration.ms)",
+        member);
+
+    public void Exhausted(ShareGroupConfig config) => Add(
+        config.DeadLetterTopic.Length > 0 ? "is dead-lettering records of" : "dropped records of",
+        $"they were delivered {config.DeliveryLimit} times without being accepted (share.delivery.count.limit)");
+
+    public void Stalled(LockWindow window) => Add(
+        "cannot deliver new records of",
+        $"offset {window.Start} is unfinished, and the window of {window.Config.LocksMax} is full (share.partition.max.record.locks)");
+
+    public void DeadLettersWait(string problem, bool needsOperator)
+    {
+        if (Add(needsOperator ? "cannot write dead letters of" : "is retrying dead letters of", problem) && needsOperator)
+        {
+            log.Warning("{0}: share group {1} cannot write dead letters: {2}", partition, EventTrail.Short(group), problem);
+        }
+    }
+
+    public void Failed(Exception failure)
+    {
+        if (Add("cannot read", failure.Message))
+        {
+            log.Error(failure, "{0}: share group {1} failed, and will reload its state", partition, EventTrail.Short(group));
+        }
+    }
+
+    private bool Add(string what, string cause, string? member = null)
+    {
+        if (node.Now < _quietUntil.GetValueOrDefault(what))
+        {
+            return false;
+        }
+
+        _quietUntil[what] = node.Now + QuietMs;
+        var text = $"{EventTrail.Short(group)} {what} {CausalEvent.PartitionsMark}";
+        node.Settings.Events?.Add(
+            new CausalEvent(EventKinds.Delivery, text, cause) { Group = group, Member = member, Partitions = [partition] });
+        return true;
+    }
+}

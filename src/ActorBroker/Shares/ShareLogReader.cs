@@ -1,0 +1,108 @@
+using ActorBroker.Groups.Sharing;
+using ActorBroker.Log;
+using ActorBroker.Messages;
+using ActorBroker.Partitions;
+using Akka.Actor;
+
+namespace ActorBroker.Shares;
+
+/// <summary>A share partition's requests to its log: one offset lookup and one read at a time. Late replies are dropped.</summary>
+internal sealed class ShareLogReader(ShareServices node, PartitionRoute route, BatchCache cache, IActorRef self)
+{
+    private const int PauseMs = 500;
+
+    private long _calls;
+    private FindOffset? _lookup;
+    private Fetch? _read;
+    private long _pausedUntil;
+
+    /// <summary>When the unanswered lookup began, or null.</summary>
+    public long? LookingSince { get; private set; }
+
+    public void FindLogStart() => Find(OffsetQuestion.Earliest, 0, isCommittedOnly: false);
+
+    public void FindLogEnd(ShareGroupConfig config) => Find(OffsetQuestion.Latest, 0, config.IsCommittedOnly);
+
+    public void FindResetOffset(ShareGroupConfig config)
+    {
+        var since = Math.Max(0, node.WallTime.ToUnixTimeMilliseconds() - (long)(config.ResetAge ?? default).TotalMilliseconds);
+        var question = config.ResetAge is not null ? OffsetQuestion.AtTimestamp
+            : config.OffsetReset == "earliest" ? OffsetQuestion.Earliest : OffsetQuestion.Latest;
+        Find(question, since, config.IsCommittedOnly);
+    }
+
+    public bool EndsLookup(RequestId id)
+    {
+        if (_lookup?.Id != id)
+        {
+            return false;
+        }
+
+        (_lookup, LookingSince) = (null, null);
+        return true;
+    }
+
+    /// <summary>Reads into the cache. At the end of the log, the read waits in the partition.</summary>
+    public void Read(long from, bool isCommittedOnly)
+    {
+        if (_read?.From.Value != from && node.Now >= _pausedUntil)
+        {
+            CancelRead();
+            _read = new Fetch(NextId(), new Offset(from), BatchCache.ReadBytes, 1, route.Epoch) { IsCommittedOnly = isCommittedOnly };
+            route.Actor.Tell(_read, self);
+        }
+    }
+
+    public void OnFetched(Fetched fetched)
+    {
+        var from = _read?.From ?? Offset.None;
+        if (EndsRead(fetched.Id, mayRepeat: fetched.Next > from) && fetched.Next > from)
+        {
+            cache.Add(from.Value, fetched);
+        }
+        else
+        {
+            fetched.Batches?.Dispose();
+        }
+    }
+
+    /// <returns>Whether the share partition cannot go on.</returns>
+    public bool IsFatal(FetchRefused refused) => EndsLookup(refused.Id)
+        || (EndsRead(refused.Id, mayRepeat: _read?.From < refused.LogStart)
+            && refused.Error is not (FetchError.OffsetOutOfRange or FetchError.OffsetNotAvailable or FetchError.Overloaded));
+
+    public void CancelRead()
+    {
+        if (_read is not null)
+        {
+            route.Actor.Tell(new AbandonFetch(_read.Id), self);
+            _read = null;
+        }
+    }
+
+    public void Cancel()
+    {
+        (_lookup, LookingSince) = (null, null);
+        CancelRead();
+    }
+
+    private bool EndsRead(RequestId id, bool mayRepeat)
+    {
+        if (_read?.Id != id)
+        {
+            return false;
+        }
+
+        (_read, _pausedUntil) = (null, mayRepeat ? 0 : node.Now + PauseMs);
+        return true;
+    }
+
+    private void Find(OffsetQuestion question, long timestamp, bool isCommittedOnly)
+    {
+        _lookup = new FindOffset(NextId(), question, timestamp, route.Epoch) { IsCommittedOnly = isCommittedOnly };
+        LookingSince = node.Now;
+        route.Actor.Tell(_lookup, self);
+    }
+
+    private RequestId NextId() => new(++_calls, 0);
+}
