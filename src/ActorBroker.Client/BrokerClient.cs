@@ -72,6 +72,10 @@ public sealed class BrokerClient : IExtension
         return new Consumer<TKey, TValue>(this, ConsumerSettings.Read(System.Settings.Config, Settings.ClientId, options), options);
     }
 
+    /// <summary>Creates a member of a share group, which starts to acquire records at once. Dispose it to release them.</summary>
+    /// <exception cref="ArgumentException">An option cannot be used.</exception>
+    public ShareConsumer<TKey, TValue> CreateShareConsumer<TKey, TValue>(ShareConsumerOptions<TKey, TValue> options) => new(this, options);
+
     /// <summary>Consumes topics in a group and runs a handler for each record: in order per key, and concurrently across keys. Only
     /// finished records are committed. Leaves the group on cancellation or failure.</summary>
     /// <param name="handler">Runs on the thread pool. If it throws or calls <c>record.Nack()</c>, the record is retried according to

@@ -44,6 +44,12 @@ public static class BrokerStreams
         return Source.FromGraph(new PartitionStage<TKey, TValue>(told => Open(client, manual with { OnRevoked = told }, consumer => consumer.Subscribe(topics), SettlePatience)));
     }
 
+    /// <summary>A source of a share group's records, each of which the stream must accept, release or reject. When the source ends,
+    /// records downstream keep their locks for up to 30 s; when the stream fails, they are released.</summary>
+    public static Source<ShareRecord<TKey, TValue>, SourceControl> ShareSource<TKey, TValue>(
+        this BrokerClient client, ShareConsumerOptions<TKey, TValue> options) =>
+        Source.FromGraph(new ShareStage<TKey, TValue>(() => client.CreateShareConsumer(options), SettlePatience));
+
     /// <summary>Produces records, and emits each pass-through value in order once its record is acknowledged.</summary>
     /// <param name="options">Overrides of the configuration, or null.</param>
     public static Flow<(ProducerRecord<TKey, TValue> Record, T With), (RecordMetadata Written, T With), NotUsed> ProducerFlow<TKey, TValue, T>(

@@ -60,7 +60,7 @@ public static class ConfigAdmin
         admin.AlterResourceAsync(NodeResource, node.ToString(), $"Settings of node {node} were not changed", set, reset, isValidateOnly, timeout, ct);
 
     /// <param name="failure">What a refusal fails with, as a sentence begins; null: it leaves out what it is about.</param>
-    private static Task<IReadOnlyDictionary<T, IReadOnlyList<ConfigEntry>>> DescribeResourcesAsync<T>(
+    internal static Task<IReadOnlyDictionary<T, IReadOnlyList<ConfigEntry>>> DescribeResourcesAsync<T>(
         this BrokerAdmin admin, sbyte type, Dictionary<string, T> byName, string? failure, TimeSpan? timeout, CancellationToken ct)
         where T : notnull => admin.Brokers.TryAsync<IReadOnlyDictionary<T, IReadOnlyList<ConfigEntry>>>(failure ?? "Could not describe settings", async end =>
     {

@@ -144,7 +144,8 @@ public static class GroupAdmin
         var group = (await broker.AskAsync<DescribeGroupsResponse>(new DescribeGroupsRequest { Groups = [groupId] }).ConfigureAwait(false)).Groups[0];
         if ((ErrorCode)group.ErrorCode == ErrorCode.GroupIdNotFound)
         {
-            return (new GroupDescription(groupId, "Dead", "", "", []), (short)ErrorCode.None);    // as before version 6
+            return await ShareGroupAdmin.DescribeAsync(broker, groupId).ConfigureAwait(false)
+                ?? (new GroupDescription(groupId, "Dead", "", "", []), (short)ErrorCode.None);    // as before version 6
         }
 
         var isOfConsumers = group.ProtocolType == ConsumerProtocol.ProtocolType;

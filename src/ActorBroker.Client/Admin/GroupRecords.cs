@@ -5,7 +5,7 @@ namespace ActorBroker.Client;
 
 /// <summary>A consumer group in a list.</summary>
 /// <param name="State">Kafka's name: Empty, PreparingRebalance, CompletingRebalance, Stable, Dead.</param>
-/// <param name="Type">The group protocol: classic or consumer (KIP-848). Empty if the broker does not report it.</param>
+/// <param name="Type">The group protocol: classic, consumer (KIP-848) or share. Empty if the broker does not report it.</param>
 public sealed record GroupSummary(string GroupId, string ProtocolType, string State, string Type = "");
 
 /// <summary>A consumer group. One that does not exist is Dead.</summary>

@@ -38,6 +38,9 @@ public sealed record DeadLetter(string Topic, DeadLetterId Id, long TimestampMs,
     /// <summary>Whether it was replayed. A replay that fails creates another dead letter.</summary>
     public bool IsReplayed { get; init; }
 
+    /// <summary>It has no copy of the record.</summary>
+    internal bool IsReference { get; init; }
+
     /// <summary>The headers of a letter that is written after one attempt: the record's own, then where it failed and why.</summary>
     /// <param name="origin">See <see cref="Origin"/>.</param>
     /// <param name="exception">Null: there was none. Of a long one the beginning is kept.</param>
@@ -60,6 +63,7 @@ public sealed record DeadLetter(string Topic, DeadLetterId Id, long TimestampMs,
         var id = new DeadLetterId(record.Partition, record.Offset);
         return new DeadLetter(record.Topic, id, record.TimestampMs, record.Key, record.Value, [.. headers.Where(header => !IsOfLetter(header))])
         {
+            IsReference = headers.Text(DeadLetterHeaders.Reference) is not null,
             Reason = headers.Text(DeadLetterHeaders.Reason),
             Exception = headers.Text(DeadLetterHeaders.Exception),
             Origin = headers.Text(DeadLetterHeaders.Origin),
@@ -69,5 +73,6 @@ public sealed record DeadLetter(string Topic, DeadLetterId Id, long TimestampMs,
         };
     }
 
-    private static bool IsOfLetter(RecordHeader header) => header.Key.StartsWith(DeadLetterHeaders.Prefix, StringComparison.Ordinal);
+    private static bool IsOfLetter(RecordHeader header) => header.Key.StartsWith(DeadLetterHeaders.Prefix, StringComparison.Ordinal)
+        || header.Key.StartsWith(OwnNames.Prefix + "dlq.errors.", StringComparison.Ordinal);
 }

@@ -29,7 +29,9 @@ public static class DeadLetterAdmin
     public static async Task<IReadOnlyList<DeadLetterTopic>> ListDeadLetterTopicsAsync(this BrokerAdmin admin, CancellationToken ct = default)
     {
         List<DeadLetterTopic?> found = [];
-        foreach (var some in (await admin.ListTopicsAsync(ct: ct).ConfigureAwait(false)).Where(topic => IsDeadLetterTopic(topic.Name)).Chunk(TopicsAtOnce))
+        var topics = await admin.ListTopicsAsync(ct: ct).ConfigureAwait(false);
+        var ofShareGroups = await OfShareGroupsAsync(admin, topics, ct).ConfigureAwait(false);
+        foreach (var some in topics.Where(topic => IsDeadLetterTopic(topic.Name) || ofShareGroups.Contains(topic.Name)).Chunk(TopicsAtOnce))
         {
             found.AddRange(await Task.WhenAll(some.Select(topic => CountAsync(admin, topic, ct))).ConfigureAwait(false));
         }
@@ -108,6 +110,19 @@ public static class DeadLetterAdmin
 
     internal static async Task<TopicDescription> DescribeAsync(BrokerAdmin admin, string topic, CancellationToken ct) =>
         (await admin.DescribeTopicsAsync([topic], ct: ct).ConfigureAwait(false))[0];
+
+    /// <summary>Applications have topics with Kafka's default prefix too, so the topic's setting decides.</summary>
+    private static async Task<HashSet<string>> OfShareGroupsAsync(BrokerAdmin admin, IEnumerable<TopicDescription> all, CancellationToken ct)
+    {
+        string[] names = [.. all.Select(topic => topic.Name).Where(name => name.StartsWith("dlq.", StringComparison.Ordinal))];
+        return names.Length == 0 ? [] :
+        [
+            .. from topic in await admin.DescribeConfigsAsync(names, ct: ct).ConfigureAwait(false)
+               from setting in topic.Value
+               where setting.Name == ShareSettingNames.AcceptsDeadLetters && bool.TryParse(setting.Value, out var accepts) && accepts
+               select topic.Key,
+        ];
+    }
 
     /// <returns>Null: it is gone, or not for the caller.</returns>
     private static async Task<DeadLetterTopic?> CountAsync(BrokerAdmin admin, TopicDescription topic, CancellationToken ct)

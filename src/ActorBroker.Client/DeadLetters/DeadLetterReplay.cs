@@ -22,7 +22,11 @@ internal sealed class DeadLetterReplay(BrokerAdmin admin, TopicDescription lette
     public async Task SendAsync(IReadOnlyList<(DeadLetter Letter, bool Fits)> page, CancellationToken ct)
     {
         var nowMs = admin.Options.Clock.GetUtcNow().ToUnixTimeMilliseconds();
-        foreach (var (letter, _) in page.Where(each => each.Fits)) Add(letter, nowMs);
+        foreach (var (letter, _) in page.Where(each => each.Fits))
+        {
+            Add(letter.IsReference ? await ResolveAsync(letter, ct).ConfigureAwait(false) : letter, nowMs);
+        }
+
         await appender.FlushAsync(ct).ConfigureAwait(false);
         for (var (first, at) = (0, 0); at < page.Count; at++)
         {
@@ -31,6 +35,24 @@ internal sealed class DeadLetterReplay(BrokerAdmin admin, TopicDescription lette
         }
 
         await appender.FlushAsync(ct).ConfigureAwait(false);
+    }
+
+    /// <summary>Reads the record that a dead letter refers to. It may only return to its own topic, because a service that replays for
+    /// its users must not copy from a topic that they cannot read.</summary>
+    private async Task<DeadLetter> ResolveAsync(DeadLetter letter, CancellationToken ct)
+    {
+        var failure = $"Dead letter {letter.Id} has no copy of its record {letter.Origin}";
+        if (letter.Source is not { } source || source.Topic != target.Name)
+        {
+            throw new BrokerException(SessionError.InvalidRequest, $"{failure}: replay it to that topic, not to {target.Name}.");
+        }
+
+        var batches = new PartitionBatches(admin, source.TopicPartition);
+        var (records, _) = await admin.ReadRecordsAsync(batches, source.Offset, ct).ConfigureAwait(false);
+        var record = records.FirstOrDefault(each => each.Offset == source.Offset)
+            ?? throw new OffsetOutOfRangeException($"{failure}, which has been deleted: leave it out of the replay.");
+        var headers = record.Headers.Concat(letter.Headers);
+        return letter with { Key = letter.Key ?? record.Key, Value = letter.Value ?? record.Value, Headers = [.. headers] };
     }
 
     private void Add(DeadLetter letter, long nowMs)

@@ -1,0 +1,97 @@
+using System.Collections.Concurrent;
+using Akka.Actor;
+using Akka.Event;
+
+namespace ActorBroker.Client.Sharing;
+
+internal enum AcknowledgeType
+{
+    Gap,
+    Accept,
+    Release,
+    Reject,
+    Renew,
+}
+
+internal readonly record struct SharePartition(Guid TopicId, int Number);
+
+/// <summary>The records that one response acquired in one partition. Their locks begin and are renewed together.</summary>
+internal sealed class Acquisition(ShareLink link, SharePartition partition, SettledLocks settled, TimeSpan at)
+{
+    public ShareLink Link => link;
+
+    public SharePartition Partition => partition;
+
+    public SettledLocks Settled => settled;
+
+    public TimeSpan At => at;
+}
+
+/// <summary>
+/// The lock of one acquired offset. The application settles it from any thread; the rest belongs to the consumer's actor.
+/// </summary>
+internal sealed class RecordLock(Acquisition acquisition, long offset)
+{
+    private volatile bool _isLost;
+    private int _outcome = (int)AcknowledgeType.Renew;
+
+    public Acquisition Acquisition { get; } = acquisition;
+
+    public long Offset => offset;
+
+    /// <summary>What to send next: Renew until the actor has seen the outcome.</summary>
+    public AcknowledgeType Type { get; private set; } = AcknowledgeType.Renew;
+
+    public TimeSpan RenewedAt { get; set; } = acquisition.At;
+
+    /// <summary>It failed together with records of other acquisitions, and is retried without them.</summary>
+    public bool IsRetried { get; set; }
+
+    public bool IsConfirmed { get; set; }
+
+    public bool IsLost
+    {
+        get => _isLost;
+        set => _isLost = value;
+    }
+
+    /// <summary>Called on the thread that settles.</summary>
+    public Action? OnSettled { get; set; }
+
+    public void Settle(AcknowledgeType outcome)
+    {
+        if (Interlocked.CompareExchange(ref _outcome, (int)outcome, (int)AcknowledgeType.Renew) == (int)AcknowledgeType.Renew)
+        {
+            Acquisition.Settled.Add(this);
+            OnSettled?.Invoke();
+        }
+    }
+
+    public void AdoptOutcome() => Type = (AcknowledgeType)Volatile.Read(ref _outcome);
+}
+
+/// <summary>Carries settled locks to the consumer's actor. It is itself the message, sent once for any number of locks.</summary>
+internal sealed class SettledLocks(IActorRef engine) : IDeadLetterSuppression, INoSerializationVerificationNeeded
+{
+    private readonly ConcurrentQueue<RecordLock> _queue = new();
+    private int _isAnnounced;
+
+    public void Add(RecordLock held)
+    {
+        _queue.Enqueue(held);
+        if (Interlocked.Exchange(ref _isAnnounced, 1) == 0)
+        {
+            engine.Tell(this, ActorRefs.NoSender);
+        }
+    }
+
+    public IEnumerable<RecordLock> TakeAll()
+    {
+        Interlocked.Exchange(ref _isAnnounced, 0);
+        while (_queue.TryDequeue(out var held))
+        {
+            held.AdoptOutcome();
+            yield return held;
+        }
+    }
+}

@@ -1,0 +1,48 @@
+using System.Collections.Immutable;
+
+namespace ActorBroker.Client;
+
+/// <summary>Options of a <see cref="ShareConsumer{TKey, TValue}"/>.</summary>
+/// <remarks>The start offset, lock duration, ordering and dead letters are settings of the group: see
+/// <see cref="ShareGroupAdmin.AlterGroupConfigsAsync"/>. By default a new group starts at the end of each partition.</remarks>
+public sealed class ShareConsumerOptions<TKey, TValue>
+{
+    /// <summary>The share group. It must not be the name of a consumer group.</summary>
+    public required string GroupId { get; init; }
+
+    /// <summary>At least one topic. Those that do not exist are consumed once they do.</summary>
+    public required ImmutableArray<string> Topics { get; init; }
+
+    /// <summary>Null: the type's default. A record that cannot be deserialized is logged and released, until its delivery limit.</summary>
+    public IDeserializer<TKey>? KeyDeserializer { get; init; }
+
+    /// <inheritdoc cref="KeyDeserializer"/>
+    public IDeserializer<TValue>? ValueDeserializer { get; init; }
+
+    /// <summary>
+    /// Unacknowledged records, prefetched ones included, at which fetching pauses: at least 1. Each broker may fill the free room once. For
+    /// slow jobs, keep it near the number of workers, because other members cannot have these records.
+    /// </summary>
+    public int MaxUnacked { get; init; } = 100;
+
+    /// <summary>A record's lock is renewed for this long after it was fetched, and then left to expire. Zero turns renewal off.</summary>
+    public TimeSpan RenewFor { get; init; } = TimeSpan.FromMinutes(5);
+
+    internal void Validate()
+    {
+        ArgumentException.ThrowIfNullOrEmpty(GroupId);
+        ArgumentOutOfRangeException.ThrowIfLessThan(MaxUnacked, 1);
+        ArgumentOutOfRangeException.ThrowIfLessThan(RenewFor, TimeSpan.Zero);
+        if (Topics.IsDefaultOrEmpty)
+        {
+            throw new ArgumentException("A share consumer needs at least one topic: set Topics.");
+        }
+
+        foreach (var topic in Topics)
+        {
+            TopicNameRule.Require(topic);
+        }
+
+        _ = (KeyDeserializer ?? Deserializers.Default<TKey>(), ValueDeserializer ?? Deserializers.Default<TValue>());
+    }
+}

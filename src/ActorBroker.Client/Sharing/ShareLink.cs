@@ -1,0 +1,203 @@
+using ActorBroker.Client.Wire;
+using ActorBroker.Kafka;
+using ActorBroker.Kafka.Messages;
+using Akka.Actor;
+
+namespace ActorBroker.Client.Sharing;
+
+/// <summary>
+/// A consumer's share session with one broker, on its own connection. After an error it is replaced, and its locks are lost.
+/// </summary>
+/// <remarks>At most one fetch and one acknowledgement are in flight. ActorBroker ends a waiting fetch when the next request arrives, so
+/// acknowledgements do not wait for it.</remarks>
+internal sealed class ShareLink(string group, string member, IActorRef engine, Action onFailed)
+{
+    private const int WaitMs = 500;
+    private const int BytesMax = 4 * ByteSizes.MiB;
+    private const sbyte RecordLimitMode = 1;
+    private const int CloseEpoch = -1;
+
+    private readonly Dictionary<SharePartition, HeldLocks> _locks = [];
+    private readonly Queue<Sent> _inFlight = new();
+    private HashSet<SharePartition> _inSession = [];
+    private TimeSpan _lockDuration = TimeSpan.MaxValue;
+    private int _epoch;
+
+    public KafkaConnection? Connection { get; set; }
+
+    /// <summary>The assigned partitions that this broker leads.</summary>
+    public HashSet<SharePartition> Partitions { get; set; } = [];
+
+    public TimeSpan PausedUntil { get; set; }
+
+    public bool IsEnded { get; private set; }
+
+    public bool IsClosed => IsEnded || (_epoch is 0 or CloseEpoch && _inFlight.Count == 0);
+
+    /// <summary>Since when a response is awaited, not counting throttle time.</summary>
+    public TimeSpan? WaitingSince => _inFlight.TryPeek(out var sent) ? (sent.At > PausedUntil ? sent.At : PausedUntil) : null;
+
+    public IEnumerable<RecordLock> Unconfirmed => _locks.Values.SelectMany(locks => locks.Unconfirmed);
+
+    public HeldLocks LocksOf(SharePartition partition) =>
+        _locks.TryGetValue(partition, out var locks) ? locks : _locks[partition] = new HeldLocks(onFailed);
+
+    public void QueueRenewals(TimeSpan now, TimeSpan renewFor)
+    {
+        var canRenew = Connection?.Versions.Choose(ApiKey.ShareAcknowledge) >= 2;
+        foreach (var locks in _locks.Values)
+        {
+            locks.QueueRenewals(now, _lockDuration, canRenew ? renewFor : TimeSpan.Zero);
+        }
+    }
+
+    /// <param name="room">How many records may be fetched.</param>
+    /// <param name="isAwaited">A commit waits, so the outcome of acknowledgements must not wait for a fetch.</param>
+    public void Send(int room, bool isAwaited, bool isClosing, TimeSpan now)
+    {
+        if (Connection is null || IsEnded || _epoch == CloseEpoch)
+        {
+            return;
+        }
+
+        var fetch = _inFlight.FirstOrDefault(sent => sent.IsFetch);
+        var fetches = fetch is null && room > 0 && Partitions.Count > 0 && now >= PausedUntil;
+        if (_epoch != 0 && _inFlight.All(sent => sent.IsFetch))
+        {
+            if (Take(renewals: true) is { Count: > 0 } renewals)
+            {
+                Acknowledge(new Sent(false, true, renewals, now), NextEpoch());
+            }
+            else if ((isAwaited || !fetches) && Take(renewals: false) is var outcomes
+                && (outcomes.Count > 0 || ((isAwaited || isClosing) && fetch?.Locks.Count > 0)))
+            {
+                Acknowledge(new Sent(false, false, outcomes, now), NextEpoch());
+            }
+            else if (isClosing)
+            {
+                Acknowledge(new Sent(false, false, [], now), _epoch = CloseEpoch);
+            }
+        }
+
+        if (fetches)
+        {
+            Fetch(new Sent(true, false, Take(renewals: false), now), room);
+        }
+    }
+
+    /// <summary>Applies the outcomes of the oldest request's acknowledgements.</summary>
+    public void OnResponse(int lockMs, IEnumerable<(SharePartition Partition, short Error)> outcomes)
+    {
+        var sent = _inFlight.Dequeue();
+        _lockDuration = lockMs > 0 ? TimeSpan.FromMilliseconds(lockMs) : _lockDuration;
+        foreach (var (partition, error) in outcomes)
+        {
+            if (sent.Locks.Remove(partition, out var locks))
+            {
+                _locks[partition].OnResponse(locks, sent.IsRenewal, (ErrorCode)error);
+            }
+        }
+
+        foreach (var (partition, unanswered) in sent.Locks)
+        {
+            _locks[partition].OnResponse(unanswered, sent.IsRenewal, ErrorCode.UnknownServerError);
+        }
+    }
+
+    public void End()
+    {
+        IsEnded = true;
+        Connection?.Dispose();
+        _inFlight.Clear();
+        foreach (var locks in _locks.Values)
+        {
+            locks.LoseAll();
+        }
+    }
+
+    private Dictionary<SharePartition, List<RecordLock>> Take(bool renewals) => _locks.Where(each => each.Value.HasUnsent)
+        .Select(each => (each.Key, Locks: each.Value.Take(renewals))).Where(each => each.Locks.Count > 0).ToDictionary();
+
+    private int NextEpoch()
+    {
+        var epoch = _epoch;
+        _epoch = epoch == int.MaxValue ? 1 : epoch + 1;
+        return epoch;
+    }
+
+    private void Fetch(Sent sent, int room)
+    {
+        var request = new ShareFetchRequest
+        {
+            GroupId = group,
+            MemberId = member,
+            ShareSessionEpoch = NextEpoch(),
+            MaxWaitMs = WaitMs,
+            MinBytes = 1,
+            MaxBytes = BytesMax,
+            MaxRecords = room,
+            BatchSize = room,
+            ShareAcquireMode = RecordLimitMode,
+        };
+        foreach (var topic in Partitions.Except(_inSession).Union(sent.Locks.Keys).GroupBy(partition => partition.TopicId))
+        {
+            var partitions = topic.Select(partition => new ShareFetchRequest.FetchPartition
+            {
+                PartitionIndex = partition.Number,
+                AcknowledgementBatches = Ranges(sent.Locks.GetValueOrDefault(partition) ?? [], (first, last, types) =>
+                    new ShareFetchRequest.AcknowledgementBatch { FirstOffset = first, LastOffset = last, AcknowledgeTypes = types }),
+            });
+            request.Topics.Add(new() { TopicId = topic.Key, Partitions = [.. partitions] });
+        }
+
+        // A partition that is named only for its acknowledgements would join the session.
+        foreach (var topic in _inSession.Union(sent.Locks.Keys).Except(Partitions).GroupBy(each => each.TopicId, each => each.Number))
+        {
+            request.ForgottenTopicsData.Add(new() { TopicId = topic.Key, Partitions = [.. topic] });
+        }
+
+        _inSession = Partitions;
+        Send(request, sent);
+    }
+
+    private void Acknowledge(Sent sent, int epoch)
+    {
+        var request = new ShareAcknowledgeRequest { GroupId = group, MemberId = member, ShareSessionEpoch = epoch };
+        request.IsRenewAck = sent.IsRenewal;
+        foreach (var topic in sent.Locks.GroupBy(each => each.Key.TopicId))
+        {
+            var partitions = topic.Select(each => new ShareAcknowledgeRequest.AcknowledgePartition
+            {
+                PartitionIndex = each.Key.Number,
+                AcknowledgementBatches = Ranges(each.Value, (first, last, types) =>
+                    new ShareAcknowledgeRequest.AcknowledgementBatch { FirstOffset = first, LastOffset = last, AcknowledgeTypes = types }),
+            });
+            request.Topics.Add(new() { TopicId = topic.Key, Partitions = [.. partitions] });
+        }
+
+        Send(request, sent);
+    }
+
+    private void Send(IRequest request, Sent sent)
+    {
+        _inFlight.Enqueue(sent);
+        Connection!.Send(request, (response, failure) => engine.Tell(new LinkResponded(this, response, failure), ActorRefs.NoSender));
+    }
+
+    private static List<T> Ranges<T>(List<RecordLock> locks, Func<long, long, List<sbyte>, T> range)
+    {
+        List<T> ranges = [];
+        for (var (first, at) = (0, 0); at < locks.Count; at++)
+        {
+            if (at + 1 == locks.Count || locks[at + 1].Offset != locks[at].Offset + 1 || locks[at + 1].Type != locks[at].Type)
+            {
+                ranges.Add(range(locks[first].Offset, locks[at].Offset, [(sbyte)locks[at].Type]));
+                first = at + 1;
+            }
+        }
+
+        return ranges;
+    }
+
+    private sealed record Sent(bool IsFetch, bool IsRenewal, Dictionary<SharePartition, List<RecordLock>> Locks, TimeSpan At);
+}

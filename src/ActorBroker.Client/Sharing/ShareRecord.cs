@@ -1,0 +1,39 @@
+using ActorBroker.Client.Sharing;
+using Akka.Actor;
+
+namespace ActorBroker.Client;
+
+/// <summary>A record that this consumer has acquired. The first call of Accept, Release or Reject counts.</summary>
+/// <remarks>Thread-safe. Acknowledgements are sent in the background; <see cref="ShareConsumer{TKey, TValue}.CommitAsync"/> waits for them.
+/// </remarks>
+public sealed class ShareRecord<TKey, TValue> : INoSerializationVerificationNeeded
+{
+    internal ShareRecord(ConsumeResult<TKey, TValue> record, int deliveryCount, RecordLock held) =>
+        (Record, DeliveryCount, Held) = (record, deliveryCount, held);
+
+    /// <summary>The record, with its topic, partition, offset, timestamp and headers.</summary>
+    public ConsumeResult<TKey, TValue> Record { get; }
+
+    /// <summary><c>default</c> where the record has no key.</summary>
+    public TKey Key => Record.Key;
+
+    /// <summary><c>default</c> where the record has no value.</summary>
+    public TValue Value => Record.Value;
+
+    /// <summary>1 on the first delivery.</summary>
+    public int DeliveryCount { get; }
+
+    /// <summary>The lock is known to have expired, or ended with its leader or connection. The record may be delivered again.</summary>
+    public bool IsLockLost => Held.IsLost;
+
+    internal RecordLock Held { get; }
+
+    /// <summary>The record is processed, and is not delivered again.</summary>
+    public void Accept() => Held.Settle(AcknowledgeType.Accept);
+
+    /// <summary>The record is delivered again after the group's back-off, unless it has reached the delivery limit.</summary>
+    public void Release() => Held.Settle(AcknowledgeType.Release);
+
+    /// <summary>The record cannot be processed. It goes to the group's dead-letter topic, or is dropped if there is none.</summary>
+    public void Reject() => Held.Settle(AcknowledgeType.Reject);
+}
