@@ -37,6 +37,7 @@ internal static class Program
         ["slow-disks"] = (seed, nodes, trace) => new SlowDisks(seed, nodes, trace),
         ["slow-opens"] = (seed, nodes, trace) => new SlowOpens(seed, nodes, trace),
         ["delete-records"] = (seed, nodes, trace) => new RecordDeletions(seed, nodes, trace),
+        ["share-groups"] = (seed, nodes, trace) => new ShareGroups(seed, nodes, trace),
         ["stale-markers"] = (seed, nodes, trace) => new StaleMarkers(seed, nodes, trace),
         ["controller-failure"] = (seed, nodes, trace) => new ControllerFailure(seed, nodes, trace),
         ["long-timeouts"] = (seed, nodes, trace) => new LongTimeouts(seed, nodes, trace),
