@@ -25,7 +25,13 @@ public sealed class PartitionBatches(BrokerAdmin admin, TopicPartition partition
     /// <param name="from">Records before it are cut off the first batch.</param>
     /// <param name="bytesMax">About so many; a single batch may be larger.</param>
     /// <exception cref="OffsetOutOfRangeException">The partition does not have that offset, or no longer.</exception>
-    public Task<BatchSlice> ReadAsync(Offset from, int bytesMax, TimeSpan? timeout = null, CancellationToken ct = default)
+    public async Task<BatchSlice> ReadAsync(Offset from, int bytesMax, TimeSpan? timeout = null, CancellationToken ct = default) =>
+        Visible(await FetchAsync(from, bytesMax, timeout: timeout, ct: ct).ConfigureAwait(false), from);
+
+    /// <summary>Reads the batches as the broker sends them.</summary>
+    /// <param name="delayedRecords">0, <see cref="LinkNames.WithDelayed"/> or <see cref="LinkNames.FromPending"/>.</param>
+    internal Task<FetchResponse.PartitionData> FetchAsync(
+        Offset from, int bytesMax, sbyte delayedRecords = 0, TimeSpan? timeout = null, CancellationToken ct = default)
     {
         var failure = $"Could not read {partition} from offset {from}";
         return AskLeaderAsync(failure, async (leader, end) =>
@@ -33,6 +39,7 @@ public sealed class PartitionBatches(BrokerAdmin admin, TopicPartition partition
             var response = await admin.Brokers.AskAsync<FetchResponse>(leader, new FetchRequest
             {
                 MaxBytes = bytesMax,
+                DelayedRecords = delayedRecords,
                 IsolationLevel = (sbyte)IsolationLevel,
                 Topics =
                 [
@@ -46,7 +53,7 @@ public sealed class PartitionBatches(BrokerAdmin admin, TopicPartition partition
             Refusal.ThrowIf(response.ErrorCode, failure);
             var answer = response.Responses[0].Partitions[0];
             ThrowIf(answer.ErrorCode, failure);
-            return Visible(answer, from);
+            return answer;
         }, timeout, ct);
     }
 
@@ -100,7 +107,7 @@ public sealed class PartitionBatches(BrokerAdmin admin, TopicPartition partition
         TopicData = [new() { Name = partition.Topic, PartitionData = [new() { Index = partition.Partition, Records = batch }] }],
     };
 
-    private Task<T> AskLeaderAsync<T>(string failure, Func<KafkaConnection, CancellationToken, Task<T>> ask, TimeSpan? timeout, CancellationToken ct) =>
+    internal Task<T> AskLeaderAsync<T>(string failure, Func<KafkaConnection, CancellationToken, Task<T>> ask, TimeSpan? timeout, CancellationToken ct) =>
         admin.Brokers.TryAsync(failure, async end =>
         {
             try
@@ -128,7 +135,7 @@ public sealed class PartitionBatches(BrokerAdmin admin, TopicPartition partition
     }
 
     /// <summary>The partition exists: a node that does not know it has only not heard of it yet.</summary>
-    private static void ThrowIf(short code, string failure, string? message = null) =>
+    internal static void ThrowIf(short code, string failure, string? message = null) =>
         Refusal.ThrowIf(code == (short)ErrorCode.UnknownTopicOrPartition ? (short)ErrorCode.LeaderNotAvailable : code, failure, message);
 
     private BatchSlice Visible(FetchResponse.PartitionData answer, Offset from)

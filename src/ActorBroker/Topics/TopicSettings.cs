@@ -55,10 +55,10 @@ public sealed record TopicSettings(
     public CleanupPolicy CleanupPolicy { get; init; } = CleanupPolicy.Delete;
 
     /// <summary><see cref="RetentionAge"/>, where old records are deleted at all.</summary>
-    public TimeSpan? AgeMax => (CleanupPolicy & CleanupPolicy.Delete) != 0 ? RetentionAge : null;
+    public TimeSpan? AgeMax => (CleanupPolicy & CleanupPolicy.Delete) != 0 && !Link.IsLinked ? RetentionAge : null;
 
     /// <summary><see cref="RetentionBytes"/>, where old records are deleted at all.</summary>
-    public long? BytesMax => (CleanupPolicy & CleanupPolicy.Delete) != 0 ? RetentionBytes : null;
+    public long? BytesMax => (CleanupPolicy & CleanupPolicy.Delete) != 0 && !Link.IsLinked ? RetentionBytes : null;
 
     public bool IsCompacted => (CleanupPolicy & CleanupPolicy.Compact) != 0;
 

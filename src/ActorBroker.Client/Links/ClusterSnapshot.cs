@@ -1,0 +1,64 @@
+using ActorBroker.Messages;
+
+namespace ActorBroker.Client.Links;
+
+/// <summary>The nodes of a cluster, and some of its topics with their settings.</summary>
+internal sealed record ClusterSnapshot(ClusterDescription Cluster, IReadOnlyDictionary<string, TopicSnapshot> Topics)
+{
+    private const int TopicsPerRequest = 500;
+
+    public static async Task<ClusterSnapshot> ReadAsync(BrokerAdmin admin, Func<string, bool> selects, CancellationToken ct)
+    {
+        var cluster = await admin.DescribeClusterAsync(ct: ct);
+        var all = await admin.ListTopicsAsync(ct: ct);
+        Dictionary<string, TopicSnapshot> topics = [];
+        foreach (var some in all.Where(topic => topic.Partitions.Length > 0 && selects(topic.Name)).Chunk(TopicsPerRequest))
+        {
+            var configs = await admin.DescribeConfigsAsync([.. some.Select(topic => topic.Name)], ct: ct);
+            foreach (var topic in some)
+            {
+                var entries = configs.GetValueOrDefault(topic.Name) ?? [];
+                topics[topic.Name] = new TopicSnapshot(cluster.ClusterId, topic, entries.ToDictionary(entry => entry.Name));
+            }
+        }
+
+        return new ClusterSnapshot(cluster, topics);
+    }
+
+    /// <returns>Null if the cluster has no such node.</returns>
+    public string? AddressOf(NodeId id) =>
+        Cluster.Nodes.FirstOrDefault(node => node.Id == id) is { } node ? new Wire.BrokerAddress(node.Host, node.Port).ToString() : null;
+}
+
+/// <param name="Configs">The effective settings; empty if they could not be read.</param>
+internal sealed record TopicSnapshot(string ClusterId, TopicDescription Description, IReadOnlyDictionary<string, ConfigEntry> Configs)
+{
+    public string Name => Description.Name;
+
+    public TopicPartition[] Partitions { get; } = [.. Description.Partitions.Select(each => new TopicPartition(Description.Name, each.Number))];
+
+    /// <summary>The value of <see cref="LinkNames.Source"/>; empty unless the topic is linked.</summary>
+    public string Token => ValueOf(LinkNames.Source);
+
+    public bool IsPromoting => Token.EndsWith(LinkNames.PromotingSuffix, StringComparison.Ordinal);
+
+    public LinkPromotion? Promotion => LinkPromotion.Of(Description.Id, ValueOf(LinkNames.Promotion));
+
+    public bool IsCompacted => ValueOf("cleanup.policy").Contains("compact", StringComparison.Ordinal);
+
+    /// <summary>Whether its cluster understands ActorBroker's protocol fields for copies.</summary>
+    public bool SupportsCopies => Configs.ContainsKey(LinkNames.Source);
+
+    public int EpochMax => Description.Partitions.Max(partition => partition.Epoch.Value);
+
+    public bool IsLinkedBy(string link) => Token.StartsWith($"{link}/", StringComparison.Ordinal);
+
+    /// <summary>The <see cref="Token"/> of this topic's copy. It changes if the topic or its cluster is re-created.</summary>
+    public string TokenOfCopy(string link) => $"{link}/{ClusterId}/{Description.Id:N}";
+
+    /// <summary>Whether this topic is the promoted copy of another. After a failback both are, and the later promotion counts.</summary>
+    public bool Succeeds(TopicSnapshot other) => Promotion is { } promotion && promotion.SourceId == other.Description.Id
+        && promotion.Epoch > (other.Promotion?.Epoch ?? -1);
+
+    public string ValueOf(string setting) => Configs.GetValueOrDefault(setting)?.Value ?? "";
+}

@@ -1,0 +1,74 @@
+using ActorBroker.Log;
+
+namespace ActorBroker.Client.Links;
+
+/// <summary>The batches of one copy request, which continues a linked partition at its end.</summary>
+/// <param name="End">The partition's end afterwards. The broker covers the offsets that have no batch.</param>
+internal readonly record struct CopySlice(ReadOnlyMemory<byte> Batches, long From, long End)
+{
+    /// <summary>Writes nothing, and so only returns the partition's end.</summary>
+    public static readonly CopySlice None = new(default, -1, -1);
+
+    /// <summary>Takes as much as one request can carry.</summary>
+    /// <param name="batches">In offset order. Those before <paramref name="from"/> and an incomplete last one are skipped.</param>
+    /// <param name="emptyUntil">Where the slice may end if there is no batch left.</param>
+    /// <exception cref="LinkException">The first batch cannot be read.</exception>
+    public static CopySlice Of(ReadOnlyMemory<byte> batches, long from, long emptyUntil = 0)
+    {
+        var (start, at, end) = (0, 0, from);
+        BatchError error;
+        while ((error = BatchView.ReadHeader(batches.Span[at..], int.MaxValue, out var batch)) == BatchError.None && batch.IsWhole)
+        {
+            if (batch.NextOffset.Value <= from)
+            {
+                start = at + batch.SizeInBytes;
+            }
+            else if (batch.BaseOffset.Value < from)
+            {
+                return RestOf(batch, new Offset(from));
+            }
+            else if (batch.NextOffset.Value - from > int.MaxValue && batch.BaseOffset.Value > from)
+            {
+                emptyUntil = batch.BaseOffset.Value;
+                break;
+            }
+            else
+            {
+                end = batch.NextOffset.Value;
+            }
+
+            at += batch.SizeInBytes;
+        }
+
+        return end > from ? new CopySlice(batches[start..at], from, end)
+            : error is BatchError.None or BatchError.Incomplete ? new CopySlice(default, from, Math.Clamp(emptyUntil, from, from + int.MaxValue))
+            : throw Unreadable(from, error);
+    }
+
+    /// <summary>Compaction at the source can extend a batch that is already copied over the offsets after it.</summary>
+    private static CopySlice RestOf(BatchView batch, Offset from)
+    {
+        if (BatchView.Read(batch.Bytes, int.MaxValue, out _) is not BatchError.None and var error)
+        {
+            throw Unreadable(from.Value, error);
+        }
+
+        var rest = BatchWriter.Like(batch);
+        (rest.BaseOffset, rest.LastOffsetDelta) = (from, (int)(batch.LastOffset - from));
+        using var records = new RecordReader(batch);
+        while (records.MoveNext())
+        {
+            if (records.Current.Offset >= from)
+            {
+                rest.Add(records.Current);
+            }
+        }
+
+        return records.Error != BatchError.None ? throw Unreadable(from.Value, records.Error)
+            : new CopySlice(rest.Count == 0 ? null : rest.ToArray(), from.Value, batch.NextOffset.Value);
+    }
+
+    private static LinkException Unreadable(long offset, BatchError error) => new(
+        $"the batch at offset {offset} is {(error == BatchError.UnknownMagic ? "in a format from before Kafka 0.11" : $"corrupt ({error})")}: "
+        + "delete the source's records up to there, or exclude the topic");
+}

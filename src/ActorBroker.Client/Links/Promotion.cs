@@ -1,0 +1,156 @@
+namespace ActorBroker.Client.Links;
+
+/// <summary>Opens the topics of a link for writing. A topic that fails does not stop the others, and any run can be repeated.</summary>
+/// <param name="options">Names the link, and the groups whose offsets are copied a last time.</param>
+internal sealed class Promotion(BrokerAdmin source, BrokerAdmin target, LinkOptions options)
+{
+    private const int TopicsAtOnce = 8;
+    private static readonly TimeSpan PollPause = TimeSpan.FromMilliseconds(200);
+
+    private TopicPromotion[] _topics = [];
+
+    /// <summary>Promotes whatever is copied, without checks, and without the source if that is unreachable.</summary>
+    public bool IsForced { get; init; }
+
+    /// <summary>The source's end offsets must not move for this long.</summary>
+    public TimeSpan QuietPeriod { get; init; } = TimeSpan.FromSeconds(3);
+
+    /// <summary>How long to wait for the source's transactions to end, and again for the lag to reach zero.</summary>
+    public TimeSpan Wait { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>How many of each partition's last offsets are compared.</summary>
+    public long VerifiedOffsets { get; init; } = long.MaxValue;
+
+    public Action<string> Report { get; init; } = _ => { };
+
+    private TimeProvider Clock => target.Options.Clock;
+
+    private IEnumerable<TopicPromotion> Remaining => _topics.Where(topic => topic.Failure is null);
+
+    /// <param name="selects">Chooses among the link's topics.</param>
+    public async Task<IReadOnlyList<TopicPromotion>> RunAsync(Func<string, bool> selects, CancellationToken ct)
+    {
+        var here = await ClusterSnapshot.ReadAsync(target, selects, ct);
+        ClusterSnapshot? there = null;
+        await UseSourceAsync("the source is unreachable", async () => there = await ClusterSnapshot.ReadAsync(source, selects, ct));
+        _topics =
+        [
+            .. from copy in here.Topics.Values
+               where copy.IsLinkedBy(options.Name)
+               let original = there?.Topics.GetValueOrDefault(copy.Name)
+               let isSame = original?.TokenOfCopy(options.Name) == TopicPromotion.TokenOf(copy)
+               select new TopicPromotion(source, target, isSame ? original : null, copy),
+        ];
+        if (!IsForced)
+        {
+            await CheckAsync(ct);
+        }
+        else if (there is not null)
+        {
+            await Task.WhenAll(_topics.Select(topic => UseSourceAsync(topic.Name, () => topic.ReadSourceEndsAsync(ct))));
+        }
+
+        await ForEachAsync(topic => topic.FenceAsync(ct));
+        await UseSourceAsync("the last committed offsets were not copied", () => SyncGroupsAsync(ct));
+        await ForEachAsync(async topic =>
+        {
+            await (!IsForced ? topic.RequireQuietAsync(ct)
+                : topic.SourceEnds is not null ? UseSourceAsync(topic.Name, () => topic.ReadSourceEndsAsync(ct))
+                : Task.CompletedTask);
+            await topic.OpenAsync(ct);
+        });
+        return _topics;
+    }
+
+    private async Task CheckAsync(CancellationToken ct)
+    {
+        Report("checking that the source's producers have stopped");
+        var began = Clock.GetTimestamp();
+        await ForEachAsync(async topic =>
+        {
+            while (await topic.HasOpenTransactionsAsync(ct))
+            {
+                if (Clock.GetElapsedTime(began) >= Wait)
+                {
+                    await RequireNoCommitAsync(topic.Name, ct);
+                    return;
+                }
+
+                await Task.Delay(PollPause, Clock, ct);
+            }
+        });
+        await Task.Delay(QuietPeriod, Clock, ct);
+        await ForEachAsync(topic => topic.RequireQuietAsync(ct));
+        began = Clock.GetTimestamp();
+        await ForEachAsync(async topic =>
+        {
+            while (await topic.MeasureLagAsync(ct) is > 0 and var lag)
+            {
+                if (Clock.GetElapsedTime(began) >= Wait)
+                {
+                    throw new LinkException($"the link still lags by {Words.Count(lag, "offset")}: see `migrate status`, and repeat the command");
+                }
+
+                await Task.Delay(PollPause, Clock, ct);
+            }
+        });
+        Report("comparing end offsets and checksums");
+        await ForEachAsync(topic => topic.VerifyAsync(VerifiedOffsets, ct));
+    }
+
+    /// <summary>An open transaction may be aborted here only if the source has not decided to commit it.</summary>
+    private async Task RequireNoCommitAsync(string topic, CancellationToken ct)
+    {
+        try
+        {
+            if ((await source.ListTransactionsAsync(ct: ct)).FirstOrDefault(each => each.State == "PrepareCommit") is { } committing)
+            {
+                throw new LinkException($"the source is still committing transaction {committing.TransactionalId}: repeat the command");
+            }
+        }
+        catch (BrokerException old) when (old.Error == SessionError.UnsupportedVersion)
+        {
+            throw new LinkException($"{topic} has an open transaction: repeat the command when it has timed out at the source");
+        }
+    }
+
+    private async Task SyncGroupsAsync(CancellationToken ct)
+    {
+        var ends = Remaining.Where(topic => topic.SourceEnds is not null).SelectMany(topic => topic.CopiedEnds).ToDictionary();
+        foreach (var (group, failure) in await new GroupSync(source, target, options).SyncAsync(ends, ct))
+        {
+            Report(!RecordCopier.IsTransient(failure) ? $"warning: group {group} is not copied: {failure.Message}" : throw failure);
+        }
+    }
+
+    private async Task UseSourceAsync(string subject, Func<Task> step)
+    {
+        try
+        {
+            await step();
+        }
+        catch (BrokerException failure)
+        {
+            var problem = $"{subject}: {failure.Message}";
+            Report(IsForced ? $"warning: {problem}" : throw new LinkException($"nothing was promoted, because {problem}; repeat the command, or add --force"));
+        }
+    }
+
+    private async Task ForEachAsync(Func<TopicPromotion, Task> step)
+    {
+        foreach (var some in Remaining.Chunk(TopicsAtOnce))
+        {
+            await Task.WhenAll(some.Select(async topic =>
+            {
+                try
+                {
+                    await step(topic);
+                }
+                catch (BrokerException failure)
+                {
+                    topic.Failure = failure.Message;
+                }
+            }));
+        }
+    }
+}
