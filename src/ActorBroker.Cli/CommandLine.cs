@@ -8,6 +8,7 @@ using ActorBroker.Cli.Completion;
 using ActorBroker.Cli.Connectors;
 using ActorBroker.Cli.DeadLetters;
 using ActorBroker.Cli.Doctor;
+using ActorBroker.Cli.Migration;
 using ActorBroker.Cli.Output;
 using ActorBroker.Cli.Top;
 using ActorBroker.Client;
@@ -70,6 +71,7 @@ internal static class CommandLine
             ConnectCommand.Create(io),
             BackupCommand.Create(io),
             RestoreCommand.Create(io),
+            MigrateCommand.Create(io),
             new Command("groups", "Inspect and delete consumer groups, reset their offsets and configure retries.")
             {
                 GroupsListCommand.Create(io),

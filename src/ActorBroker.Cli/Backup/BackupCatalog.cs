@@ -54,6 +54,18 @@ internal sealed class BackedUpTopic
     /// <summary>How long the cluster kept its records, set for the topic or not, in ms; −1: for ever.</summary>
     public long RetentionMs { get; set; } = -1;
 
+    /// <summary>The effective <c>retention.bytes</c>; −1 for no limit, and in older backups.</summary>
+    public long RetentionBytes { get; set; } = -1;
+
+    /// <summary>The effective <c>cleanup.policy</c>; null in older backups.</summary>
+    public string? CleanupPolicy { get; set; }
+
+    /// <summary>Each partition's log start at the last backup; empty in older backups.</summary>
+    public List<long> Starts { get; set; } = [];
+
+    /// <summary>The files of <see cref="DelayedBatches"/>, by partition.</summary>
+    public SortedDictionary<int, BackedUpFile> Delayed { get; set; } = [];
+
     /// <summary>When the last backup began that has copied all of it; null: none has, or one of an older version.</summary>
     public DateTimeOffset? AsOf { get; set; }
 
@@ -136,4 +148,5 @@ internal sealed record BackedUpPosition(long Offset, string Metadata);
 [JsonSourceGenerationOptions(WriteIndented = true, PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, NewLine = "\n")]
 [JsonSerializable(typeof(BackupCatalog))]
 [JsonSerializable(typeof(RestoreState))]
+[JsonSerializable(typeof(SecurityBackup))]
 internal sealed partial class BackupJson : JsonSerializerContext;

@@ -43,6 +43,9 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
     /// <summary>Topics that the user may describe but not read. With any, the backup is not finished, and nothing is pruned.</summary>
     public IReadOnlyCollection<string> Unreadable => _unreadable;
 
+    /// <summary>False if the cluster does not serve its pending delayed records.</summary>
+    public bool HasDelayed { get; private set; }
+
     /// <summary>Comes back when the folder has all that was committed when the backup began, but for what is <see cref="Offline"/> or <see cref="Hidden"/>.</summary>
     /// <param name="mustPrune">What the cluster has no longer is deleted from the folder, of the topics that are chosen.</param>
     /// <returns>The entries of the topics that it was about.</returns>
@@ -73,7 +76,10 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
         (catalog.Format, catalog.Begun, catalog.Ended) = (BackupCatalog.FormatNow, io.Clock.GetUtcNow(), null);
         catalog.Unfinished.UnionWith(source.Topics.Select(topic => topic.Name).Concat(source.Offline).Concat(Hidden));
         folder.Save();
-        await CopyAsync([.. chosen.SelectMany(topic => topic.Source.Partitions.Select((_, number) => new Part(topic.Entry, number, topic.Source)))], cancellationToken);
+        Part[] parts = [.. chosen.SelectMany(topic => topic.Source.Partitions.Select((_, number) => new Part(topic.Entry, number, topic.Source)))];
+        var delayed = await CopyDelayedAsync(parts, cancellationToken);
+        await CopyAsync(parts, cancellationToken);
+        delayed.FindAll(each => !_unreadable.Contains(each.Topic.Name)).ForEach(each => each.Commit());
         chosen = [.. chosen.Where(topic => !_unreadable.Contains(topic.Entry.Name))];
         update.Groups(source.Groups, [.. chosen.Select(topic => topic.Entry)], groups);
         Offline = source.Offline;
@@ -82,6 +88,7 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
         catalog.Unfinished.RemoveWhere(name => !source.Names.Contains(name) && !hidden.Topics.Contains(name));
         catalog.Ended = catalog.Unfinished.Count == 0 ? io.Clock.GetUtcNow() : null;
         folder.Save();
+        delayed.ForEach(each => each.DeleteReplaced());
         if (IsPruning()) Pruning.Prune(folder, topics, [.. chosen.Select(topic => (topic.Entry, topic.Source))], io.Error.WriteLine);
         return [.. chosen.Select(topic => topic.Entry)];
 
@@ -135,6 +142,16 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
             PartitionInventory.Cut(path, part.partition);
             if (torn > 0) Tell($"{part.topic.Name}-{part.number}: cut off {Words.Size(torn)} that an interrupted backup had half written");
         }, cancellationToken);
+    }
+
+    /// <summary>Comes before the records, because the broker soon stops serving what has become due.</summary>
+    private async Task<List<DelayedBatches>> CopyDelayedAsync(Part[] parts, CancellationToken cancellationToken)
+    {
+        var copies = parts.Where(part => part.Source.ServesDelayed)
+            .Select(part => (Batches: new DelayedBatches(folder, part.Topic, part.Number), part.End)).ToList();
+        HasDelayed = copies.Count == parts.Length;
+        await Crowd.ForEachAsync(copies, (copy, end) => copy.Batches.CopyAsync(admin, copy.End, end), cancellationToken);
+        return copies.ConvertAll(copy => copy.Batches);
     }
 
     private async Task CopyAsync(Part[] parts, CancellationToken cancellationToken)

@@ -86,6 +86,8 @@ internal sealed class CatalogUpdate(BackupCatalog catalog, DateTimeOffset now, A
 
         foreach (var (start, _) in source.Partitions.Skip(entry.Partitions.Count)) entry.Partitions.Add(new BackedUpPartition { End = start });
         (entry.ReplicationFactor, entry.Settings, entry.RetentionMs) = (source.ReplicationFactor, source.Settings, source.RetentionMs);
+        (entry.RetentionBytes, entry.CleanupPolicy) = (source.RetentionBytes, source.CleanupPolicy);
+        entry.Starts = [.. source.Partitions.Select(partition => partition.Start)];
         return entry;
     }
 

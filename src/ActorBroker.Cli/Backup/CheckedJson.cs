@@ -13,15 +13,21 @@ internal static class CheckedJson
     private const string Checksum = ",\n  \"crc32c\": \"";
 
     /// <summary>Replaces the file at once: whoever reads it, also after a loss of power, finds the old content or the new one.</summary>
-    public static void Write<T>(string path, T value, JsonTypeInfo<T> type)
+    public static void Write<T>(string path, T value, JsonTypeInfo<T> type, bool isPrivate = false)
     {
         var body = JsonSerializer.Serialize(value, type).ReplaceLineEndings("\n")[..^"\n}".Length];
         var text = string.Create(CultureInfo.InvariantCulture, $"{body}{Checksum}{Crc32C.Of(Encoding.UTF8.GetBytes(body)):x8}\"{End}");
         var news = $"{path}.new";
-        using (var file = File.OpenHandle(news, FileMode.Create, FileAccess.Write))
+        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
+        if (isPrivate && !OperatingSystem.IsWindows())
         {
-            RandomAccess.Write(file, Encoding.UTF8.GetBytes(text), 0);
-            RandomAccess.FlushToDisk(file);
+            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        }
+
+        using (var file = new FileStream(news, options))
+        {
+            file.Write(Encoding.UTF8.GetBytes(text));
+            file.Flush(flushToDisk: true);
         }
 
         File.Move(news, path, overwrite: true);

@@ -22,6 +22,19 @@ internal static class FolderCheck
                 lock (damage) damage.Add(wrong.Message);
             }
         }, cancellationToken);
+        foreach (var topic in folder.Catalog.Topics)
+        {
+            try
+            {
+                await DelayedBatches.CheckAsync(folder, topic, cancellationToken);
+            }
+            catch (DamagedBackupException wrong)
+            {
+                damage.Add(wrong.Message);
+            }
+        }
+
+        _ = SecurityBackup.Read(folder);
         return (damage, progress);
     }
 }

@@ -8,6 +8,12 @@ internal sealed record RestoreChoice(NameFilter Topics, NameFilter Groups, strin
     /// <summary>Beside their topics, restored ones are to be looked at: their groups go on where they are, unless the user names some.</summary>
     public bool HasGroups => Prefix.Length == 0 || !Groups.IsAll;
 
+    /// <summary>Offsets restart at 0, as they do in a cluster without linked topics.</summary>
+    public bool Renumbers { get; init; }
+
+    /// <summary>Users, ACLs and quotas are restored too.</summary>
+    public bool HasSecurity { get; init; }
+
     public string NameOf(BackedUpTopic topic) => Prefix + topic.Name;
 
     /// <summary>It is restored only for who asks for it. Connectors would start, and reach the databases and addresses of the original, also in a trial;

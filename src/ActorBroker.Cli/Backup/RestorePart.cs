@@ -8,9 +8,20 @@ internal sealed record RestorePart(string Folder, BackedUpPartition Stored, Targ
 {
     private const int WindowBytes = 4 * ByteSizes.MiB;
 
+    /// <summary>Writes the partition if it keeps its offsets; null if it is renumbered.</summary>
+    public SameOffsetsRestore? SameOffsets { get; init; }
+
+    /// <summary>The number of records that earlier runs have restored.</summary>
+    public long Resumed => SameOffsets?.Resumed ?? Target.Records;
+
+    public Task ResumeAsync(CancellationToken ct) => SameOffsets?.ResumeAsync(ct) ?? Target.LookAsync(ct);
+
     /// <summary>Goes on behind what the partition has already.</summary>
     /// <param name="copied">Is told how many records and bytes were written.</param>
-    public async Task WriteAsync(Action<long, long> copied, CancellationToken cancellationToken)
+    public Task WriteAsync(Action<long, long> copied, CancellationToken ct) =>
+        SameOffsets?.WriteAsync(copied, ct) ?? (Stored.Records > Target.Records ? RenumberAsync(copied, ct) : Task.CompletedTask);
+
+    private async Task RenumberAsync(Action<long, long> copied, CancellationToken cancellationToken)
     {
         using var batches = new StoredBatches(Folder, Stored);
         if (!await batches.SkipAsync(Target.Records, cancellationToken))

@@ -1,5 +1,6 @@
 using ActorBroker.Cli.Administration;
 using ActorBroker.Client;
+using ActorBroker.Client.Links;
 using ActorBroker.Messages;
 using ActorBroker.Messages.Delivery;
 
@@ -30,11 +31,25 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, CliIo i
         var groupsSet = await RestoreAsync([.. topics.Where(topic => !topic.State.IsWritten)], groups, cancellationToken);
         foreach (var topic in topics)
         {
-            await admin.AlterConfigsAsync(topic.State.Name, topic.Settings.Own, topic.Settings.Reset, ct: cancellationToken);
+            await topic.FinishAsync(admin, cancellationToken);
             topic.State.IsDone = true;
         }
 
         if (topics.Count > 0) Save();
+        if (choice.HasSecurity && !_state.HasSecurity && SecurityBackup.Read(folder) is { } security)
+        {
+            try
+            {
+                await security.RestoreAsync(admin, Tell, cancellationToken);
+                _state.HasSecurity = true;
+                Save();
+            }
+            catch (BrokerException refused) when (!refused.IsRetriable)
+            {
+                Tell($"warning: users, ACLs and quotas are NOT restored: {refused.Message}; repeat the command as an administrator");
+            }
+        }
+
         return (topics.Count, groupsSet);
     }
 
@@ -45,6 +60,7 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, CliIo i
         await CheckAsync([.. topics.Where(topic => topic.Existing is null)], cancellationToken);
         try
         {
+            foreach (var topic in topics.Where(topic => topic.Existing is null)) await PrepareAsync(topic, cancellationToken);
             await TellPlanAsync(topics, cancellationToken);
             await CreateAsync(topics, cancellationToken);
             await WriteAsync(topics, cancellationToken);
@@ -58,6 +74,7 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, CliIo i
         var count = await new RestoredPositions(admin, groups).SetAsync(topics, cancellationToken);
         foreach (var topic in topics) topic.State.IsWritten = true;
         Save();    // before the first retention is set: what it deletes would be missed by the next run
+        foreach (var topic in topics.Where(topic => topic.State.KeepsOffsets)) await topic.OpenAsync(admin, cancellationToken);
         await RestoredMarks.WriteAsync(admin, topics, cancellationToken);    // behind that: a next run would take them for records of the backup
         return count;
     }
@@ -163,6 +180,7 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, CliIo i
         try
         {
             await Crowd.ForEachAsync(parts, (part, end) => PartitionInventory.TakeAsync(part.Folder, part.partition, isThorough: true, _ => { }, end), cancellationToken);
+            foreach (var topic in topics) await DelayedBatches.CheckAsync(folder, topic.Entry, cancellationToken);
         }
         catch (DamagedBackupException wrong)
         {
@@ -203,36 +221,48 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, CliIo i
             Tell($"{Words.Count(fewer.Count(), "topic")} had {fewer.Key.ReplicationFactor} replicas, and will have {fewer.Key.Replicas}: the cluster has no more nodes; `actorbroker topics alter` changes that later");
         }
 
+        foreach (var same in topics.SelectMany(topic => topic.State.Added, (topic, added) => (topic.State.Name, added)).GroupBy(each => each.added))
+        {
+            Tell($"setting {same.Key.Key}={same.Key.Value}, so that this cluster's default deletes no restored record, on "
+                + $"{Names([.. same.Select(each => each.Name)])}: `actorbroker topics alter` changes that later");
+        }
+
         List<string> old = [];
         foreach (var topic in topics)
         {
-            if (await IsOldAsync(topic, cancellationToken)) old.Add(topic.State.Name);
+            var retention = IsSet(topic, RestoredRetention.Age) ? topic.Settings.RetentionMsOf(topic.Entry) : -1;
+            if (retention >= 0 && await new RestoredRetention(folder, topic.Entry, io.Clock).AgeMsAsync(cancellationToken) > retention)
+            {
+                old.Add(topic.State.Name);
+            }
         }
 
         if (old.Count > 0) Tell($"warning: the cluster will soon delete records that are older than retention.ms allows, in {Names(old)}: --config retention.ms=-1 keeps them");
     }
 
-    /// <summary>It begins with records that the cluster does not keep.</summary>
-    private async Task<bool> IsOldAsync(RestoreTopic topic, CancellationToken cancellationToken)
-    {
-        var retention = topic.Settings.RetentionMsOf(topic.Entry);
-        for (var number = 0; retention >= 0 && number < topic.Entry.Partitions.Count; number++)
-        {
-            using var batches = new StoredBatches(folder.FolderOf(topic.Entry, number), topic.Entry.Partitions[number]);
-            if (await batches.NextAsync(cancellationToken) && io.Clock.GetUtcNow().ToUnixTimeMilliseconds() - batches.NewestMs > retention) return true;
-        }
+    private bool IsSet(RestoreTopic topic, string name) =>
+        topic.Settings.Own.ContainsKey(name) || choice.Settings.Any(setting => setting.Key == name);
 
-        return false;
+    /// <summary>Validates a new topic, and decides what depends on the cluster.</summary>
+    private async Task PrepareAsync(RestoreTopic topic, CancellationToken cancellationToken)
+    {
+        var (state, entry) = (topic.State, topic.Entry);
+        var effective = await admin.PreviewAsync(New(topic, topic.Settings.Checkable), cancellationToken);
+        state.Added = await new RestoredRetention(folder, entry, io.Clock).ChooseAsync(effective, name => IsSet(topic, name), cancellationToken);
+        state.KeepsOffsets = !choice.Renumbers && effective.ContainsKey(LinkNames.Source);
+        if (!state.KeepsOffsets && !choice.Renumbers) Tell($"the offsets of {state.Name} restart at 0: this cluster cannot keep them");
+        if (!state.KeepsOffsets && entry.Delayed.Count > 0) Tell($"warning: the pending delayed records of {state.Name} are NOT restored");
     }
+
+    private static NewTopic New(RestoreTopic topic, Dictionary<string, string> settings) =>
+        new(topic.State.Name, topic.Entry.Partitions.Count, topic.Replicas, settings);
 
     private async Task CreateAsync(IReadOnlyList<RestoreTopic> topics, CancellationToken cancellationToken)
     {
         RestoreTopic[] missing = [.. topics.Where(topic => topic.Existing is null)];
-        NewTopic New(RestoreTopic topic, Dictionary<string, string> settings) => new(topic.State.Name, topic.Entry.Partitions.Count, topic.Replicas, settings);
-        foreach (var topic in missing) await admin.CreateTopicAsync(New(topic, topic.Settings.Checkable), isValidateOnly: true, ct: cancellationToken);
         _state.Topics.AddRange(missing.Select(topic => topic.State));
         Save();    // first: who finds a topic that is not in the state takes it for somebody else's
-        foreach (var topic in missing) await admin.CreateTopicAsync(New(topic, topic.Settings.WhileWritten), ct: cancellationToken);
+        foreach (var topic in missing) await admin.CreateTopicAsync(New(topic, topic.FirstSettings), ct: cancellationToken);
         foreach (var topic in topics.Where(topic => topic.Existing?.Partitions.Length < topic.Entry.Partitions.Count))    // the backup went on meanwhile
         {
             await admin.AddPartitionsAsync(topic.State.Name, topic.Entry.Partitions.Count, ct: cancellationToken);
@@ -248,19 +278,29 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, CliIo i
         foreach (var topic in topics)
         {
             topic.Parts = [.. topic.Entry.Partitions.Select((partition, number) => new RestorePart(
-                folder.FolderOf(topic.Entry, number), partition, new TargetPartition(admin, new TopicPartition(topic.State.Name, number), _state.Producer), _state.Producer))];
+                folder.FolderOf(topic.Entry, number), partition, new TargetPartition(admin, new TopicPartition(topic.State.Name, number), _state.Producer), _state.Producer)
+            {
+                SameOffsets = topic.State.KeepsOffsets ? new SameOffsetsRestore(admin, folder, topic, number) : null,
+            })];
         }
 
         RestorePart[] parts = [.. topics.SelectMany(topic => topic.Parts)];
-        await Crowd.ForEachAsync(topics.Where(topic => topic.Existing is not null).SelectMany(topic => topic.Parts), (part, end) => part.Target.LookAsync(end), cancellationToken);
-        var there = parts.Sum(part => part.Target.Records);
+        await Crowd.ForEachAsync(topics.Where(topic => topic.Existing is not null).SelectMany(topic => topic.Parts), (part, end) => part.ResumeAsync(end), cancellationToken);
+        var there = parts.Sum(part => part.Resumed);
         if (there > 0) Tell($"resuming after {Words.Count(there, "record")} that an earlier run restored");
         Progress = new CopyProgress(io, parts.Sum(part => part.Stored.Records) - there);
         using var progress = Progress;
         foreach (var turn in topics.GroupBy(topic => NodesTopics.StartsConnectors(topic.State.Name)).OrderBy(turn => turn.Key))
         {
-            var open = turn.SelectMany(topic => topic.Parts).Where(part => part.Stored.Records > part.Target.Records);
-            await Crowd.ForEachAsync(open, (part, end) => part.WriteAsync(Progress.Add, end), cancellationToken);
+            await Crowd.ForEachAsync(turn.SelectMany(topic => topic.Parts), (part, end) => part.WriteAsync(Progress.Add, end), cancellationToken);
+        }
+
+        // Only the transaction markers of delayed records bring the old cluster's producer ids along.
+        foreach (var topic in topics.Where(topic => topic.State.KeepsOffsets && topic.Entry.Delayed.Count > 0))
+        {
+            var id = topic.State.Id ?? (await admin.TopicAsync(topic.State.Name, cancellationToken)).Id;
+            long[] ends = [.. topic.Parts.Select((part, number) => topic.Entry.Delayed.ContainsKey(number) ? part.SameOffsets!.End : 0)];
+            topic.State.Added[LinkNames.Promotion] = new LinkPromotion(id, Guid.Empty, 0, ends).ToString();
         }
     }
 

@@ -17,6 +17,9 @@ internal sealed class RestoreState
 
     public List<RestoredTopic> Topics { get; init; } = [];
 
+    /// <summary>Users, ACLs and quotas are restored, so a later run must not bring back what was removed since.</summary>
+    public bool HasSecurity { get; set; }
+
     [JsonIgnore]
     public ProducerIdentity Producer => new(ProducerId, ProducerEpoch);
 }
@@ -39,6 +42,15 @@ internal sealed class RestoredTopic
     /// <summary>Which copy of each partition it is: another one has other records. See <see cref="BackedUpPartition.Copies"/>.</summary>
     public List<int> Copies { get; set; } = [];
 
+    /// <summary>It is written by <see cref="SameOffsetsRestore"/>; otherwise its offsets restart at 0.</summary>
+    public bool KeepsOffsets { get; set; }
+
+    /// <summary>Final settings that the restore has chosen, in addition to the topic's own.</summary>
+    public Dictionary<string, string> Added { get; set; } = [];
+
+    /// <summary>Identifies the backup's delayed records; null until the restore has begun.</summary>
+    public long? DelayedChecksum { get; set; }
+
     /// <summary>Records and positions are there; only its settings may be missing.</summary>
     public bool IsWritten { get; set; }
 
@@ -55,6 +67,9 @@ internal sealed class RestoredTopic
             if (Starts[number] >= 0 && (StartOf(partition), partition.Copies) != (Starts[number], Copies.ElementAtOrDefault(number))) return false;
         }
 
+        var delayed = entry.Delayed.Values.Sum(file => (long)file.Checksum);
+        if (KeepsOffsets && DelayedChecksum != delayed) return false;
+        DelayedChecksum = delayed;
         (Starts, Copies) = ([.. entry.Partitions.Select(StartOf)], [.. entry.Partitions.Select(partition => partition.Copies)]);
         return true;
     }

@@ -41,6 +41,12 @@ internal sealed class RestoredPositions(BrokerAdmin admin, IReadOnlyList<BackedU
         foreach (var partition in positions.GroupBy(each => each.Part, each => each.Offset))
         {
             var part = partition.Key;
+            if (part.SameOffsets is { } same)
+            {
+                foreach (var old in partition) offsets[(part, old)] = Math.Clamp(old, same.Start, same.End);
+                continue;
+            }
+
             await part.Target.LookAsync(cancellationToken);
             foreach (var (old, rank) in await PositionRanks.OfAsync(part.Folder, part.Stored, partition, cancellationToken))
             {

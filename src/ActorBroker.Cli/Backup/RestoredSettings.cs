@@ -25,7 +25,8 @@ internal sealed class RestoredSettings
     /// <param name="replicas">Of each partition in the new cluster.</param>
     public RestoredSettings(BackedUpTopic topic, IEnumerable<KeyValuePair<string, string>> changes, int replicas)
     {
-        Own = topic.Settings.Where(setting => !OfNodes.Contains(setting.Key)).ToDictionary(StringComparer.Ordinal);
+        Own = topic.Settings.Where(setting => !OfNodes.Contains(setting.Key) && !LinkNames.IsSetting(setting.Key))
+            .ToDictionary(StringComparer.Ordinal);
         foreach (var (name, value) in changes)
         {
             if (value.Length == 0) Own.Remove(name);

@@ -88,6 +88,9 @@ internal sealed record SourceCluster(
             IsCompacted = ValueOf("cleanup.policy")?.Contains("compact", StringComparison.Ordinal) == true,
             TombstonesKeptMs = long.TryParse(ValueOf(DeleteRetentionMs), out var kept) ? kept : long.MaxValue,
             RetentionMs = long.TryParse(ValueOf(RetentionMs), out var retention) ? retention : -1,
+            RetentionBytes = long.TryParse(ValueOf(RestoredRetention.Size), out var bytes) ? bytes : -1,
+            CleanupPolicy = ValueOf(RestoredRetention.Policy),
+            ServesDelayed = ValueOf(LinkNames.Source) is not null,
         };
 
         string? ValueOf(string name) => known.FirstOrDefault(setting => setting.Name == name)?.Value;
@@ -109,4 +112,11 @@ internal sealed record SourceTopic(string Name, Guid Id, int ReplicationFactor, 
 
     /// <inheritdoc cref="BackedUpTopic.RetentionMs"/>
     public long RetentionMs { get; init; } = -1;
+
+    public long RetentionBytes { get; init; } = -1;
+
+    public string? CleanupPolicy { get; init; }
+
+    /// <summary>Whether its pending delayed records can be fetched.</summary>
+    public bool ServesDelayed { get; init; }
 }

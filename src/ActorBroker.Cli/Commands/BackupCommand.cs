@@ -14,13 +14,14 @@ internal sealed class BackupCommand
     private readonly Option<string?> _groups = Opt.Text("--groups", "Only the committed offsets of these groups; '' for none. Default: all.", "NAME,PREFIX*");
     private readonly Option<bool> _prune = Opt.Flag("--prune", "Remove data of the selected topics that the cluster has deleted.");
     private readonly Option<bool> _check = Opt.Flag("--check", "Verify the backup's checksums, without a cluster.");
+    private readonly Option<bool> _noSecurity = Opt.Flag("--no-security", "Leave out users, ACLs and quotas, as --topics does.");
 
     public static Command Create(CliIo io)
     {
         var it = new BackupCommand();
         return new Command("backup", "Back up topics and committed offsets to a directory.")
         {
-            it._folder, it._topics, it._groups, it._prune, it._check,
+            it._folder, it._topics, it._groups, it._prune, it._check, it._noSecurity,
         }.Does(io, it.RunAsync);
     }
 
@@ -56,6 +57,11 @@ internal sealed class BackupCommand
         var run = new BackupRun(admin, folder, context.Io, admin.Options.RequestTimeout);
         var topics = await run.RunAsync(new NameFilter("--topics", context.Get(_topics)), new NameFilter("--groups", context.Get(_groups)), context.Get(_prune), context.Cancellation)
             .OrSay($"what was copied is in '{folder.Path}', and {GoesOn}");
+        if (context.Get(_topics) is null && !context.Get(_noSecurity))
+        {
+            await SecurityBackup.TakeAsync(admin, folder, context.Io.Error.WriteLine, context.Cancellation);
+        }
+
         var kept = $"The folder keeps what it had of these, and has {Words.Count(topics.Count, "other topic")}: {run.Progress.Summary} new";
         if (run.Offline.Count > 0)
         {
@@ -85,7 +91,7 @@ internal sealed class BackupCommand
             await context.Io.WarnAsync(Nothing);
         }
 
-        var missing = await WarnOfWaitingAsync(context, topics, waiting);
+        var missing = run.HasDelayed ? 0 : await WarnOfWaitingAsync(context, topics, waiting);
         context.Report(
             $"backed up {Words.Count(topics.Count, "topic")}: {run.Progress.Summary} new{(missing > 0 ? $"; without {Words.Count(missing.Value, "waiting record")}" : "")}",
             new()

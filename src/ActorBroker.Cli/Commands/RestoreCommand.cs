@@ -12,13 +12,15 @@ internal sealed class RestoreCommand
     private readonly Option<string?> _groups = Opt.Text("--groups", "Only the committed offsets of these groups; '' for none. Default: all.", "NAME,PREFIX*");
     private readonly Option<string?> _prefix = Opt.Text("--prefix", "Prefix for the restored topics' names. Groups are then restored only with --groups.", "TEXT");
     private readonly Option<string[]> _configs = Opt.Many("--config", "A setting for all restored topics, such as retention.ms=-1; NAME= is the cluster's default; may be repeated.", "NAME=VALUE");
+    private readonly Option<bool> _renumber = Opt.Flag("--renumber", "Restart the offsets at 0, and translate the committed offsets.");
+    private readonly Option<bool> _noSecurity = Opt.Flag("--no-security", "Leave out users, ACLs and quotas, as --topics and --prefix do.");
 
     public static Command Create(CliIo io)
     {
         var it = new RestoreCommand();
         return new Command("restore", "Restore topics and committed offsets from a backup.")
         {
-            it._folder, it._topics, it._groups, it._prefix, it._configs,
+            it._folder, it._topics, it._groups, it._prefix, it._configs, it._renumber, it._noSecurity,
         }.Does(io, it.RunAsync);
     }
 
@@ -28,7 +30,11 @@ internal sealed class RestoreCommand
             new NameFilter("--topics", context.Get(_topics)),
             new NameFilter("--groups", context.Get(_groups)),
             context.Get(_prefix) ?? "",
-            Opt.Pairs("--config", context.Get(_configs)));
+            Opt.Pairs("--config", context.Get(_configs)))
+        {
+            Renumbers = context.Get(_renumber),
+            HasSecurity = !context.Get(_noSecurity) && context.Get(_topics) is null && context.Get(_prefix) is null,
+        };
         await context.Admin.DescribeClusterAsync(ct: context.Cancellation);    // at once, where it cannot be reached
         using var folder = BackupFolder.Claim(context.Get(_folder), mayBeNew: false);
         using var admin = context.PatientAdmin();

@@ -85,12 +85,14 @@ public sealed class BackupInterruptedTests : IAsyncLifetime
         await _bed.AssertSameAsync("large");
     }
 
-    [Fact]
-    public async Task After_a_kill_in_the_middle_the_next_restore_writes_no_record_twice_and_leaves_none_out()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task After_a_kill_in_the_middle_the_next_restore_writes_no_record_twice_and_leaves_none_out(bool renumbers)
     {
         (await _bed.BackUpAsync()).Ok();
         using (HoldSecond(_bed.Target, ApiKey.Produce, isAnswerLost: true, out var second))
-        using (var killed = new CliProcess("restore", _bed.Folder, "--bootstrap", _bed.Target.Bootstrap))
+        using (var killed = new CliProcess("restore", _bed.Folder, $"--renumber={renumbers}", "--bootstrap", _bed.Target.Bootstrap))
         {
             await Eventually.TrueAsync(() => second.Felt > 0);
             await killed.KillAsync();
@@ -164,7 +166,8 @@ public sealed class BackupInterruptedTests : IAsyncLifetime
     /// <summary>The first request is served, and the others are not, or their answers are lost.</summary>
     private static IDisposable HoldSecond(BrokerNode node, ApiKey kind, bool isAnswerLost, out Testing.Fault second)
     {
-        node.Faults.Delay(kind, TimeSpan.FromMilliseconds(1), times: 1, topic: "large");
+        // A backup first fetches the delayed records.
+        node.Faults.Delay(kind, TimeSpan.FromMilliseconds(1), times: kind == ApiKey.Fetch ? 2 : 1, topic: "large");
         return second = isAnswerLost ? node.Faults.DropAnswer(kind, topic: "large") : node.Faults.Drop(kind, topic: "large");
     }
 

@@ -1,5 +1,8 @@
 using ActorBroker.Cli.Backup;
+using ActorBroker.Cli.Input;
 using ActorBroker.Cli.Tests.Support;
+using ActorBroker.Client;
+using ActorBroker.Client.Links;
 using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Cli.Tests.Commands;
@@ -29,13 +32,17 @@ public sealed class BackupOfClosedTests : IAsyncLifetime, IDisposable
     {
         await Eventually.GetAsync(
             () => AsAdminAsync(_source, "consume __audit"), audit => audit.Output.Contains("night", StringComparison.Ordinal));
+        (await AsAdminAsync(_source, "access allow night reader --topic orders")).Ok();
         (await AsAdminAsync(_source, "backup FOLDER")).Ok();
+        Assert.True(OperatingSystem.IsWindows()
+            || File.GetUnixFileMode(Path.Combine(Backup, "security.json")) == (UnixFileMode.UserRead | UnixFileMode.UserWrite));
         await using var target = await StartAsync("target");
 
         var restored = (await AsAdminAsync(target, "restore FOLDER")).Ok();
 
         Assert.Contains("--topics __audit --prefix old-", restored.Error, StringComparison.Ordinal);
         Assert.Equal(["a", "b"], (await AsAdminAsync(target, "consume orders")).Ok().Lines);
+        Assert.Equal(["a", "b"], (await RunAsync(target, _folder["night.properties"], "consume orders", "")).Ok().Lines);
         (await AsAdminAsync(target, "restore FOLDER --topics __audit --prefix old-")).Ok();
         Assert.Contains("night", (await AsAdminAsync(target, "consume old-__audit")).Ok().Output, StringComparison.Ordinal);
     }
@@ -69,7 +76,7 @@ public sealed class BackupOfClosedTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Backup_fails_without_any_permission_and_warns_if_it_cannot_count_delayed_records()
+    public async Task Backup_fails_without_any_permission_and_says_if_it_may_not_export_users()
     {
         var blind = await AsNightAsync("backup FOLDER");
         Assert.Equal(1, blind.ExitCode);
@@ -77,11 +84,26 @@ public sealed class BackupOfClosedTests : IAsyncLifetime, IDisposable
         (await AsAdminAsync(_source, "access allow night reader --topic orders")).Ok();
         (await AsAdminAsync(_source, "access allow night describe-configs --topic orders")).Ok();
 
-        Assert.Contains("warning: delayed records that are not yet due", (await AsNightAsync("backup FOLDER")).Ok().Error, StringComparison.Ordinal);
+        Assert.Contains("ACLs are not backed up: that needs Describe", (await AsNightAsync("backup FOLDER")).Ok().Error, StringComparison.Ordinal);
         Assert.Contains("needs Write on a topic", (await AsNightAsync("restore FOLDER --prefix old-")).FailedWith(1).Error, StringComparison.Ordinal);
 
         (await AsAdminAsync(_source, "access allow night describe --cluster")).Ok();
-        Assert.DoesNotContain("warning", (await AsNightAsync("backup FOLDER")).Ok().Error, StringComparison.Ordinal);
+        var described = (await AsNightAsync("backup FOLDER")).Ok();
+        Assert.DoesNotContain("warning", described.Error, StringComparison.Ordinal);
+        Assert.Contains("users are not backed up: that needs Alter", described.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Write_permission_alone_does_not_allow_copies()
+    {
+        (await AsAdminAsync(_source, "topics create linked --config link.source=seed")).Ok();
+        (await AsAdminAsync(_source, "access allow night write --topic linked")).Ok();
+        using var night = new BrokerAdmin(new AdminOptions(_source.Bootstrap) { Security = ClientConfigFile.Read(_folder["night.properties"]).Security });
+
+        var refused = await Assert.ThrowsAnyAsync<BrokerException>(
+            () => new CopyTarget(night, new("linked", 0), "seed").WriteAsync(new(default, 0, 5), 0, default));
+
+        Assert.Contains("not allowed: AlterConfigs Topic linked", refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -8,7 +8,7 @@ namespace ActorBroker.Cli.Tests.Commands;
 public sealed class BackupOfRetriesTests
 {
     [Fact]
-    public async Task What_waits_is_named_what_was_replayed_stays_so_and_a_retry_topic_needs_its_partner()
+    public async Task Pending_retries_are_restored_what_was_replayed_stays_so_and_a_retry_topic_needs_its_partner()
     {
         const string Letters = "billing.dead-letters";
         await using var bed = await CopyBed.StartAsync();
@@ -16,18 +16,20 @@ public sealed class BackupOfRetriesTests
         await bed.CreateAsync("orders", 1);
         await bed.AppendAsync(Letters, 0, CompressionCodec.None, "deleted", "a", "b", "c", "d");
         await bed.Admin.ReplayDeadLettersAsync(Letters, new() { Ids = [new(0, new Offset(0)), new(0, new Offset(2)), new(0, new Offset(3))] }, "orders");
-        await bed.Admin.DeleteRecordsAsync(new(Letters, 0), new Offset(1));    // so that offsets are others after the restore
+        await bed.Admin.DeleteRecordsAsync(new(Letters, 0), new Offset(1));
         (await CliRun.WithInputAsync("x\ny\n", "produce", "billing.retry", "-b", bed.Source.Bootstrap)).Ok();
 
-        var backup = await Eventually.GetAsync(() => bed.BackUpAsync(), run => run.Ok().Output.Contains("without 2 waiting records", StringComparison.Ordinal));
+        var backup = (await bed.BackUpAsync()).Ok();
         var alone = await bed.RestoreAsync("--topics", "billing.retry");
 
-        Assert.Contains("warning: NOT in the backup: 2 records of billing.retry", backup.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("warning", backup.Error, StringComparison.Ordinal);
         Assert.Contains("nothing was written: billing.retry is a retry topic, and needs billing.dead-letters", alone.FailedWith(1).Error, StringComparison.Ordinal);
         Assert.Empty(await bed.TargetAdmin.ListTopicsAsync());
 
         (await bed.RestoreAsync()).Ok();
 
+        await Eventually.GetAsync(
+            () => Cli.Backup.WaitingRecords.CountAsync(bed.TargetAdmin, default), pending => pending.ByTopic?.GetValueOrDefault("billing.retry") == 2);
         Assert.Equal(["a"u8.ToArray(), "d"u8.ToArray()], await bed.TargetAdmin.ReadDeadLettersAsync(Letters).Select(letter => letter.Value).ToArrayAsync());
     }
 }

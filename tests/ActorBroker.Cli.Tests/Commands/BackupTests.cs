@@ -47,8 +47,10 @@ public sealed class BackupTests : IAsyncLifetime
         Assert.Contains("nothing is left to restore", (await _bed.RestoreAsync()).Ok().Output, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task A_log_that_starts_late_and_within_a_batch_is_counted_from_0_and_positions_with_it()
+    [Theory]
+    [InlineData(false, 2)]
+    [InlineData(true, 0)]
+    public async Task Log_that_starts_within_a_batch_keeps_its_offsets_unless_it_is_renumbered(bool renumbers, long start)
     {
         await _bed.CreateAsync("late", 1, "a", "b", "c", "d");
         await _bed.AppendAsync("late", 0, CompressionCodec.Gzip, "e", "f");
@@ -58,10 +60,10 @@ public sealed class BackupTests : IAsyncLifetime
         await CommitAsync("end", 6);
 
         (await _bed.BackUpAsync()).Ok();
-        (await _bed.RestoreAsync()).Ok();
+        (await _bed.RestoreAsync($"--renumber={renumbers}")).Ok();
 
         Assert.Equal(["c", "d", "e", "f"], await _bed.RestoredValuesAsync("late"));
-        Assert.Equal((0, 1, 4), (await _bed.Target.CommittedAsync("before", "late"), await _bed.Target.CommittedAsync("within", "late"), await _bed.Target.CommittedAsync("end", "late")));
+        Assert.Equal((start, start + 1, start + 4), (await _bed.Target.CommittedAsync("before", "late"), await _bed.Target.CommittedAsync("within", "late"), await _bed.Target.CommittedAsync("end", "late")));
 
         Task CommitAsync(string group, long offset) => _bed.Admin.AlterGroupOffsetsAsync(group, new Dictionary<TopicPartition, Offset> { [new("late", 0)] = new(offset) });
     }
@@ -302,6 +304,7 @@ public sealed class BackupTests : IAsyncLifetime
         await _bed.Admin.AlterConfigsAsync("a", new Dictionary<string, string> { ["retention.ms"] = "123456789" });
         await _bed.Admin.AlterGroupOffsetsAsync("reader", new Dictionary<TopicPartition, Offset> { [new("a", 0)] = new(1) });
         (await _bed.BackUpAsync()).Ok();
+        _bed.Target.Faults.Delay(ApiKey.IncrementalAlterConfigs, TimeSpan.FromMilliseconds(1), times: 1);    // the first opens the topic
         using (_bed.Target.Faults.Refuse(ApiKey.IncrementalAlterConfigs, ErrorCode.PolicyViolation, times: 1)) Assert.Equal(1, (await _bed.RestoreAsync()).ExitCode);
         await _bed.TargetAdmin.DeleteRecordsAsync(new("a", 0), Offset.None);
         await _bed.TargetAdmin.AlterGroupOffsetsAsync("reader", new Dictionary<TopicPartition, Offset> { [new("a", 0)] = new(2) });

@@ -157,6 +157,9 @@ internal sealed class FakeCluster : IAsyncDisposable
                 OffsetCommitRequest m => Commit(m),
                 ConsumerGroupDescribeRequest m => new ConsumerGroupDescribeResponse { Groups = [new() { GroupId = m.GroupIds[0], ErrorCode = (short)ErrorCode.GroupIdNotFound }] },
                 DescribeGroupsRequest m => Group(m),
+                DescribeUserScramCredentialsRequest => new DescribeUserScramCredentialsResponse(),
+                DescribeAclsRequest => new DescribeAclsResponse { ErrorCode = (short)ErrorCode.SecurityDisabled },
+                DescribeClientQuotasRequest => new DescribeClientQuotasResponse(),
                 AlterUserScramCredentialsRequest m => SetPassword(m),
                 _ => throw new InvalidOperationException($"{header.Key} is not expected"),
             };

@@ -1,0 +1,55 @@
+using System.CommandLine;
+using ActorBroker.Cli.Commands;
+using ActorBroker.Cli.Connectors;
+using ActorBroker.Cli.Input;
+using ActorBroker.Client;
+using ActorBroker.Client.Connectors;
+using ActorBroker.Client.Links;
+
+namespace ActorBroker.Cli.Migration;
+
+/// <summary><c>migrate</c>, and what its subcommands share. A link is a connector of the kind <c>link</c>.</summary>
+internal static class MigrateCommand
+{
+    public const string Kind = "link";
+    public const string SchemasTopic = "_schemas";
+
+    public static readonly Option<string> Name = new("--name")
+    {
+        Description = "Name of the link.",
+        Recursive = true,
+        DefaultValueFactory = _ => Kind,
+    };
+
+    public static readonly Option<string> From = new("--from") { Description = "Bootstrap servers of the source.", Required = true };
+    public static readonly Option<string?> Topics = Opt.Text("--topics", "Only these topics. Default: all.", "NAME,PREFIX*");
+    public static readonly Option<string?> Exclude = Opt.Text("--exclude", "Topics to leave out.", "NAME,PREFIX*");
+    public static readonly Option<string?> SourceConfig = Opt.Text("--source-config", "TLS and SASL settings for the source, as for -F.", "FILE");
+
+    public static Command Create(CliIo io) =>
+        new("migrate", "Copy another cluster into this one at the same offsets, to migrate or to keep a standby.")
+        {
+            Name,
+            ConnectorDesk.Group,
+            MigratePlanCommand.Create(io),
+            MigrateStartCommand.Create(io),
+            MigrateStatusCommand.Create(io),
+            MigratePromoteCommand.Create(io),
+        };
+
+    /// <summary>This cluster's credentials are never sent to the source.</summary>
+    public static BrokerAdmin ConnectToSource(CommandContext context, string servers) => new(context.Admin.Options with
+    {
+        ContactPoints = BootstrapAddresses.Parse(servers),
+        Security = ClientConfigFile.Read(context.Get(SourceConfig) ?? "").Security,
+        WaitsForBrokers = true,
+    });
+
+    public static string[] ListOf(string? text, params string[] byDefault) =>
+        text?.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries) is [_, ..] items ? items : byDefault;
+
+    public static async Task<ConnectorDescription?> FindAsync(CommandContext context, ConnectorDesk desk) =>
+        (await desk.Catalog.ListAsync(ct: context.Cancellation)).GetValueOrDefault(context.Get(Name)) is { Kind: Kind } link ? link : null;
+
+    public static string WordFor(LinkState state) => state.ToString().ToLowerInvariant();
+}

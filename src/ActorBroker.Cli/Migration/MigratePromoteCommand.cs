@@ -1,0 +1,171 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using ActorBroker.Cli.Administration;
+using ActorBroker.Cli.Commands;
+using ActorBroker.Cli.Connectors;
+using ActorBroker.Cli.Output;
+using ActorBroker.Client;
+using ActorBroker.Client.Connectors;
+using ActorBroker.Client.Links;
+
+namespace ActorBroker.Cli.Migration;
+
+/// <summary><c>migrate promote</c></summary>
+internal static class MigratePromoteCommand
+{
+    private static readonly Option<string?> From = Opt.Text("--from", "Bootstrap servers of the source. Default: the link's.", "HOST:PORT");
+    private static readonly Option<bool> Force = Opt.Flag("--force", "Fail over without checks or the source. What is not copied is lost.");
+    private static readonly Option<long> Quiet = Opt.Number("--quiet-period", "How long the source must get no writes.", "SECONDS", 0, 3600, 3);
+    private static readonly Option<long> Verify = Opt.Number(
+        "--verify", "Compare the checksums of each partition's last N offsets; -1 for all.", "N", -1, long.MaxValue, 100_000);
+
+    public static Command Create(CliIo io) => new Command("promote", "Verify a link's topics against the source, and open them for writing.")
+    {
+        MigrateCommand.Topics, Force, Quiet, Verify, From, MigrateCommand.SourceConfig,
+    }.Does(io, RunAsync);
+
+    private static async Task RunAsync(CommandContext context)
+    {
+        var (name, ct) = (context.Get(MigrateCommand.Name), context.Cancellation);
+        var desk = await ConnectorDesk.OpenAsync(context);
+        var link = await MigrateCommand.FindAsync(context, desk);
+        var status = link is null ? [] : await desk.Catalog.ReadPositionsAsync(link, ct: ct);
+        using var target = context.PatientAdmin();
+        using var source = MigrateCommand.ConnectToSource(context, context.Get(From) ?? link?.Settings.GetValueOrDefault("from")
+            ?? throw new CliException($"there is no link {name}: give its --name, or --from if it was deleted"));
+        if (link is not null && !context.Get(Force))
+        {
+            await AwaitSchemasAsync(context, source, desk, link);
+        }
+
+        var groups = MigrateCommand.ListOf(link?.Settings.GetValueOrDefault("groups"), "*");
+        var patterns = MigrateCommand.ListOf(context.Get(MigrateCommand.Topics), "*");
+        var promotion = new Promotion(source, target, new LinkOptions(name) { Groups = groups is ["off"] ? [] : groups })
+        {
+            IsForced = context.Get(Force),
+            QuietPeriod = TimeSpan.FromSeconds(context.Get(Quiet)),
+            Wait = target.Options.RequestTimeout,
+            VerifiedOffsets = context.Get(Verify) < 0 ? long.MaxValue : context.Get(Verify),
+            Report = TextWriter.Synchronized(context.Io.Error).WriteLine,
+        };
+        var topics = await promotion.RunAsync(topic => LinkOptions.Matches(patterns, topic), ct).OrSay("the same command resumes the promotion");
+        Show(context, topics, status);
+        await context.Output.FlushAsync(ct);
+        context.ExitCode = topics.All(topic => topic.Failure is null) ? CommandLine.Ok : CommandLine.Failed;
+        if (context.Get(MigrateCommand.Topics) is null && context.ExitCode == CommandLine.Ok && link is not null)
+        {
+            await FinishAsync(context, source, desk, link, topics);
+        }
+        else if (topics.Count == 0)
+        {
+            throw new CliException($"link {name} has no such topic left to promote: see `actorbroker migrate status`");
+        }
+    }
+
+    /// <summary>Consumers need the schemas of the last records.</summary>
+    private static async Task AwaitSchemasAsync(CommandContext context, BrokerAdmin source, ConnectorDesk desk, ConnectorDescription link)
+    {
+        var (topic, ct) = (link.Settings.GetValueOrDefault("schemas", MigrateCommand.SchemasTopic), context.Cancellation);
+        if (topic == "off" || await source.FindTopicAsync(topic, ct).OrNothingAsync() is null)
+        {
+            return;
+        }
+
+        var end = (await source.OffsetsAsync(topic, [0], OffsetSpec.Latest, ct))[0];
+        var again = new Backoff(context.Io.Clock, source.Options.RequestTimeout);
+        while (!long.TryParse((await desk.Catalog.ReadPositionsAsync(link, ct: ct)).GetValueOrDefault("schemas"), out var next) || next < end)
+        {
+            if (!await again.WaitAsync(ct))
+            {
+                throw new CliException($"nothing was promoted: the schemas in {topic} are not imported yet; see `actorbroker migrate status`");
+            }
+        }
+    }
+
+    /// <summary>Reports what stays behind, and deletes the link unless the source has topics that it has not copied.</summary>
+    private static async Task FinishAsync(
+        CommandContext context, BrokerAdmin source, ConnectorDesk desk, ConnectorDescription link, IReadOnlyList<TopicPromotion> promoted)
+    {
+        var (ct, isForced) = (context.Cancellation, context.Get(Force));
+        var status = await desk.Catalog.ReadPositionsAsync(link, ct: ct);
+        var notes = ClusterLink.OmissionsIn(status).ToList();
+        var known = TopicProgress.AllIn(status);
+        var selected = known.Keys.ToList();
+        if (!isForced)
+        {
+            var options = new LinkOptions(link.Name)
+            {
+                Topics = MigrateCommand.ListOf(link.Settings.GetValueOrDefault("topics"), "*"),
+                Exclude = MigrateCommand.ListOf(link.Settings.GetValueOrDefault("exclude")),
+                CopiesSchemas = link.Settings.GetValueOrDefault("schemas") != "off",
+            };
+            selected = [.. (await source.ListTopicsAsync(ct: ct)).Select(topic => topic.Name).Where(options.Selects)];
+            notes.AddRange(await MigrationPlan.OmissionsAsync(source, context.Admin, ct));
+            var access = new AccessSync(source, context.Admin);
+            if (link.Settings.GetValueOrDefault("acls") is not ("off" or "false")
+                && await Task.WhenAll(access.SyncAclsAsync(status, ct), access.SyncQuotasAsync(status, ct)).OrNothingAsync() is null)
+            {
+                notes.Add("could not copy the last changes of ACLs and quotas");
+            }
+        }
+
+        var here = await ClusterSnapshot.ReadAsync(context.Admin, selected.ToHashSet().Contains, ct);
+        var missing = selected.Except(promoted.Select(topic => topic.Name))
+            .Where(topic => here.Topics.GetValueOrDefault(topic) is not { Token: "", Promotion: not null }).ToList();
+        notes.AddRange(missing.Select(topic => $"topic {topic} is not copied: {known.GetValueOrDefault(topic)?.Detail ?? "it is new"}"));
+        notes.ForEach(note => context.Io.Error.WriteLine(TextTable.Printable(note)));
+        if (missing.Count > 0 && !isForced)
+        {
+            throw new CliException($"link {link.Name} keeps running for {Words.Count(missing.Count, "topic")} that it has not copied");
+        }
+
+        await desk.DeleteAsync(link);
+        await context.Io.Error.WriteLineAsync($"link {link.Name} is finished and deleted");
+    }
+
+    private static void Show(CommandContext context, IReadOnlyList<TopicPromotion> topics, IReadOnlyDictionary<string, string> status)
+    {
+        var known = TopicProgress.AllIn(status);
+        var table = new TextTable("TOPIC", "RESULT", "DETAIL");
+        foreach (var topic in topics)
+        {
+            table.Add(topic.Name, topic.Failure is null ? "promoted" : "failed", DetailOf(topic));
+        }
+
+        context.List(table, topics, topic => new()
+        {
+            ["topic"] = topic.Name,
+            ["promoted"] = topic.Failure is null,
+            ["detail"] = DetailOf(topic),
+            ["copiedEnds"] = new JsonArray([.. topic.CopiedEnds.Values.Select(end => JsonValue.Create(end))]),
+            ["sourceEnds"] = topic.SourceEnds is { } ends ? new JsonArray([.. ends.Select(end => JsonValue.Create(end))]) : null,
+        });
+
+        string DetailOf(TopicPromotion topic) => topic.Failure ?? string.Join("; ", LossesOf(topic).Concat(topic.Notes));
+
+        IEnumerable<string> LossesOf(TopicPromotion topic)
+        {
+            if (topic.SourceEnds is null)
+            {
+                yield return $"NOT copied: whatever the source has from {string.Join(", ", topic.CopiedEnds.Select(end => $"{end.Key}@{end.Value}"))} on";
+                if (known.TryGetValue(topic.Name, out var last))
+                {
+                    yield return $"the lag was {last.Lag} at {status.GetValueOrDefault("updated")}";
+                }
+            }
+
+            foreach (var (number, end) in (topic.SourceEnds ?? []).Index())
+            {
+                if (topic.CopiedEnds.GetValueOrDefault(new(topic.Name, number)) is var copied && copied < end)
+                {
+                    yield return $"NOT copied: offsets {copied} to {end - 1} of {topic.Name}-{number}";
+                }
+            }
+
+            if (topic.AbortedTransactions > 0)
+            {
+                yield return $"aborted open transactions with {Words.Count(topic.AbortedTransactions, "marker")}";
+            }
+        }
+    }
+}

@@ -1,0 +1,76 @@
+using System.CommandLine;
+using ActorBroker.Cli.Commands;
+using ActorBroker.Cli.Connectors;
+using ActorBroker.Cli.Output;
+using ActorBroker.Client.Connectors;
+using ActorBroker.Client.Links;
+
+namespace ActorBroker.Cli.Migration;
+
+/// <summary><c>migrate start</c></summary>
+internal static class MigrateStartCommand
+{
+    private static readonly TimeSpan PollPause = TimeSpan.FromMilliseconds(300);
+    private static readonly Option<bool> Detach = Opt.Flag("--detach", "Return once the link runs, without waiting for it to catch up.");
+    private static readonly Option<bool> Reverse = Opt.Flag("--reverse", "After a failover: make this cluster's topics copies of the promoted ones.");
+    private static readonly Option<bool> Discard = Opt.Flag(
+        "--discard-diverged", "With --reverse: DELETE topics that have records which the source lacks, and copy them again.");
+
+    public static Command Create(CliIo io) => new Command("start", "Start a link, or replace its settings, and show its progress.")
+    {
+        MigrateCommand.From, MigrateCommand.Topics, MigrateCommand.Exclude, Reverse, Discard, Detach, ConnectorDesk.Set,
+    }.Does(io, RunAsync);
+
+    private static async Task RunAsync(CommandContext context)
+    {
+        if (context.Get(Discard) && !context.Get(Reverse))
+        {
+            throw new UsageException($"{Discard.Name} needs {Reverse.Name}");
+        }
+
+        Dictionary<string, string?> given = new()
+        {
+            ["from"] = context.Get(MigrateCommand.From),
+            ["topics"] = context.Get(MigrateCommand.Topics),
+            ["exclude"] = context.Get(MigrateCommand.Exclude),
+            ["reverse"] = context.Get(Discard) ? "discard" : context.Get(Reverse) ? "on" : null,
+        };
+        var settings = given.Where(each => each.Value is not null).ToDictionary(each => each.Key, each => each.Value!);
+        var desk = await ConnectorDesk.OpenAsync(context);
+        await desk.CreateAsync(new(context.Get(MigrateCommand.Name), MigrateCommand.Kind, settings), mayReplace: true);
+        if (!context.Get(Detach))
+        {
+            MigrateStatusCommand.Show(context, await FollowAsync(context, desk).OrSay("the link keeps running: see `migrate status`"));
+        }
+    }
+
+    private static async Task<LinkReport> FollowAsync(CommandContext context, ConnectorDesk desk)
+    {
+        var (io, shown, lagMax) = (context.Io, "", 1L);
+        while (true)
+        {
+            var report = await MigrateStatusCommand.ReadAsync(context, desk);
+            var topics = TopicProgress.AllIn(report.Entries).Values;
+            var behind = topics.Count(topic => topic.State is LinkState.Starting or LinkState.Copying or LinkState.Retrying);
+            if (report.Problem is not null || (behind == 0 && report.Worker is { State: not ConnectorState.Starting }))
+            {
+                await io.Error.WriteAsync(io.IsInteractive && shown.Length > 0 ? "\n" : "");
+                return report;
+            }
+
+            var lag = Math.Max(topics.Sum(topic => topic.Lag), report.Worker?.Lag?.Amount ?? 0);
+            var retry = topics.FirstOrDefault(topic => topic.State == LinkState.Retrying) is { } stuck ? $"; retrying {stuck.Detail}" : "";
+            var line = $"{topics.Count - behind} of {Words.Count(topics.Count, "topic")} caught up, {Words.Count(lag, "offset")} to copy"
+                + TextTable.Printable(retry);
+            lagMax = Math.Max(lagMax, lag);
+            if (line != shown)
+            {
+                var bar = Bar.Of(lagMax - lag, lagMax, io.ErrorPalette);
+                await io.Error.WriteAsync(io.IsInteractive ? $"\r{bar} {line.PadRight(shown.Length)}" : $"{line}\n");
+                shown = line;
+            }
+
+            await Task.Delay(PollPause, io.Clock, context.Cancellation);
+        }
+    }
+}

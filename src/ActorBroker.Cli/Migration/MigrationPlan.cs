@@ -1,0 +1,156 @@
+using ActorBroker.Cli.Administration;
+using ActorBroker.Client;
+using ActorBroker.Client.Links;
+using ActorBroker.Kafka.Messages;
+using ActorBroker.Messages;
+
+namespace ActorBroker.Cli.Migration;
+
+/// <param name="Bytes">Of one replica; null if the source does not tell.</param>
+/// <param name="Problem">Why the topic cannot be linked, or null.</param>
+internal sealed record PlannedTopic(string Name, int Partitions, long Offsets, long? Bytes, string? Problem, List<string> Differences);
+
+/// <summary>Finds out what a link would do, without changing either cluster.</summary>
+internal sealed class MigrationPlan(BrokerAdmin source, BrokerAdmin target, LinkOptions options)
+{
+    /// <summary>The totals, and everything besides topics.</summary>
+    public List<string> Notes { get; } = [];
+
+    /// <summary>Describes what no link can copy.</summary>
+    public static async Task<IEnumerable<string>> OmissionsAsync(BrokerAdmin source, BrokerAdmin target, CancellationToken ct)
+    {
+        var (there, here) = (await source.ListUsersAsync(ct: ct).OrNothingAsync(), await target.ListUsersAsync(ct: ct).OrNothingAsync());
+        var users = string.Join(", ", there?.Keys.Except(here?.Keys ?? []) ?? ["any users, which the source does not list"]);
+        string[] always = ["not copied: transactional ids, share groups, connectors, delegation tokens, and settings of brokers and groups"];
+        return users.Length == 0 ? always : [$"not copied: the passwords of {users}; set them with `actorbroker users set`", .. always];
+    }
+
+    public async Task<List<PlannedTopic>> ReadAsync(CancellationToken ct)
+    {
+        var (there, here) = await new ClusterLink(source, target, options).ReadClustersAsync(ct);
+        var sizes = await SizesAsync(there.Cluster, ct).OrNothingAsync();
+        List<PlannedTopic> topics = [];
+        foreach (var original in there.Topics.Values)
+        {
+            var bytes = sizes is { Count: > 0 } ? original.Partitions.Sum(sizes.GetValueOrDefault) : (long?)null;
+            var topic = new PlannedTopic(original.Name, original.Partitions.Length, 0, bytes, null, []);
+            try
+            {
+                topic = topic with { Offsets = await CountAsync(original, ct) };
+                await CompareAsync(original, here, topic.Differences, ct);
+                topics.Add(topic);
+            }
+            catch (BrokerException failure)
+            {
+                topics.Add(topic with { Problem = failure.Message });
+            }
+        }
+
+        var ready = topics.FindAll(topic => topic.Problem is null);
+        var size = sizes is { Count: > 0 } ? $", {Words.Size(ready.Sum(topic => topic.Bytes ?? 0))} before replication" : "";
+        Notes.Add($"to copy: {Words.Count(ready.Count, "topic")}, {Words.Count(ready.Sum(topic => topic.Offsets), "offset")}{size}");
+        Notes.AddRange(options.Topics.Where(pattern => !topics.Any(topic => LinkOptions.Matches([pattern], topic.Name)))
+            .Select(pattern => $"the source has no topic {pattern} that this user may describe"));
+        await ReadRestAsync(ct);
+        return topics;
+    }
+
+    /// <summary>Also reads the oldest batch of each partition, which shows a missing permission or an old record format.</summary>
+    private async Task<long> CountAsync(TopicSnapshot original, CancellationToken ct)
+    {
+        var starts = await source.OffsetsAsync(original.Partitions, OffsetSpec.Earliest, ct: ct);
+        var ends = await source.OffsetsAsync(original.Partitions, OffsetSpec.Latest, ct: ct);
+        foreach (var (partition, start) in starts)
+        {
+            var oldest = await new PartitionBatches(source, partition).FetchAsync(start.Offset, 1, ct: ct);
+            _ = CopySlice.Of(oldest.Records.GetValueOrDefault(), start.Offset.Value);
+        }
+
+        return original.Partitions.Sum(partition => ends[partition].Offset - starts[partition].Offset);
+    }
+
+    private async Task CompareAsync(TopicSnapshot original, ClusterSnapshot here, List<string> differences, CancellationToken ct)
+    {
+        var copy = here.Topics.GetValueOrDefault(original.Name);
+        if (await new TopicSync(source, target, options).DecideAsync(original, copy, ct) == TopicStep.Leave)
+        {
+            differences.Add("already promoted");
+            return;
+        }
+
+        var replicas = copy?.Description.ReplicationFactor() ?? TopicSync.ReplicasFor(original, here.Cluster);
+        if (replicas != original.Description.ReplicationFactor())
+        {
+            differences.Add($"replication factor {replicas} instead of {original.Description.ReplicationFactor()}");
+        }
+
+        var wanted = new NewTopic(original.Name, original.Partitions.Length, replicas);
+        Dictionary<string, string> linked = new() { [LinkNames.Source] = original.TokenOfCopy(options.Name) };
+        var current = copy?.Configs ?? await target.PreviewAsync(wanted with { Configs = linked }, ct);
+        differences.AddRange(SettingsSync.LeftOut(original, current));
+
+        // A retry topic can be validated only once its dead-letter topic exists.
+        var changes = SettingsSync.Changes(original, current).Where(each => !Messages.Delivery.DeliverySettingNames.MakesWait(each.Key));
+        foreach (var change in await ValidateAsync(changes.ToDictionary()) is null ? [] : changes)
+        {
+            if (await ValidateAsync(new([change])) is { } reason)
+            {
+                differences.Add($"{change.Key} is not copied: {reason}");
+            }
+        }
+
+        Task<string?> ValidateAsync(Dictionary<string, string> configs) => AccessSync.WhyInvalidAsync(copy is null
+            ? target.PreviewAsync(wanted with { Configs = configs }, ct)
+            : target.AlterConfigsAsync(copy.Name, configs, isValidateOnly: true, ct: ct));
+    }
+
+    private async Task ReadRestAsync(CancellationToken ct)
+    {
+        await NoteAsync("group", async () => (await new GroupSync(source, target, options).ListAsync(ct)).Length);
+        await NoteAsync("ACL", async () =>
+        {
+            var rules = await AccessSync.ListAclsAsync(source, ct);
+            Notes.AddRange(rules.Where(rule => !rule.Principal.StartsWith(AccessRule.UserPrefix, StringComparison.Ordinal))
+                .Select(rule => $"differs: only User principals are enforced here, so this ACL has no effect: {rule}"));
+            return rules.Count;
+        });
+        await NoteAsync("quota", async () => AccessSync.LimitsOf(await source.ListQuotasAsync(ct: ct)).Count);
+        var names = (await source.ListTopicsAsync(withInternal: true, ct: ct)).Select(topic => topic.Name);
+        Notes.Add(names.FirstOrDefault(name => name is OwnNames.Schemas or MigrateCommand.SchemasTopic) is { } schemas
+            ? $"to copy: the schemas in {schemas}, with their ids"
+            : $"no schemas found: if a registry stores them in another topic than {MigrateCommand.SchemasTopic}, add --set schemas=TOPIC");
+        Notes.AddRange(await OmissionsAsync(source, target, ct));
+    }
+
+    private async Task NoteAsync(string kind, Func<Task<int>> count)
+    {
+        try
+        {
+            Notes.Add($"to copy: {Words.Count(await count(), kind)}");
+        }
+        catch (BrokerException failure)
+        {
+            Notes.Add($"not copied: {kind}s: {failure.Message}");
+        }
+    }
+
+    private async Task<Dictionary<TopicPartition, long>> SizesAsync(ClusterDescription cluster, CancellationToken ct)
+    {
+        Dictionary<TopicPartition, long> sizes = [];
+        foreach (var node in cluster.Nodes.Where(node => !node.IsFenced))
+        {
+            var broker = await source.Brokers.ToNodeAsync(node.Id, ct);
+            var response = await source.Brokers.AskAsync<DescribeLogDirsResponse>(broker, new DescribeLogDirsRequest { Topics = null }, ct);
+            foreach (var topic in response.Results.SelectMany(directory => directory.Topics))
+            {
+                foreach (var partition in topic.Partitions)
+                {
+                    var name = new TopicPartition(topic.Name, partition.PartitionIndex);
+                    sizes[name] = Math.Max(sizes.GetValueOrDefault(name), partition.PartitionSize);
+                }
+            }
+        }
+
+        return sizes;
+    }
+}
