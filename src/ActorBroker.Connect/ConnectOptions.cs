@@ -38,6 +38,7 @@ public sealed record ConnectOptions
         ["http"] = context => new Http.WebhookSink(context),
         ["elasticsearch"] = context => new Search.SearchSink(context),
         ["opensearch"] = context => new Search.SearchSink(context),
+        ["link"] = context => new Mirror.LinkSource(context),
         ["mirror"] = context => new Mirror.MirrorSource(context),
     }.ToImmutableDictionary();
 

@@ -13,21 +13,29 @@ internal sealed class MirrorSettings(ConnectorContext context)
     private readonly IReadOnlyList<string> _excluded = context.Settings.List("exclude");
     private readonly IReadOnlyList<string> _groups = context.Settings.List("groups") is [_, ..] some ? some : ["*"];
 
-    public AdminOptions Source { get; } = new(context.Settings.List("from", "brokers of the other cluster, like old-1:9092,old-2:9092"))
-    {
-        ClientId = $"mirror-{context.Name}",
-        Clock = context.Clock,
-        Security = SecurityOf(context.Settings),
-    };
+    public AdminOptions Source { get; } = SourceOf(context, "mirror");
 
-    public Func<string, string> Route { get; } = new Transforms(context.Settings).Route;
+    public Transforms Transforms { get; } = new(context.Settings);
+
+    public Func<string, string> Route => Transforms.Route;
 
     public bool SkipsGaps { get; } = context.Settings.Choice("gaps", "stop", "skip") == "skip";
 
     /// <summary>Between two looks at topics, settings and groups.</summary>
-    public TimeSpan Interval { get; } = context.Settings.Duration("interval", TimeSpan.FromSeconds(5), TimeSpan.FromMilliseconds(10), TimeSpan.FromHours(1));
+    public TimeSpan Interval { get; } = IntervalOf(context.Settings);
 
     public bool HasGroups => _groups is not ["off"];
+
+    public static AdminOptions SourceOf(ConnectorContext context, string kind) =>
+        new(context.Settings.List("from", "brokers of the other cluster, like old-1:9092,old-2:9092"))
+        {
+            ClientId = $"{kind}-{context.Name}",
+            Clock = context.Clock,
+            Security = SecurityOf(context.Settings),
+        };
+
+    public static TimeSpan IntervalOf(ConnectorSettings settings) =>
+        settings.Duration("interval", TimeSpan.FromSeconds(5), TimeSpan.FromMilliseconds(10), TimeSpan.FromHours(1));
 
     public bool WantsGroup(string group) => Matches(_groups, group);
 

@@ -23,7 +23,7 @@ internal sealed class RecordMirror(BrokerAdmin there, MirrorSettings settings, M
             var slices = await Task.WhenAll(some.Select(each => ReadAsync(mirrored[each], starts[each].Offset, ends[each].Offset, ct)));
             foreach (var (partition, slice) in some.Zip(slices).TakeWhile(_ => !positions.Batch.IsFull))
             {
-                positions[$"{partition}"] = $"{Add(slice, partition, mirrored[partition].Trail)}";
+                positions[$"{partition}"] = $"{Add(slice, partition, mirrored[partition].Trail, mirrored[partition].Rules)}";
                 _servedAt[partition] = ++_turn;
             }
         }
@@ -50,12 +50,24 @@ internal sealed class RecordMirror(BrokerAdmin there, MirrorSettings settings, M
     }
 
     /// <returns>Where to go on.</returns>
-    private Offset Add(BatchSlice slice, TopicPartition partition, Trail trail)
+    private Offset Add(BatchSlice slice, TopicPartition partition, Trail trail, RecordRules rules)
     {
+        var nowMs = settings.Source.Clock.GetUtcNow().ToUnixTimeMilliseconds();
         foreach (var record in Partitions.RecordsOf(slice, partition))
         {
             if (positions.Batch.IsFull) return record.Offset;
             if (trail.Extend(record.Headers, record.Offset) is not { } headers) continue;
+            if (rules.WhyRefused(record.Key, record.TimestampMs, nowMs) is not null)
+            {
+                // A transform may supply the key, and must mask the dead letter too.
+                var (key, value) = (record.Key, record.Value);
+                if ((settings.Transforms.Apply(ref key, ref value, headers) ?? rules.WhyRefused(key, record.TimestampMs, nowMs)) is { } reason)
+                {
+                    positions.Batch.Rejections.Add(new Rejection(key, value, headers, settings.Route(partition.Topic), reason));
+                    continue;
+                }
+            }
+
             positions.Batch.Add(new(partition.Topic, record.Key, record.Value) { Partition = partition.Partition, Headers = headers, Timestamp = record.Timestamp });
         }
 

@@ -5,7 +5,7 @@ using ActorBroker.Messages;
 namespace ActorBroker.Connect.Mirror;
 
 /// <summary>A partition at the source, and its copy.</summary>
-internal sealed record MirroredPartition(PartitionBatches There, PartitionBatches Here, Trail Trail);
+internal sealed record MirroredPartition(PartitionBatches There, PartitionBatches Here, Trail Trail, RecordRules Rules);
 
 /// <summary>Sees that each topic of the source has its copy here, with as many partitions.</summary>
 internal sealed class TopicMirror(BrokerAdmin there, BrokerAdmin here, MirrorSettings settings, MirrorPositions positions)
@@ -31,6 +31,7 @@ internal sealed class TopicMirror(BrokerAdmin there, BrokerAdmin here, MirrorSet
         if (topics.Length == 0) return mirrored;
         var configs = await there.DescribeConfigsAsync([.. topics.Select(topic => topic.Name)], ct: ct);
         var copies = (await here.ListTopicsAsync(ct: ct)).ToDictionary(topic => topic.Name);
+        List<(TopicDescription Topic, string Copy, Trail Trail)> aligned = [];
         foreach (var topic in topics.Where(topic => topic.Partitions.Length > 0 && topic.Name != skipped))
         {
             var name = settings.Route(topic.Name);
@@ -42,7 +43,17 @@ internal sealed class TopicMirror(BrokerAdmin there, BrokerAdmin here, MirrorSet
             var trail = new Trail(source, own, topic.Name, await PairAsync(topic, copy, ct), name);
             if (copy.Partitions.Length < topic.Partitions.Length) await here.AddPartitionsAsync(name, topic.Partitions.Length, ct: ct);
             await _configs.AlignAsync(topic.Name, name, configs.GetValueOrDefault(topic.Name), ct);
-            foreach (var partition in Partitions.Of(topic)) mirrored[partition] = new(new(there, partition), new(here, partition with { Topic = name }), trail);
+            aligned.Add((topic, name, trail));
+        }
+
+        var effective = await here.DescribeConfigsAsync([.. aligned.Select(each => each.Copy).Distinct()], ct: ct);
+        foreach (var (topic, name, trail) in aligned)
+        {
+            var rules = new RecordRules(effective.GetValueOrDefault(name) ?? []);
+            foreach (var partition in Partitions.Of(topic))
+            {
+                mirrored[partition] = new(new(there, partition), new(here, partition with { Topic = name }), trail, rules);
+            }
         }
 
         return mirrored;

@@ -10,7 +10,7 @@ namespace ActorBroker.Connect.Mirror;
 /// <param name="copy">Its name here.</param>
 internal sealed class Trail(string sourceCluster, string ownCluster, string topic, string topicId, string copy)
 {
-    public const string Header = "mirrored";
+    public const string Header = LinkNames.MirroredHeader;
     private readonly string _prefix = $"{sourceCluster}/{HashOf(topic + topicId)}/{HashOf(copy)}/";
     private readonly string _topic = HashOf(topic);
 

@@ -158,6 +158,27 @@ public sealed class MirrorTests(TwoClusters clusters) : IClassFixture<TwoCluster
     }
 
     [Fact]
+    public async Task Delay_headers_are_data_and_a_record_that_the_copy_refuses_becomes_a_dead_letter()
+    {
+        await _there.ProduceAsync("history", (null, "keyless"));
+        await _there.Client.Admin.AlterConfigsAsync("history", ConnectBed.Settings("cleanup.policy=compact"));
+
+        // Kafka stores such headers from any producer; this broker only from a mirror.
+        await using var producer = _there.Client.CreateProducer<string, string>(new() { TransactionalId = "__connect.kafka" });
+        await using var transaction = await producer.BeginTransactionAsync();
+        foreach (var name in new[] { "deliver-at", "deliver-after" })
+        {
+            await producer.SendAsync(new("history", name, name) { Headers = [new(name, "1h"u8.ToArray()), new(Trail.Header, [])] });
+        }
+
+        await transaction.CommitAsync();
+        await MirrorAsync("history");
+
+        Assert.Equal(["deliver-at", "deliver-after"], (await _here.ReadAsync("history", 2)).Select(record => record.Headers[0].Key));
+        Assert.Equal("keyless", Assert.Single(await _here.ReadAsync("history-dead-letters", 1)).Value);
+    }
+
+    [Fact]
     public async Task A_cluster_is_not_mirrored_into_itself() =>
         Assert.Contains("this cluster itself", await _here.ErrorAsync(_running[_here] = await _here.CreateAsync("self", "mirror", $"from={_here.Node.Bootstrap}")));
 

@@ -1,0 +1,184 @@
+using System.Text.Json;
+using ActorBroker.Client;
+using ActorBroker.Client.Links;
+using ActorBroker.Connect.Schemas;
+using ActorBroker.Log;
+
+namespace ActorBroker.Connect.Mirror;
+
+/// <summary>Imports schemas, with their ids, from the topic in which Confluent's schema registry stores them.</summary>
+/// <remarks>The registry of an ActorBroker source needs no import: its topic is linked like any other.</remarks>
+internal sealed class SchemaImport(BrokerAdmin source, string topic, BrokerClient client)
+{
+    private readonly SchemaRegistry _registry = new(client);
+    private readonly PartitionBatches _log = new(source, new(topic, 0));
+    private readonly Dictionary<(string Subject, int Version), Entry> _versions = [];
+
+    // What the registry here does not reflect yet.
+    private readonly HashSet<(string Subject, int Version)> _changed = [];
+    private readonly List<Entry> _erased = [];
+    private readonly Dictionary<string, string?> _levels = [];
+    private Offset _next = Offset.Zero;
+
+    /// <returns>Status entries: how far the topic is read, and what could not be imported.</returns>
+    public async Task<Dictionary<string, string>> SyncAsync(CancellationToken ct)
+    {
+        Dictionary<string, string> status = [];
+        try
+        {
+            if ((await source.ListTopicsAsync(withInternal: true, ct: ct)).Any(each => each.Name == topic))
+            {
+                await ReadAsync(ct);
+                await ApplyAsync(status, ct);
+                status["schemas"] = $"{_next}";
+            }
+        }
+        catch (Exception failure) when (failure is BrokerException or ConnectorException or JsonException)
+        {
+            status["schema *"] = $"{ClusterLink.NotCopied}{topic} at offset {_next}: {failure.Message}";
+        }
+
+        return status;
+    }
+
+    private static Entry? Parse(byte[]? json) =>
+        json is [_, ..] ? JsonSerializer.Deserialize<Entry>(json, JsonSerializerOptions.Web) : null;
+
+    private async Task ReadAsync(CancellationToken ct)
+    {
+        _next = Offset.Max(_next, (await source.OffsetsAsync([_log.Partition], OffsetSpec.Earliest, ct: ct))[_log.Partition].Offset);
+        while (await _log.ReadAsync(_next, Partitions.SliceBytes, ct: ct) is var slice && slice.Next > _next)
+        {
+            foreach (var record in Partitions.RecordsOf(slice, _log.Partition))
+            {
+                _next = record.Offset;
+                Take(Parse(record.Key), record.Value);
+            }
+
+            _next = slice.Next;
+        }
+    }
+
+    private void Take(Entry? key, byte[]? json)
+    {
+        switch (key)
+        {
+            case { KeyType: "SCHEMA", Subject: { } subject } when Parse(json) is { } version:
+                _versions[(subject, key.Version)] = version with { Subject = subject, Version = key.Version };
+                _changed.Add((subject, key.Version));
+                break;
+            case { KeyType: "SCHEMA", Subject: { } subject } when _versions.Remove((subject, key.Version), out var erased):
+                _changed.Remove((subject, key.Version));
+                _erased.Add(erased);
+                break;
+            case { KeyType: "DELETE_SUBJECT" } when Parse(json) is { } last:
+                foreach (var name in _versions.Keys.Where(name => name.Subject == key.Subject && name.Version <= last.Version).ToList())
+                {
+                    _versions[name] = _versions[name] with { Deleted = true };
+                    _changed.Add(name);
+                }
+
+                break;
+            case { KeyType: "CONFIG" }:
+                _levels[key.Subject ?? ""] = Parse(json)?.CompatibilityLevel;
+                break;
+            default:
+                break;
+        }
+    }
+
+    private async Task ApplyAsync(Dictionary<string, string> status, CancellationToken ct)
+    {
+        foreach (var erased in _erased.ToList())
+        {
+            if (_versions.GetValueOrDefault(erased.Name)?.Id == erased.Id || Note(erased, await DeleteAsync(erased, isPermanent: true, ct)))
+            {
+                _erased.Remove(erased);
+            }
+        }
+
+        // A schema has a higher id than those that it refers to, and is deleted before them.
+        Stack<Entry> imported = [];
+        foreach (var version in _changed.Select(name => _versions[name]).OrderBy(version => version.Id))
+        {
+            if (Note(version, await ImportAsync(version, ct)))
+            {
+                imported.Push(version);
+            }
+        }
+
+        foreach (var version in imported)
+        {
+            if (!version.Deleted || Note(version, await DeleteAsync(version, isPermanent: false, ct)))
+            {
+                _changed.Remove(version.Name);
+            }
+        }
+
+        foreach (var (subject, compatibility) in _levels.ToList())
+        {
+            string[] path = subject.Length == 0 ? ["config"] : ["config", subject];
+            var answer = await CallAsync(compatibility is null ? "DELETE" : "PUT", path, new { compatibility }, "", ct);
+            if (Note(string.Join(' ', path), answer.Status == 404 ? null : answer))
+            {
+                _levels.Remove(subject);
+            }
+        }
+
+        bool Note(object subject, RegistryAnswer? answer)
+        {
+            if (answer is { Status: not 200 })
+            {
+                status[$"schema {subject}"] = ClusterLink.NotCopied + answer.Body;
+            }
+
+            return answer is null or { Status: 200 };
+        }
+    }
+
+    /// <returns>Null if there was nothing to do.</returns>
+    private async Task<RegistryAnswer?> ImportAsync(Entry version, CancellationToken ct)
+    {
+        string[] mode = ["mode", version.Subject!];
+        RegistryAnswer? answer = null;
+        if (!await HasAsync(version, "deleted", ct))
+        {
+            var body = new { version.Id, version.Version, version.Schema, version.SchemaType, References = version.References ?? [] };
+            answer = await CallAsync("PUT", mode, new { mode = "IMPORT" }, "force", ct);
+            answer = answer.Status == 200 ? await CallAsync("POST", version.Path[..^1], body, "", ct) : answer;
+        }
+
+        // Also after an earlier run that ended in between.
+        var reset = await CallAsync("DELETE", mode, null, "", ct);
+        return reset.Status >= 500 ? reset : answer;
+    }
+
+    private async Task<RegistryAnswer?> DeleteAsync(Entry version, bool isPermanent, CancellationToken ct)
+    {
+        var answer = await HasAsync(version, "", ct) ? await CallAsync("DELETE", version.Path, null, "", ct) : null;
+        return isPermanent && await HasAsync(version, "deleted", ct) ? await CallAsync("DELETE", version.Path, null, "permanent", ct)
+            : answer;
+    }
+
+    private async Task<bool> HasAsync(Entry version, string flag, CancellationToken ct)
+    {
+        var answer = await CallAsync("GET", version.Path, null, flag, ct);
+        return answer.Status >= 500 ? throw new ConnectorException(answer.Body)
+            : answer.Status == 200 && JsonSerializer.Deserialize<Entry>(answer.Body, JsonSerializerOptions.Web)?.Id == version.Id;
+    }
+
+    private Task<RegistryAnswer> CallAsync(string method, string[] path, object? body, string flag, CancellationToken ct) =>
+        _registry.AnswerAsync(new(method, path, name => name == flag ? "true" : null, RegistryJson.Write(body)), ct);
+
+    /// <summary>The fields of the topic's keys and values that matter here.</summary>
+    private sealed record Entry(
+        string? KeyType, string? Subject, int Version, int Id, string? Schema, string? SchemaType, SchemaReference[]? References,
+        bool Deleted, string? CompatibilityLevel)
+    {
+        internal (string, int) Name => (Subject!, Version);
+
+        internal string[] Path => ["subjects", Subject!, "versions", $"{Version}"];
+
+        public override string ToString() => $"{Id} ({Subject} version {Version})";
+    }
+}
