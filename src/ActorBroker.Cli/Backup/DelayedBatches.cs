@@ -41,14 +41,16 @@ internal sealed class DelayedBatches(BackupFolder folder, BackedUpTopic topic, i
             var again = new Backoff(admin.Options.Clock, admin.Options.RequestTimeout);
             for (long next = 0; next < end || _openTransactions.Count > 0;)
             {
-                var fetched = await log.FetchAsync(new Offset(next), FetchBytes, next == 0 ? LinkNames.FromPending : LinkNames.WithDelayed, ct: ct);
+                var fetched = await log.FetchAsync(
+                    new Offset(next), FetchBytes, next == 0 ? LinkNames.FromPending : LinkNames.WithDelayed, ct: ct);
                 var before = next;
                 foreach (var batch in new BatchSequence(fetched.Records.GetValueOrDefault().Span, int.MaxValue))
                 {
                     next = batch.NextOffset.Value;
                     if (IsNeeded(batch, end))
                     {
-                        file ??= File.Create(Path.Combine(Directory.CreateDirectory(_path).FullName, PartitionInventory.FileName(copy.From)));
+                        file ??= File.Create(
+                            Path.Combine(Directory.CreateDirectory(_path).FullName, PartitionInventory.FileName(copy.From)));
                         file.Write(batch.Bytes);
                         copy.Add(batch);
                     }

@@ -11,7 +11,8 @@ namespace ActorBroker.Cli.Backup;
 internal sealed record BackedUpCredential(string User, sbyte Mechanism, string? Verifier);
 
 /// <summary>The users, ACLs and quotas of a cluster: the content of <c>security.json</c>, which only its owner can read.</summary>
-internal sealed record SecurityBackup(IReadOnlyList<BackedUpCredential> Users, IReadOnlyList<AccessRule> Acls, IReadOnlyList<ClientQuota> Quotas)
+internal sealed record SecurityBackup(
+    IReadOnlyList<BackedUpCredential> Users, IReadOnlyList<AccessRule> Acls, IReadOnlyList<ClientQuota> Quotas)
 {
     public static SecurityBackup? Read(BackupFolder folder) => CheckedJson.Read(PathIn(folder), BackupJson.Default.SecurityBackup);
 
@@ -28,7 +29,8 @@ internal sealed record SecurityBackup(IReadOnlyList<BackedUpCredential> Users, I
             CheckedJson.Write(PathIn(folder), backup, BackupJson.Default.SecurityBackup, isPrivate: true);
         }
 
-        async Task<IReadOnlyList<T>> OrEarlierAsync<T>(Task<IReadOnlyList<T>> reading, IReadOnlyList<T>? before, string what, string operation)
+        async Task<IReadOnlyList<T>> OrEarlierAsync<T>(
+            Task<IReadOnlyList<T>> reading, IReadOnlyList<T>? before, string what, string operation)
         {
             try
             {
@@ -36,7 +38,8 @@ internal sealed record SecurityBackup(IReadOnlyList<BackedUpCredential> Users, I
             }
             catch (BrokerException refused) when (!refused.IsRetriable)
             {
-                tell($"{what} are not backed up: {(refused.Error == SessionError.NotAllowed ? $"that needs {operation} on the cluster" : refused.Message)}");
+                tell($"{what} are not backed up: "
+                    + $"{(refused.Error == SessionError.NotAllowed ? $"that needs {operation} on the cluster" : refused.Message)}");
                 return before ?? [];
             }
         }
@@ -82,7 +85,8 @@ internal sealed record SecurityBackup(IReadOnlyList<BackedUpCredential> Users, I
         admin.Brokers.TryAsync<IReadOnlyList<BackedUpCredential>>("Could not list users", async end =>
         {
             var request = new DescribeUserScramCredentialsRequest { Users = null, IncludeVerifiers = true };
-            var response = await admin.Brokers.AskAsync<DescribeUserScramCredentialsResponse>(await admin.Brokers.ToAnyAsync(end), request, end);
+            var response = await admin.Brokers.AskAsync<DescribeUserScramCredentialsResponse>(
+                await admin.Brokers.ToAnyAsync(end), request, end);
             Refusal.ThrowIf(response.ErrorCode, "Could not list users", response.ErrorMessage);
             return
             [

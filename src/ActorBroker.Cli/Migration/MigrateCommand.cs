@@ -24,7 +24,8 @@ internal static class MigrateCommand
     public static readonly Option<string> From = new("--from") { Description = "Bootstrap servers of the source.", Required = true };
     public static readonly Option<string?> Topics = Opt.Text("--topics", "Only these topics. Default: all.", "NAME,PREFIX*");
     public static readonly Option<string?> Exclude = Opt.Text("--exclude", "Topics to leave out.", "NAME,PREFIX*");
-    public static readonly Option<string?> SourceConfig = Opt.Text("--source-config", "TLS and SASL settings for the source, as for -F.", "FILE");
+    public static readonly Option<string?> SourceConfig = Opt.Text(
+        "--source-config", "TLS and SASL settings for the source, as for -F.", "FILE");
 
     public static Command Create(CliIo io) =>
         new("migrate", "Copy another cluster into this one at the same offsets, to migrate or to keep a standby.")

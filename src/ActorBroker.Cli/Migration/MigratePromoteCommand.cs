@@ -15,11 +15,13 @@ internal static class MigratePromoteCommand
 {
     private static readonly Option<string?> From = Opt.Text("--from", "Bootstrap servers of the source. Default: the link's.", "HOST:PORT");
     private static readonly Option<bool> Force = Opt.Flag("--force", "Fail over without checks or the source. What is not copied is lost.");
-    private static readonly Option<long> Quiet = Opt.Number("--quiet-period", "How long the source must get no writes.", "SECONDS", 0, 3600, 3);
+    private static readonly Option<long> Quiet = Opt.Number(
+        "--quiet-period", "How long the source must get no writes.", "SECONDS", 0, 3600, 3);
     private static readonly Option<long> Verify = Opt.Number(
         "--verify", "Compare the checksums of each partition's last N offsets; -1 for all.", "N", -1, long.MaxValue, 100_000);
 
-    public static Command Create(CliIo io) => new Command("promote", "Verify a link's topics against the source, and open them for writing.")
+    public static Command Create(CliIo io) =>
+        new Command("promote", "Verify a link's topics against the source, and open them for writing.")
     {
         MigrateCommand.Topics, Force, Quiet, Verify, From, MigrateCommand.SourceConfig,
     }.Does(io, RunAsync);
@@ -48,7 +50,8 @@ internal static class MigratePromoteCommand
             VerifiedOffsets = context.Get(Verify) < 0 ? long.MaxValue : context.Get(Verify),
             Report = TextWriter.Synchronized(context.Io.Error).WriteLine,
         };
-        var topics = await promotion.RunAsync(topic => LinkOptions.Matches(patterns, topic), ct).OrSay("the same command resumes the promotion");
+        var topics = await promotion.RunAsync(topic => LinkOptions.Matches(patterns, topic), ct).OrSay(
+            "the same command resumes the promotion");
         Show(context, topics, status);
         await context.Output.FlushAsync(ct);
         context.ExitCode = topics.All(topic => topic.Failure is null) ? CommandLine.Ok : CommandLine.Failed;
@@ -73,11 +76,13 @@ internal static class MigratePromoteCommand
 
         var end = (await source.OffsetsAsync(topic, [0], OffsetSpec.Latest, ct))[0];
         var again = new Backoff(context.Io.Clock, source.Options.RequestTimeout);
-        while (!long.TryParse((await desk.Catalog.ReadPositionsAsync(link, ct: ct)).GetValueOrDefault("schemas"), out var next) || next < end)
+        while (!long.TryParse((await desk.Catalog.ReadPositionsAsync(link, ct: ct)).GetValueOrDefault("schemas"), out var next)
+            || next < end)
         {
             if (!await again.WaitAsync(ct))
             {
-                throw new CliException($"nothing was promoted: the schemas in {topic} are not imported yet; see `actorbroker migrate status`");
+                throw new CliException(
+                    $"nothing was promoted: the schemas in {topic} are not imported yet; see `actorbroker migrate status`");
             }
         }
     }
@@ -147,7 +152,8 @@ internal static class MigratePromoteCommand
         {
             if (topic.SourceEnds is null)
             {
-                yield return $"NOT copied: whatever the source has from {string.Join(", ", topic.CopiedEnds.Select(end => $"{end.Key}@{end.Value}"))} on";
+                yield return $"NOT copied: whatever the source has from "
+                    + $"{string.Join(", ", topic.CopiedEnds.Select(end => $"{end.Key}@{end.Value}"))} on";
                 if (known.TryGetValue(topic.Name, out var last))
                 {
                     yield return $"the lag was {last.Lag} at {status.GetValueOrDefault("updated")}";

@@ -12,7 +12,8 @@ internal static class MigrateStartCommand
 {
     private static readonly TimeSpan PollPause = TimeSpan.FromMilliseconds(300);
     private static readonly Option<bool> Detach = Opt.Flag("--detach", "Return once the link runs, without waiting for it to catch up.");
-    private static readonly Option<bool> Reverse = Opt.Flag("--reverse", "After a failover: make this cluster's topics copies of the promoted ones.");
+    private static readonly Option<bool> Reverse = Opt.Flag(
+        "--reverse", "After a failover: make this cluster's topics copies of the promoted ones.");
     private static readonly Option<bool> Discard = Opt.Flag(
         "--discard-diverged", "With --reverse: DELETE topics that have records which the source lacks, and copy them again.");
 
@@ -49,7 +50,7 @@ internal static class MigrateStartCommand
         var (io, shown, lagMax) = (context.Io, "", 1L);
         while (true)
         {
-            var report = await MigrateStatusCommand.ReadAsync(context, desk);
+            var report = await MigrateStatusCommand.ReadAsync(context, desk, waitsForTransactions: true);
             var topics = TopicProgress.AllIn(report.Entries).Values;
             var behind = topics.Count(topic => topic.State is LinkState.Starting or LinkState.Copying or LinkState.Retrying);
             if (report.Problem is not null || (behind == 0 && report.Worker is { State: not ConnectorState.Starting }))

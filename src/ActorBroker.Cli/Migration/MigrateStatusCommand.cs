@@ -25,12 +25,12 @@ internal static class MigrateStatusCommand
     public static Command Create(CliIo io) => new Command("status", "Show the state and lag of a link's topics.")
         .Does(io, async context => Show(context, await ReadAsync(context, await ConnectorDesk.OpenAsync(context))));
 
-    public static async Task<LinkReport> ReadAsync(CommandContext context, ConnectorDesk desk)
+    public static async Task<LinkReport> ReadAsync(CommandContext context, ConnectorDesk desk, bool waitsForTransactions = false)
     {
         var link = await MigrateCommand.FindAsync(context, desk)
             ?? throw new CliException($"there is no link {context.Get(MigrateCommand.Name)}: `actorbroker migrate start` creates it");
         var worker = (await desk.Catalog.ReadStatusesAsync(context.Cancellation)).GetValueOrDefault(link.Name);
-        var entries = await desk.Catalog.ReadPositionsAsync(link, waitsForTransactions: true, context.Cancellation);
+        var entries = await desk.Catalog.ReadPositionsAsync(link, waitsForTransactions, context.Cancellation);
         return new LinkReport(worker?.Revision == link.Revision ? worker : null, entries);
     }
 

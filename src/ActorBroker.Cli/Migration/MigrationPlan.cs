@@ -21,7 +21,8 @@ internal sealed class MigrationPlan(BrokerAdmin source, BrokerAdmin target, Link
     {
         var (there, here) = (await source.ListUsersAsync(ct: ct).OrNothingAsync(), await target.ListUsersAsync(ct: ct).OrNothingAsync());
         var users = string.Join(", ", there?.Keys.Except(here?.Keys ?? []) ?? ["any users, which the source does not list"]);
-        string[] always = ["not copied: transactional ids, share groups, connectors, delegation tokens, and settings of brokers and groups"];
+        string[] always =
+            ["not copied: transactional ids, share groups, connectors, delegation tokens, and settings of brokers and groups"];
         return users.Length == 0 ? always : [$"not copied: the passwords of {users}; set them with `actorbroker users set`", .. always];
     }
 

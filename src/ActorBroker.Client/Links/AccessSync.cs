@@ -26,7 +26,8 @@ internal sealed class AccessSync(BrokerAdmin source, BrokerAdmin target)
 
     /// <summary>Adds deny rules first, so that no allow rule is in force without its exceptions.</summary>
     /// <returns>The rules that the cluster does not support, and why.</returns>
-    public static async Task<Dictionary<AccessRule, string>> AddAclsAsync(BrokerAdmin admin, IEnumerable<AccessRule> rules, CancellationToken ct)
+    public static async Task<Dictionary<AccessRule, string>> AddAclsAsync(
+        BrokerAdmin admin, IEnumerable<AccessRule> rules, CancellationToken ct)
     {
         Dictionary<AccessRule, string> refused = [];
         foreach (var some in rules.OrderBy(rule => rule.IsAllowed).Chunk(RulesPerRequest))
@@ -58,7 +59,8 @@ internal sealed class AccessSync(BrokerAdmin source, BrokerAdmin target)
     }
 
     /// <summary>Single limits, by a key that names their client.</summary>
-    public static Dictionary<string, (IReadOnlyList<QuotaEntity> Client, string Name, double Value)> LimitsOf(IEnumerable<ClientQuota> quotas) =>
+    public static Dictionary<string, (IReadOnlyList<QuotaEntity> Client, string Name, double Value)> LimitsOf(
+        IEnumerable<ClientQuota> quotas) =>
         quotas.SelectMany(quota => quota.Limits, (quota, limit) => (quota.Client, Name: limit.Key, limit.Value)).ToDictionary(
             limit => $"{QuotaPrefix}{string.Join(' ', limit.Client.OrderBy(part => part.Type, StringComparer.Ordinal))} {limit.Name}");
 

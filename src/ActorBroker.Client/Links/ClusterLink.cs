@@ -30,7 +30,8 @@ public sealed class ClusterLink(BrokerAdmin source, BrokerAdmin target, LinkOpti
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(ct);
         await using var copier = new RecordCopier(source, target);
-        var (topicSync, groups, clock) = (new TopicSync(source, target, options), new GroupSync(source, target, options), target.Options.Clock);
+        var (topicSync, groups, clock) =
+            (new TopicSync(source, target, options), new GroupSync(source, target, options), target.Options.Clock);
         var rest = EntriesOf(previous, AccessSync.AclPrefix).Concat(EntriesOf(previous, AccessSync.QuotaPrefix)).ToDictionary();
         var syncing = Task.FromResult(rest);
         try
@@ -57,7 +58,8 @@ public sealed class ClusterLink(BrokerAdmin source, BrokerAdmin target, LinkOpti
                 {
                     await Task.Delay(options.Interval < Tick ? options.Interval : Tick, clock, ct);
                 }
-                while (isSettled && !copier.NeedsRefresh && IsBehind() == wasBehind && clock.GetElapsedTime(refreshedAt) < options.Interval);
+                while (isSettled && !copier.NeedsRefresh && IsBehind() == wasBehind
+                    && clock.GetElapsedTime(refreshedAt) < options.Interval);
             }
         }
         finally
@@ -118,7 +120,8 @@ public sealed class ClusterLink(BrokerAdmin source, BrokerAdmin target, LinkOpti
         Dictionary<string, TopicProgress> topics = [];
         foreach (var name in there.Topics.Keys.Union(here.Topics.Keys.Where(name => here.Topics[name].IsLinkedBy(options.Name))))
         {
-            topics[name] = await sync.SyncAsync(there.Topics.GetValueOrDefault(name), here.Topics.GetValueOrDefault(name), here.Cluster, ct);
+            topics[name] = await sync.SyncAsync(
+                there.Topics.GetValueOrDefault(name), here.Topics.GetValueOrDefault(name), here.Cluster, ct);
         }
 
         await copier.AssignAsync(topics.Keys.Where(name => topics[name].State == LinkState.Copying), there, here);

@@ -35,7 +35,8 @@ internal sealed record TopicSnapshot(string ClusterId, TopicDescription Descript
 {
     public string Name => Description.Name;
 
-    public TopicPartition[] Partitions { get; } = [.. Description.Partitions.Select(each => new TopicPartition(Description.Name, each.Number))];
+    public TopicPartition[] Partitions { get; } =
+        [.. Description.Partitions.Select(each => new TopicPartition(Description.Name, each.Number))];
 
     /// <summary>The value of <see cref="LinkNames.Source"/>; empty unless the topic is linked.</summary>
     public string Token => ValueOf(LinkNames.Source);

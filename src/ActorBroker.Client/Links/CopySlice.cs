@@ -41,7 +41,8 @@ internal readonly record struct CopySlice(ReadOnlyMemory<byte> Batches, long Fro
         }
 
         return end > from ? new CopySlice(batches[start..at], from, end)
-            : error is BatchError.None or BatchError.Incomplete ? new CopySlice(default, from, Math.Clamp(emptyUntil, from, from + int.MaxValue))
+            : error is BatchError.None or BatchError.Incomplete ? new CopySlice(
+                default, from, Math.Clamp(emptyUntil, from, from + int.MaxValue))
             : throw Unreadable(from, error);
     }
 
@@ -69,6 +70,7 @@ internal readonly record struct CopySlice(ReadOnlyMemory<byte> Batches, long Fro
     }
 
     private static LinkException Unreadable(long offset, BatchError error) => new(
-        $"the batch at offset {offset} is {(error == BatchError.UnknownMagic ? "in a format from before Kafka 0.11" : $"corrupt ({error})")}: "
+        $"the batch at offset {offset} is "
+            + $"{(error == BatchError.UnknownMagic ? "in a format from before Kafka 0.11" : $"corrupt ({error})")}: "
         + "delete the source's records up to there, or exclude the topic");
 }

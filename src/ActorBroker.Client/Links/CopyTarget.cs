@@ -53,7 +53,8 @@ internal sealed class CopyTarget(BrokerAdmin admin, TopicPartition partition, st
             var producers = await admin.ActiveProducersAsync([partition], ct: ct);
             if (producers.FirstOrDefault(producer => producer.TransactionStart != Offset.None) is not { } open)
             {
-                return isStable ? end : throw new BrokerException(SessionError.NotLeader, $"The leader of {partition} is changing: try again");
+                return isStable ? end
+                    : throw new BrokerException(SessionError.NotLeader, $"The leader of {partition} is changing: try again");
             }
 
             var timestamp = open.LastWrite?.ToUnixTimeMilliseconds() ?? -1;

@@ -88,7 +88,8 @@ internal sealed class Promotion(BrokerAdmin source, BrokerAdmin target, LinkOpti
             {
                 if (Clock.GetElapsedTime(began) >= Wait)
                 {
-                    throw new LinkException($"the link still lags by {Words.Count(lag, "offset")}: see `migrate status`, and repeat the command");
+                    throw new LinkException(
+                        $"the link still lags by {Words.Count(lag, "offset")}: see `migrate status`, and repeat the command");
                 }
 
                 await Task.Delay(PollPause, Clock, ct);
@@ -132,7 +133,8 @@ internal sealed class Promotion(BrokerAdmin source, BrokerAdmin target, LinkOpti
         catch (BrokerException failure)
         {
             var problem = $"{subject}: {failure.Message}";
-            Report(IsForced ? $"warning: {problem}" : throw new LinkException($"nothing was promoted, because {problem}; repeat the command, or add --force"));
+            Report(IsForced ? $"warning: {problem}"
+                : throw new LinkException($"nothing was promoted, because {problem}; repeat the command, or add --force"));
         }
     }
 

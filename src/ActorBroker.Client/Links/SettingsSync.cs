@@ -14,13 +14,15 @@ internal sealed class SettingsSync(BrokerAdmin target)
     public static Dictionary<string, string> Changes(TopicSnapshot original, IReadOnlyDictionary<string, ConfigEntry> current) =>
         original.Configs.Values
             .Where(entry => entry.Value is not null && !IsLocal(entry.Name) && !(entry.IsDefault && IsCopiedOnlyIfSet(entry.Name)))
-            .Where(entry => current.TryGetValue(entry.Name, out var here) && (here.Value != entry.Value || (here.IsDefault && !entry.IsDefault)))
+            .Where(entry =>
+                current.TryGetValue(entry.Name, out var here) && (here.Value != entry.Value || (here.IsDefault && !entry.IsDefault)))
             .ToDictionary(entry => entry.Name, entry => entry.Value!);
 
     /// <summary>Describes the source's explicit settings that have no meaning here.</summary>
     public static IEnumerable<string> LeftOut(TopicSnapshot original, IReadOnlyDictionary<string, ConfigEntry> current) =>
         original.Configs.Values
-            .Where(entry => !entry.IsDefault && !LinkNames.IsSetting(entry.Name) && (IsLocal(entry.Name) || !current.ContainsKey(entry.Name)))
+            .Where(
+                entry => !entry.IsDefault && !LinkNames.IsSetting(entry.Name) && (IsLocal(entry.Name) || !current.ContainsKey(entry.Name)))
             .Select(entry => $"{entry.Name}={entry.Value} is not copied: it does not apply to this cluster");
 
     /// <returns>What could not be copied.</returns>

@@ -7,7 +7,8 @@ internal static class TopicPreview
 {
     /// <returns>The effective settings that it would have; empty if the cluster does not tell them.</returns>
     /// <exception cref="BrokerException">The topic could not be created.</exception>
-    public static async Task<IReadOnlyDictionary<string, ConfigEntry>> PreviewAsync(this BrokerAdmin admin, NewTopic topic, CancellationToken ct)
+    public static async Task<IReadOnlyDictionary<string, ConfigEntry>> PreviewAsync(
+        this BrokerAdmin admin, NewTopic topic, CancellationToken ct)
     {
         var configs = topic.Configs?.Select(each => new CreateTopicsRequest.CreatableTopicConfig { Name = each.Key, Value = each.Value });
         var request = new CreateTopicsRequest { TimeoutMs = admin.BrokersTimeoutMs(null), ValidateOnly = true };
@@ -19,7 +20,8 @@ internal static class TopicPreview
             Configs = [.. configs ?? []],
         });
         var response = await admin.AskControllerAsync<CreateTopicsResponse>(
-            $"Topic '{topic.Name}' was not created", request, answer => (answer.Topics[0].ErrorCode, answer.Topics[0].ErrorMessage), null, ct);
+            $"Topic '{topic.Name}' was not created", request, answer =>
+                (answer.Topics[0].ErrorCode, answer.Topics[0].ErrorMessage), null, ct);
         return (response.Topics[0].Configs ?? [])
             .ToDictionary(each => each.Name, each => new ConfigEntry(each.Name, each.Value, (ConfigSource)each.ConfigSource));
     }

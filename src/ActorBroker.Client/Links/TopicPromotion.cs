@@ -34,7 +34,8 @@ internal sealed class TopicPromotion(BrokerAdmin source, BrokerAdmin target, Top
     /// <summary>The token of the link, also after an interrupted promotion has fenced it.</summary>
     public static string TokenOf(TopicSnapshot copy) => copy.IsPromoting ? copy.Token[..^LinkNames.PromotingSuffix.Length] : copy.Token;
 
-    public async Task ReadSourceEndsAsync(CancellationToken ct) => SourceEnds = await OffsetsAsync(source, Original, OffsetSpec.ConfirmedLatest, ct);
+    public async Task ReadSourceEndsAsync(CancellationToken ct) =>
+        SourceEnds = await OffsetsAsync(source, Original, OffsetSpec.ConfirmedLatest, ct);
 
     public async Task<bool> HasOpenTransactionsAsync(CancellationToken ct)
     {
@@ -48,7 +49,8 @@ internal sealed class TopicPromotion(BrokerAdmin source, BrokerAdmin target, Top
         if (written != 0)
         {
             await UnfenceAsync(ct);
-            throw new LinkException($"producers are still writing to it at the source ({Words.Count(written, "new offset")}): stop them first");
+            throw new LinkException(
+                $"producers are still writing to it at the source ({Words.Count(written, "new offset")}): stop them first");
         }
     }
 
@@ -126,7 +128,8 @@ internal sealed class TopicPromotion(BrokerAdmin source, BrokerAdmin target, Top
 
         var sourceId = Guid.TryParse(_token.Split('/')[^1], out var id) ? id : Guid.Empty;
         var promotion = new LinkPromotion(copy.Description.Id, sourceId, _epoch, _ends);
-        await target.AlterConfigsAsync(Name, new Dictionary<string, string> { [LinkNames.Promotion] = $"{promotion}" }, [LinkNames.Source], ct: ct);
+        await target.AlterConfigsAsync(
+            Name, new Dictionary<string, string> { [LinkNames.Promotion] = $"{promotion}" }, [LinkNames.Source], ct: ct);
     }
 
     private static async Task<long[]> OffsetsAsync(BrokerAdmin admin, TopicSnapshot topic, OffsetSpec spec, CancellationToken ct)
@@ -139,7 +142,8 @@ internal sealed class TopicPromotion(BrokerAdmin source, BrokerAdmin target, Top
         OffsetsAsync(admin, topic, OffsetSpec.ConfirmedLatest with { IsolationLevel = IsolationLevel.ReadCommitted }, ct);
 
     /// <summary>Lets the link continue, if this promotion or an interrupted one has fenced it.</summary>
-    private Task UnfenceAsync(CancellationToken ct) => copy.IsPromoting || CopiedEnds.Count > 0 ? SetTokenAsync(_token, ct) : Task.CompletedTask;
+    private Task UnfenceAsync(CancellationToken ct) =>
+        copy.IsPromoting || CopiedEnds.Count > 0 ? SetTokenAsync(_token, ct) : Task.CompletedTask;
 
     private async Task SetTokenAsync(string token, CancellationToken ct)
     {

@@ -85,7 +85,8 @@ internal sealed class TopicSync(BrokerAdmin source, BrokerAdmin target, LinkOpti
         return original is null ? $"the source has deleted it, or no longer allows Describe on it: {Remedy}"
             : original.Configs.Count == 0 ? "the source does not return its settings: allow DescribeConfigs on it there"
             : original.Partitions.Length > LinkNames.PartitionsMax
-                ? $"it has {original.Partitions.Length} partitions, and a linked topic at most {LinkNames.PartitionsMax}: use `connect mirror`"
+                ? $"it has {original.Partitions.Length} partitions, and a linked topic at most "
+                    + $"{LinkNames.PartitionsMax}: use `connect mirror`"
             : copy is not { Token.Length: > 0 } || copy.Token == original.TokenOfCopy(options.Name) ? null
             : !copy.IsLinkedBy(options.Name) ? $"it belongs to another link or a restore ({copy.Token}): exclude it"
             : copy.IsLinkedBy($"{options.Name}/{original.ClusterId}") ? $"it was deleted and re-created at the source: {Remedy}"

@@ -161,7 +161,10 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
         }
 
         var defaults = isForAll ? Settings.Defaults : Settings.Defaults.With(Tip.TopicDefaults);
-        var wrong = SettingChange.Apply(command.IsWhole ? topic.Configs.Clear() : topic.Configs, command.Changes, defaults, out var configs)
+
+        // A tool that replaces all settings knows nothing of links, and must not end one or lose its promotion.
+        var replaced = topic.Configs.Keys.Where(name => command.IsWhole && !LinkNames.IsSetting(name));
+        var wrong = SettingChange.Apply(topic.Configs.RemoveRange(replaced), command.Changes, defaults, out var configs)
             ?? defaults.Validate(configs) ?? WrongDelivery(topic.Name, topic.Configs, configs);
         if (topic.IsInternal && TopicNames.CleanupPolicyOf(topic.Name) is var policy && configs.GetValueOrDefault("cleanup.policy", policy) != policy)
         {

@@ -33,7 +33,8 @@ internal static class CopyAdmission
 
         if (!image.Supports(LinkSettings.Since))
         {
-            return (ErrorCode.NotEnoughReplicas, $"{partition}: a node, perhaps an offline one, runs an older version: upgrade all nodes first");
+            return (ErrorCode.NotEnoughReplicas, $"{partition}: a node, perhaps an offline one, runs an older "
+                + "version: upgrade all nodes first");
         }
 
         var source = image.Topic(partition.Topic)?.Configs.GetValueOrDefault(LinkNames.Source);

@@ -35,6 +35,7 @@ public sealed class ClusterLinkTests(LinkBed bed) : IClassFixture<LinkBed>
     {
         await CreateAsync("closed", "a");
         await bed.LinkAsync("closed");
+        await AskAsync<AlterConfigsResponse>(new AlterConfigsRequest { Resources = [new() { ResourceType = 2, ResourceName = "closed" }] });
 
         Assert.Contains("read-only", (await Assert.ThrowsAnyAsync<BrokerException>(() => AppendAsync(bed.Target, "closed", "x"))).Message);
         await Assert.ThrowsAnyAsync<BrokerException>(() => bed.Target.DeleteRecordsAsync(new("closed", 0), new Offset(1)));
@@ -56,7 +57,8 @@ public sealed class ClusterLinkTests(LinkBed bed) : IClassFixture<LinkBed>
         CopySlice[] malformed =
         [
             new(Batch(0, "overlap"), 1, 2), new(Batch(2, "beyond"), 1, 2), new(Batch(1, "cut").AsMemory(..^1), 1, 2), new(held, 1, 2),
-            new(Batch(long.MaxValue, "overflow"), 1, 2), new(default, 1, 1L << 40), new(Batch(1, "t", batch => batch.IsTransactional = true), 1, 2),
+            new(Batch(long.MaxValue, "overflow"), 1, 2), new(default, 1, 1L << 40), new(
+                Batch(1, "t", batch => batch.IsTransactional = true), 1, 2),
         ];
 
         foreach (var slice in malformed)
@@ -175,7 +177,8 @@ public sealed class ClusterLinkTests(LinkBed bed) : IClassFixture<LinkBed>
         await bed.Source.AlterGroupOffsetsAsync("readers", new Dictionary<TopicPartition, Offset> { [partition] = new(4) });
         var link = new ClusterLink(bed.Source, bed.Target, Options("rest"));
 
-        var status = await RunAsync(link, async status => status.Values.Count(value => value == "copied") == 2 && await CommittedAsync() == 2);
+        var status = await RunAsync(
+            link, async status => status.Values.Count(value => value == "copied") == 2 && await CommittedAsync() == 2);
         Assert.Contains(theirs, await bed.Target.ListAccessAsync());
         Assert.Equal(5000, Assert.Single(await bed.Target.ListQuotasAsync()).Limits["producer_byte_rate"]);
 
@@ -248,7 +251,8 @@ public sealed class ClusterLinkTests(LinkBed bed) : IClassFixture<LinkBed>
 
         static byte[] HeldInTransaction()
         {
-            _ = BatchView.Read(Batch(0, "late", batch => (batch.ProducerId, batch.IsTransactional) = (7, true)), int.MaxValue, out var sent);
+            _ = BatchView.Read(
+                Batch(0, "late", batch => (batch.ProducerId, batch.IsTransactional) = (7, true)), int.MaxValue, out var sent);
             using var records = new RecordReader(sent);
             Assert.True(records.MoveNext());
             var writer = new HeldBatchWriter(sent);
