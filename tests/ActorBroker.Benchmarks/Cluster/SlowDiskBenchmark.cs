@@ -1,0 +1,91 @@
+using System.Diagnostics;
+using ActorBroker.Client;
+using Akka.Actor;
+
+namespace ActorBroker.Benchmarks.Cluster;
+
+/// <summary>Three node processes whose every fsync takes 2 s longer, while partitions open and the metadata takes snapshots.
+/// Counts elections, and measures a producer whose partitions were open before. Needs Linux and gcc.</summary>
+internal static class SlowDiskBenchmark
+{
+    private const int Partitions = 12;
+
+    private const string Library = """
+        #include <sys/syscall.h>
+        #include <unistd.h>
+        int fsync(int file) { if (access(SWITCH, F_OK) == 0) sleep(2); return syscall(SYS_fsync, file); }
+        """;
+
+    private static readonly TimeSpan Duration = TimeSpan.FromSeconds(30);
+
+    public static async Task<int> RunAsync()
+    {
+        var folder = Directory.CreateTempSubdirectory("actorbroker-bench-").FullName;
+        try
+        {
+            var slow = Path.Combine(folder, "slow");
+            await File.WriteAllTextAsync($"{slow}.c", Library);
+            await Peer.RunAsync("gcc", "-shared", "-fPIC", $"-DSWITCH=\"{slow}\"", $"{slow}.c", "-o", $"{slow}.so");
+            Environment.SetEnvironmentVariable("LD_PRELOAD", $"{slow}.so");
+            using var timeout = new CancellationTokenSource(4 * Duration);
+            using var fleet = new NodeFleet(3, ["broker.cluster.records-per-snapshot=10"], logs: null);
+            await fleet.StartAsync(timeout.Token);
+            return await MeasureAsync(fleet, slow, timeout.Token).WaitAsync(timeout.Token);
+        }
+        finally
+        {
+            Directory.Delete(folder, recursive: true);
+        }
+    }
+
+    private static async Task<int> MeasureAsync(NodeFleet fleet, string slowSwitch, CancellationToken end)
+    {
+        using var system = ActorSystem.Create("bench", $"actorbroker.client.contact-points = [\"127.0.0.1:{fleet.KafkaPort(1)}\"]");
+        var client = BrokerClient.Get(system);
+        var steady = client.CreateProducer(new ProducerOptions<string, string>());
+        var opening = client.CreateProducer(new ProducerOptions<string, string>());
+        await fleet.CreateTopicAsync(1, "steady", Partitions, end, replicas: 3);
+        await WriteAllAsync(opening, "steady");
+        await WriteForAsync(steady, TimeSpan.FromSeconds(3), end);
+        var (before, epochsBefore) = (await client.Admin.DescribeQuorumAsync(ct: end), await EpochsAsync());
+
+        await File.WriteAllTextAsync(slowSwitch, "", end);
+        var writing = WriteForAsync(steady, Duration, end);
+        List<Task> firstRecords = [];
+        while (!writing.IsCompleted)
+        {
+            var topic = $"new-{firstRecords.Count}";
+            await fleet.CreateTopicAsync(1, topic, Partitions, end, replicas: 3);
+            firstRecords.Add(WriteAllAsync(opening, topic));
+        }
+
+        File.Delete(slowSwitch);
+        await Task.WhenAll(firstRecords);
+        var waits = await writing;
+        var elections = (await client.Admin.DescribeQuorumAsync(ct: end)).Epoch.Value - before.Epoch.Value;
+        Console.WriteLine($"{Duration.TotalSeconds} s with 2 s fsyncs, {firstRecords.Count * Partitions} partitions created and written");
+        Console.WriteLine($"metadata elections: {elections}; elections of the steady topic: {await EpochsAsync() - epochsBefore}");
+        Console.WriteLine($"steady producer, {waits.Count} rounds: p99 {waits[waits.Count * 99 / 100]:N0} ms, longest {waits[^1]:N0} ms");
+        return elections == 0 ? 0 : 1;
+
+        async Task<int> EpochsAsync() => (await fleet.MetadataAsync(1, "steady", end)).Topics[0].Partitions.Sum(each => each.LeaderEpoch);
+    }
+
+    /// <returns>The milliseconds of each round, sorted.</returns>
+    private static async Task<List<double>> WriteForAsync(Producer<string, string> producer, TimeSpan duration, CancellationToken end)
+    {
+        List<double> waits = [];
+        for (var clock = Stopwatch.StartNew(); clock.Elapsed < duration; await Pause.ForAsync(TimeSpan.FromMilliseconds(50), end))
+        {
+            var began = clock.Elapsed;
+            await WriteAllAsync(producer, "steady");
+            waits.Add((clock.Elapsed - began).TotalMilliseconds);
+        }
+
+        return [.. waits.Order()];
+    }
+
+    private static async Task WriteAllAsync(Producer<string, string> producer, string topic) =>
+        await Task.WhenAll(Enumerable.Range(0, Partitions).Select(partition =>
+            producer.SendAsync(new ProducerRecord<string, string>(topic, null, "value") { Partition = partition })));
+}
