@@ -68,12 +68,15 @@ public sealed class SimulationTests(ITestOutputHelper output)
         (string Name, int Seeds)[] scenarios =
         [
             ("stale-markers", 2),
+            ("share-groups --nodes 4", 2),
             ("growth --nodes 6", 1),
             ("slow-opens", 5),
             ("admin-failover", 3),
             ("delete-records", 3),
             ("long-timeouts", 1),
             ("controller-failure", 3),
+            ("controller-failure --nodes 5", 2),
+            ("slow-disks", 2),
         ];
 
         var (exitCode, lines) = await RunAsync([.. scenarios.Select(each => $"--scenario {each.Name} --lives {each.Seeds}")]);
