@@ -59,7 +59,7 @@ internal class PartitionDirectory
     public long Elections => Interlocked.Read(ref _elections);
 
     /// <summary>A live view, and another object after each change, so that results can be cached by its identity.</summary>
-    public virtual RouteView Routes => Volatile.Read(ref _view);
+    public virtual IReadOnlyDictionary<TopicPartition, PartitionRoute> Routes => Volatile.Read(ref _view);
 
     /// <summary>This node's replica, whatever its role.</summary>
     public PartitionRoute? Find(TopicPartition partition) => Routes.GetValueOrDefault(partition);
@@ -99,22 +99,9 @@ internal class PartitionDirectory
     }
 
     /// <summary>Not an <see cref="ICollection{T}"/>, because LINQ would count it and then copy it while it grows.</summary>
-    internal sealed class RouteView(ConcurrentDictionary<TopicPartition, PartitionRoute> routes)
+    private sealed class RouteView(ConcurrentDictionary<TopicPartition, PartitionRoute> routes)
         : IReadOnlyDictionary<TopicPartition, PartitionRoute>
     {
-        private System.Collections.Immutable.ImmutableDictionary<TopicPartition, PartitionRoute>? _copy;
-
-        public static implicit operator System.Collections.Immutable.ImmutableDictionary<TopicPartition, PartitionRoute>(RouteView view) =>
-            view._copy ??= System.Collections.Immutable.ImmutableDictionary.CreateRange(view);
-
-        public static bool operator ==(object? copy, RouteView view) => ReferenceEquals(copy, view._copy);
-
-        public static bool operator !=(object? copy, RouteView view) => !(copy == view);
-
-        public override bool Equals(object? obj) => ReferenceEquals(this, obj);
-
-        public override int GetHashCode() => 0;
-
         public int Count => routes.Count;
 
         public IEnumerable<TopicPartition> Keys => routes.Keys;

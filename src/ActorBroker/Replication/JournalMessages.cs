@@ -15,4 +15,4 @@ internal sealed record WritePassivatedStates(IReadOnlyList<(string Id, byte[]? B
 
 /// <summary>Reply, in the order of the commands.</summary>
 /// <param name="Failure">Null if the states are durable.</param>
-internal sealed record PassivatedStatesWritten(LogIOException? Failure);
+internal sealed record PassivatedStatesWritten(WritePassivatedStates Command, LogIOException? Failure);

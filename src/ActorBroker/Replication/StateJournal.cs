@@ -65,7 +65,7 @@ public sealed class StateJournal : AsyncWriteJournal
 
                 return true;
             case WritePassivatedStates write:
-                Sender.Tell(new PassivatedStatesWritten(TryWrite(write)));
+                Sender.Tell(new PassivatedStatesWritten(write, TryWrite(write)));
                 return true;
             case WriteTick:
                 WriteCollected();

@@ -54,7 +54,7 @@ internal sealed class LostLeaders
     {
         public override Observability.TrafficBook Traffic => directory.Traffic;
 
-        public override RouteView Routes => directory.Routes;
+        public override IReadOnlyDictionary<TopicPartition, PartitionRoute> Routes => directory.Routes;
 
         public override PartitionRoute? FindLeader(TopicPartition partition) =>
             directory.FindLeader(partition) is { } route && !lost.IsLost(route.TopicId, partition.Partition, route.Epoch) ? route : null;

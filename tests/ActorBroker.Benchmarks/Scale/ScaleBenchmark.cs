@@ -43,12 +43,13 @@ internal sealed class ScaleBenchmark(NodeFleet nodes, int partitions, int filled
         using var admin = new BrokerAdmin($"127.0.0.1:{nodes.KafkaPort(1)}");
         var quorum = await admin.DescribeQuorumAsync(ct: end);
         _survivor = quorum.Leader.Value;
+        await IdleAsync("before the partitions exist");
         await StepAsync("warm-up", "", () => Pause.ForAsync(TimeSpan.FromSeconds(3), end));
         _quietP99 = await StepAsync("no other load", "", () => Pause.ForAsync(TimeSpan.FromSeconds(3), end));
         await StepAsync($"create {partitions:N0} partitions, until the last takes a record", "3 s for 10,000", CreateAsync);
         await StepAsync($"a record in {filled:N0} of them", "", FillAsync);
         await StepAsync("until all are passivated", "", () => UntilAsync(() => Task.FromResult(nodes.Ids.All(HasFewFiles))));
-        await IdleAsync();
+        await IdleAsync("with all partitions");
 
         var victim = nodes.Other(_survivor);
         await StepAsync("kill -9, until all have a leader", "15 s; longest wait 1.5 s", async () =>
@@ -64,7 +65,7 @@ internal sealed class ScaleBenchmark(NodeFleet nodes, int partitions, int filled
             await Pause.ForAsync(TimeSpan.FromSeconds(1.5), end);    // a returning node counts as in sync until its leaders report
             await AllAsync(victim, (leader, inSync) => leader >= 0 && inSync == 3);
         });
-        await IdleAsync();
+        await IdleAsync("after the restart");
         _results.Add("metadata elections", "0", $"{(await admin.DescribeQuorumAsync(ct: end)).Epoch.Value - quorum.Epoch.Value}");
         _results.Print();
 
@@ -95,11 +96,11 @@ internal sealed class ScaleBenchmark(NodeFleet nodes, int partitions, int filled
         return p99;
     }
 
-    private async Task IdleAsync()
+    private async Task IdleAsync(string when)
     {
         await Pause.ForAsync(TimeSpan.FromSeconds(4), end);
         var cpu = await nodes.CpuAsync(TimeSpan.FromSeconds(6), end);
-        _results.Add("idle, per node", "600 MB, 1,000 descriptors, 3 % of a core", string.Join("; ", nodes.Ids.Select(
+        _results.Add($"idle {when}, per node", "600 MB, 1,000 descriptors, 3 % of a core", string.Join("; ", nodes.Ids.Select(
             (id, index) => $"{nodes[id].ResidentBytes / 1e6:0} MB, {nodes[id].OpenFiles}, {cpu[index] * 100:0.0} %")));
     }
 

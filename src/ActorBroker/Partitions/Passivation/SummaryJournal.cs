@@ -13,7 +13,7 @@ namespace ActorBroker.Partitions.Passivation;
 /// <remarks>Owner: <see cref="PartitionHostActor"/>.</remarks>
 internal sealed class SummaryJournal(IActorContext host, NodeStorage storage)
 {
-    private readonly Queue<List<Action<bool>>> _inFlight = [];
+    private readonly Dictionary<WritePassivatedStates, List<Action<bool>>> _inFlight = [];
     private List<(string Id, byte[]? Bytes)> _batch = [];
     private List<Action<bool>> _callbacks = [];
 
@@ -85,15 +85,16 @@ internal sealed class SummaryJournal(IActorContext host, NodeStorage storage)
     {
         if (_batch.Count > 0)
         {
-            Journal.Tell(new WritePassivatedStates(_batch), host.Self);
-            _inFlight.Enqueue(_callbacks);
+            var command = new WritePassivatedStates(_batch);
+            _inFlight.Add(command, _callbacks);
+            Journal.Tell(command, host.Self);
             (_batch, _callbacks) = ([], []);
         }
     }
 
     public void OnWritten(PassivatedStatesWritten written)
     {
-        if (_inFlight.TryDequeue(out var callbacks))
+        if (_inFlight.Remove(written.Command, out var callbacks))
         {
             callbacks.ForEach(callback => callback(written.Failure is null));
         }
