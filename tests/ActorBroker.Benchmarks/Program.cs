@@ -7,6 +7,7 @@ using ActorBroker.Benchmarks.Links;
 using ActorBroker.Benchmarks.Metadata;
 using ActorBroker.Benchmarks.Native;
 using ActorBroker.Benchmarks.Parts;
+using ActorBroker.Benchmarks.Scale;
 using ActorBroker.Benchmarks.Segments;
 using ActorBroker.Benchmarks.Sleep;
 using ActorBroker.Benchmarks.Streams;
@@ -32,6 +33,7 @@ return args switch
     ["cluster", .. var rest] => await ClusterBenchmark.RunAsync(rest),
     ["fleet", .. var rest] => await FleetBenchmark.RunAsync(rest),
     ["partitions", .. var rest] => await PartitionsBenchmark.RunAsync(rest),
+    ["scale", .. var rest] => await ScaleBenchmark.RunAsync(rest),
     ["kill", .. var rest] => await KillCommand.RunAsync(rest),
     ["abuse", .. var rest] => await AbuseBenchmark.RunAsync(rest),
     ["console", .. var rest] => await ConsoleBenchmark.RunAsync(rest),
@@ -42,6 +44,6 @@ return args switch
 static int Usage()
 {
     Console.Error.WriteLine(
-        "usage: ActorBroker.Benchmarks native | librdkafka [--nodes 1|3] [--runs N] | transactions | delays [--waiting N] [--rate N] | streams [--only copy|count|count-once|streamiz] | standby [--gigabytes N] | idle | parts [--filter GLOB] | links | slow-disk | segments [--segments N] | metadata | console [--topics N] [--groups N] [--millions N] | cluster [--partitions N] [--logs DIR] [--set path=value] | fleet [--nodes N] [--partitions N] [--megabytes N] [--seconds N] [--logs DIR] [--set path=value] | partitions [--partitions N] [--set path=value] | kill [--times N] [--seed N] | abuse [--seconds-factor F] [--only KIND]");
+        "usage: ActorBroker.Benchmarks native | librdkafka [--nodes 1|3] [--runs N] | transactions | delays [--waiting N] [--rate N] | streams [--only copy|count|count-once|streamiz] | standby [--gigabytes N] | idle | parts [--filter GLOB] | links | slow-disk | segments [--segments N] | metadata | console [--topics N] [--groups N] [--millions N] | cluster [--partitions N] [--logs DIR] [--set path=value] | fleet [--nodes N] [--partitions N] [--megabytes N] [--seconds N] [--logs DIR] [--set path=value] | partitions [--partitions N] [--set path=value] | scale [--partitions N] [--filled N] [--logs DIR] [--set path=value] | kill [--times N] [--seed N] | abuse [--seconds-factor F] [--only KIND]");
     return 2;
 }

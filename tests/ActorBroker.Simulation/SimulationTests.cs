@@ -71,6 +71,7 @@ public sealed class SimulationTests(ITestOutputHelper output)
             ("share-groups --nodes 4", 2),
             ("growth --nodes 6", 1),
             ("slow-opens", 5),
+            ("idle-replicas", 6),
             ("admin-failover", 3),
             ("delete-records", 3),
             ("long-timeouts", 1),
