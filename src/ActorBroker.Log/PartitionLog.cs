@@ -538,7 +538,7 @@ public sealed class PartitionLog : IDisposable
     {
         _checkpoints.WriteLogStart(newStart);
         Offsets.StartMovedTo(newStart);
-        _epochs.LiftStart(newStart);
+        _epochs.LiftStart(FirstBatch);    // replicas compare their logs before the first whole batch
         DeleteSegmentsBelowStart();
     }
 

@@ -303,7 +303,7 @@ internal sealed class LogOpener
         }
 
         while (segments.Count > 1 && segments.First.End <= start) segments.RemoveFirst();
-        _epochs.LiftStart(start);
+        _epochs.LiftStart(segments.First.BaseOffset);    // the start may be inside a batch, and the epoch before that batch must stay
         var aborted = new AbortedTransactions(_files, _folder);
         if (!isClean) aborted.Repair();
         var producers = new ProducerTable(aborted);

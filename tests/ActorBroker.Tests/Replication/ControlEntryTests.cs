@@ -65,6 +65,29 @@ public sealed class ControlEntryTests : IDisposable
     }
 
     [Fact]
+    public void A_follower_catches_up_with_a_log_that_starts_inside_the_first_batch_of_an_epoch()
+    {
+        _group.Tick(5);
+        _group[3].IsCutOff = true;
+        RestartOthers();
+        Leader.Propose(2);
+        _group.Tick(5);
+        _group.Replicas[..2].ForEach(replica => replica.Log.DeleteBefore(new Offset(4)));
+        RestartOthers();
+
+        _group[3].IsCutOff = false;
+        _group.Tick(ElectionTicks);
+
+        Assert.Equal((0, 5, 5), _group[3].Offsets);
+
+        void RestartOthers()
+        {
+            _group.Replicas[..2].ForEach(replica => replica.Restart());
+            _group.Tick(ElectionTicks);
+        }
+    }
+
+    [Fact]
     public void A_membership_change_flushes_the_records_before_it()
     {
         _group.Replicas.ForEach(replica => replica.Log.CountsOnlyFlushed = false);
