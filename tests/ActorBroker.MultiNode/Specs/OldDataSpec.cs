@@ -30,6 +30,24 @@ public sealed class OldDataSpec(ITestOutputHelper output)
         Assert.Equal(60, (await ReadAsync(cluster, "orders", 3)).Count);
     });
 
+    /// <summary>Topic orders got two records, grew from one replica to three, and got a third record. Its membership changes are only in
+    /// the hard states, so without them the two added replicas could not elect a leader.</summary>
+    [Fact]
+    public Task A_format_4_cluster_keeps_its_members_and_offsets() => Cluster.RunAsync(3, output, async cluster =>
+    {
+        Unpack("format-4.zip", cluster);
+        await cluster.StartAsync();
+        await cluster.AwaitImagesAsync(image => image.IsWhole(3), "three nodes");
+        await cluster.AwaitVotersAsync(1, 2, 3);
+        Assert.Empty(await ReadAsync(cluster, "idle", 1));
+
+        await cluster.Kill9Async(1);    // the first replica
+
+        await using var reader = new ReadLane(cluster, "orders", 0);
+        await reader.ReadToEndAsync();
+        Assert.Equal([(0, "a"), (1, "b"), (2, "c")], reader.Records);
+    });
+
     private static void Unpack(string name, Cluster cluster)
     {
         using var zip = new ZipArchive(typeof(OldDataSpec).Assembly.GetManifestResourceStream(name)!);

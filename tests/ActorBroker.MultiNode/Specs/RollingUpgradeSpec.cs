@@ -50,7 +50,22 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output)
 
             await cluster.AwaitSameImagesAsync();
             await load.VerifyAsync();
+            await AssertReassignmentTakesNoOffsetAsync(cluster);
         });
+    }
+
+    private static async Task AssertReassignmentTakesNoOffsetAsync(Cluster cluster)
+    {
+        using var admin = cluster[1].Admin();
+        var before = await EndAsync();
+
+        await admin.ReplicatePartitionsAsync([Read], 2);
+        await cluster.AwaitImagesAsync(
+            image => image.Topic(Read.Topic)!.Partitions[Read.Partition] is { IsMoving: false, Replicas.Count: 2 }, "a replica is removed");
+
+        Assert.Equal(before, await EndAsync());
+
+        async Task<Offset> EndAsync() => (await admin.OffsetsAsync([Read], OffsetSpec.Latest, Cluster.Patience))[Read].Offset;
     }
 
     private static async Task<bool> HasThreeVotersAsync(ClusterNode node)
