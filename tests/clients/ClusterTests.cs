@@ -49,7 +49,7 @@ public sealed class ClusterTests
         {
             var received = await client.ConsumeAsync(cluster.Brokers, [client.Name]);
             if (isIdempotent) RoundTrip.IsCompleteFromReplicas(sent, received);
-            RoundTrip.OffsetsRise(received);
+            RoundTrip.OffsetsHaveNoGaps(received);
             RoundTrip.HasAllAcknowledged(sent, acks, received);
         }
     }
@@ -76,7 +76,7 @@ public sealed class ClusterTests
             await node.StartAgainAsync();
         }
 
-        Assert.All(received.Values, all => RoundTrip.IsCompleteFromReplicas(sent, all));
+        Assert.All(received.Values, all => RoundTrip.IsComplete(sent, all));
     }
 
     private static List<KafkaRecord> Records(string topic) =>

@@ -9,7 +9,7 @@ using TopicPartition = ActorBroker.Messages.TopicPartition;
 
 namespace ActorBroker.Clients.Acceptance;
 
-/// <summary>Replicas write records for themselves, which consumers get as batches without a record. kafka-python 2.0 ends with an exception at an answer that
+/// <summary>Consumers get delayed records, and the Raft batches of older logs, as batches without a record. kafka-python 2.0 ends with an exception at an answer that
 /// has nothing else, librdkafka asks for twice as much each time, and ends with an error, unless the batch says that it was never for users.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class EmptyBatchTests
@@ -30,6 +30,7 @@ public sealed class EmptyBatchTests
 
         await admin.ReplicatePartitionsAsync([new TopicPartition("grows", 0)], 3);
         await Eventually.TrueAsync(async () => (await admin.DescribeTopicsAsync(["grows"]))[0].Partitions[0].InSync.Length == 3);
+        await WriteEmptyBatchAsync(cluster);
         await client.ProduceAsync(cluster.Brokers, [.. grows[3..], .. replicated], new ProduceOptions(), new AckLog());
 
         await Task.WhenAll(atEnd.DoneAsync(), atBeginning.DoneAsync());
@@ -63,10 +64,18 @@ public sealed class EmptyBatchTests
         ReadTo(3);
         await admin.ReplicatePartitionsAsync([new TopicPartition("grows", 0)], 3);
         await Eventually.TrueAsync(async () => (await admin.DescribeTopicsAsync(["grows"]))[0].Partitions[0].InSync.Length == 3);
+        await WriteEmptyBatchAsync(cluster);
         await ClientDrivers.ConfluentNet.ProduceAsync(cluster.Brokers, sent[3..], new ProduceOptions(), new AckLog());
         ReadTo(6);
 
         Assert.Equal(["0", "1", "2", "3", "4", "5"], read);
+    }
+
+    private static async Task WriteEmptyBatchAsync(ThreeNodes cluster)
+    {
+        using var producer = new ProducerBuilder<string, string>(new ProducerConfig { BootstrapServers = cluster.Brokers }).Build();
+        var headers = new Confluent.Kafka.Headers { { "deliver-after", "1h"u8.ToArray() } };
+        await producer.ProduceAsync("grows", new Message<string, string> { Value = "later", Headers = headers });
     }
 
     private static KafkaRecord[] Records(string topic) => [.. Enumerable.Range(0, 6).Select(i => KafkaRecord.ToSend(topic, 0, null, Encoding.UTF8.GetBytes($"{i}")))];

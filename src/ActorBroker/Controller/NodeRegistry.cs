@@ -34,7 +34,7 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
 
         if (command.EventsVersion < image.ClusterVersion)
         {
-            Reject(command, client, $"node {id} is too old for this cluster, which has metadata version {image.ClusterVersion}: upgrade it");
+            Reject(command, client, $"node {id} is too old for a cluster with metadata version {image.ClusterVersion}: upgrade it");
             return;
         }
 

@@ -5,8 +5,8 @@ using ActorBroker.Raft;
 
 namespace ActorBroker.Replication;
 
-/// <summary>One replica of a log: carries out on a <see cref="PartitionLog"/> and between nodes what its <see cref="RaftCore"/> says. A Raft
-/// term is the leader epoch of a batch, and the high watermark is what is committed. Produce path 6/7.</summary>
+/// <summary>One replica of a log: carries out on a <see cref="PartitionLog"/> and between nodes what its <see cref="RaftCore"/> says.
+/// A Raft term is the leader epoch of a batch, and the high watermark is what is committed. Produce path 6/7.</summary>
 /// <remarks>Owner: an actor, which owns the <see cref="PartitionLog"/>, too, and reads it as it likes; not thread-safe. A failure of the disk is an
 /// exception, and the end of this replica until its owner makes a new one from what is durable.</remarks>
 internal sealed class ReplicatedLog

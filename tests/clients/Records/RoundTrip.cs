@@ -16,8 +16,7 @@ internal static class RoundTrip
         IsCompleteFromReplicas(sent, received);
     }
 
-    /// <summary>As <see cref="IsComplete"/>, where leaders change: one that is elected while records are on their way puts a record of its own between them, which no
-    /// client is shown, so that offsets only rise.</summary>
+    /// <summary>As <see cref="IsComplete"/>, but offsets only have to rise: transaction markers and delayed records take some.</summary>
     public static void IsCompleteFromReplicas(IReadOnlyList<KafkaRecord> sent, IReadOnlyList<KafkaRecord> received)
     {
         OffsetsRise(received);
