@@ -9,6 +9,13 @@ internal static class JsonValues
     public static bool SpanLines(ReadOnlySpan<byte> head)
     {
         head = head.TrimStart(Space);
+
+        // A comment or a Markdown fence becomes a dead letter, but must not hide the form of what follows.
+        while (head is [(byte)'/' or (byte)'#' or (byte)'`', ..] && head.IndexOf((byte)'\n') is > 0 and var feed)
+        {
+            head = head[feed..].TrimStart(Space);
+        }
+
         var line = (head.IndexOf((byte)'\n') is >= 0 and var end ? head[..end] : head).TrimEnd(Space);
         return line is [(byte)'[' or (byte)'{']
             || (line is [(byte)'[', .. var rest] && rest.TrimStart(Space) is [(byte)'{' or (byte)']', ..])

@@ -100,6 +100,14 @@ public sealed class FileFormTests : IDisposable
         Assert.Equal(2, source.Rejections.Count);
     }
 
+    [Fact]
+    public async Task A_comment_above_an_array_does_not_make_records_of_inner_objects()
+    {
+        var source = Save("a.json", "// export\n[\n{'a':\n{'b':1}\n}\n]\n");
+        Assert.Equal(["""{"a":{"b":1}}"""], await source.NextAsync());
+        Assert.Single(source.Rejections);
+    }
+
     private static async Task<string> ReadAsync(SourceDriver source) =>
         string.Join(' ', (await source.NextAsync()).Concat(source.Rejections.Select(each => each.Reason))).Replace('"', '\'');
 
