@@ -6,14 +6,14 @@ internal sealed class DiskContent
     public const int SectorBytes = 512;
 
     private readonly List<Change> _unflushed = [];
+    private readonly List<byte> _durable = [];
     private byte[] _current = [];
-    private byte[] _durable = [];
 
     public DiskContent()
     {
     }
 
-    public DiskContent(ReadOnlySpan<byte> durable) => (_durable, _current, Length) = (durable.ToArray(), durable.ToArray(), durable.Length);
+    public DiskContent(ReadOnlySpan<byte> durable) => (_durable, _current, Length) = ([.. durable], durable.ToArray(), durable.Length);
 
     public int Length { get; private set; }
 
@@ -35,7 +35,10 @@ internal sealed class DiskContent
 
     public void Flush()
     {
-        _durable = Bytes.ToArray();
+        // Only from the first change on: copying the whole file would make a log's flushes quadratic.
+        var unchanged = _unflushed.Aggregate(Math.Min(_durable.Count, Length), (first, change) => Math.Min(first, change.Position));
+        _durable.RemoveRange(unchanged, _durable.Count - unchanged);
+        _durable.AddRange(Bytes[unchanged..]);
         _unflushed.Clear();
     }
 
@@ -71,8 +74,8 @@ internal sealed class DiskContent
     private void LoseSectors(Random random)
     {
         var written = Bytes.ToArray();
-        var shorter = Math.Min(written.Length, _durable.Length);
-        var longer = Math.Max(written.Length, _durable.Length);
+        var shorter = Math.Min(written.Length, _durable.Count);
+        var longer = Math.Max(written.Length, _durable.Count);
         Restore(_durable);
         Resize(random.Next(3) switch { 0 => shorter, 1 => longer, _ => random.Next(shorter, longer + 1) });
         for (var at = 0; at < Math.Min(written.Length, Length); at += SectorBytes)
@@ -83,7 +86,7 @@ internal sealed class DiskContent
         }
     }
 
-    private void Restore(byte[] bytes) => (_current, Length) = (bytes.ToArray(), bytes.Length);
+    private void Restore(List<byte> bytes) => (_current, Length) = (bytes.ToArray(), bytes.Count);
 
     private void Apply(ReadOnlySpan<byte> bytes, int position)
     {

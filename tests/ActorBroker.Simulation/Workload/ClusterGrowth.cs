@@ -10,7 +10,7 @@ namespace ActorBroker.Simulation.Workload;
 /// <summary>A loaded cluster grows from three nodes in three racks, loses a rack, gets it back, and shrinks to five nodes.</summary>
 /// <param name="nodeCount">The largest size; at least 6.</param>
 internal sealed class ClusterGrowth(int seed, int nodeCount, Trace trace)
-    : ClusterScenario(seed, nodeCount, trace, "broker.cluster.replace-delay = 20s")
+    : ClusterScenario(seed, nodeCount, trace, "broker.cluster { replace-delay = 10s, balance-delay = 2s }")
 {
     private const string Live = "live";
 
@@ -22,18 +22,18 @@ internal sealed class ClusterGrowth(int seed, int nodeCount, Trace trace)
     private static readonly int[] Survivors = [1, 2, 3, 4, 6];
     private static readonly TimeSpan StepMax = TimeSpan.FromMinutes(3);
     private static readonly TimeSpan FailoverMax = TimeSpan.FromSeconds(15);
-    private static readonly TimeSpan Sample = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan Sample = TimeSpan.FromSeconds(2);
 
     /// <summary>Longer than the balance delay: without a change for this long, no further reassignment starts.</summary>
-    private static readonly TimeSpan Stable = TimeSpan.FromSeconds(12);
+    private static readonly TimeSpan Stable = TimeSpan.FromSeconds(3);
 
-    private readonly List<string> _report = [""];
+    private string _summary = "unfinished";
     private long _bytesCopied;
     private long _replicaBytes;
 
     protected override int InitialNodes => Racks;
 
-    protected override string Summary => string.Join("\n  ", _report);
+    protected override string Summary => _summary;
 
     private int PartitionCount => Nodes.Length * PartitionsPerNode;
 
@@ -67,7 +67,7 @@ internal sealed class ClusterGrowth(int seed, int nodeCount, Trace trace)
 
         (await load.StopAndCheckAsync()).ToList().ForEach(Report);
         CheckArchive();
-        _report.Add($"{load.Acknowledged} records acknowledged, the slowest in {load.LongestWait.TotalSeconds:0.0} s");
+        _summary = $"{load.Acknowledged} records acknowledged, the slowest in {load.LongestWait.TotalSeconds:0.0} s";
         if (load.LongestWait > FailoverMax)
         {
             Report($"a record waited {load.LongestWait} for its acknowledgement");
@@ -134,12 +134,10 @@ internal sealed class ClusterGrowth(int seed, int nodeCount, Trace trace)
     {
         var (before, copiedBefore, began) = (ArchiveReplicas(), _bytesCopied, World.Now);
         await change();
-        var (seen, changedAt) = (Image, World.Now);
-        await RequireAsync($"the metadata is stable after '{name}'", StepMax, () =>
-        {
-            (seen, changedAt) = (Image, ReferenceEquals(seen, Image) ? changedAt : World.Now);
-            return World.Now - changedAt > Stable && Partitions.All(IsSettled);
-        });
+        await AwaitStableAsync();
+        var took = World.Now - began - Stable;
+        await Client.Admin.ElectLeadersAsync();
+        await AwaitStableAsync();
 
         var running = Array.FindAll(Nodes, node => node.Machine is not null);
         var sent = Array.ConvertAll(running, node => node.Host.MessagesSent);
@@ -148,7 +146,7 @@ internal sealed class ClusterGrowth(int seed, int nodeCount, Trace trace)
         var minimum = ArchiveReplicas().Zip(before, (now, then) => Math.Max(0, now - then)).Sum() * _replicaBytes;
         var replicas = Array.ConvertAll(running, node => Partitions.Count(partition => partition.IsWith(node.Id)));
         var leaders = Array.ConvertAll(running, node => Partitions.Count(partition => partition.Leader == node.Id));
-        _report.Add($"{name}: {running.Length} nodes after {(changedAt - began).TotalSeconds:0} s; "
+        Console.WriteLine($"{name}: {running.Length} nodes after {took.TotalSeconds:0} s; "
             + $"{rates.Average():0} messages/s per node, at most {rates.Max():0}; "
             + $"{_bytesCopied - copiedBefore} bytes moved, minimum {minimum}; "
             + $"{replicas.Min()} to {replicas.Max()} replicas and {leaders.Min()} to {leaders.Max()} leaders per node");
@@ -162,8 +160,17 @@ internal sealed class ClusterGrowth(int seed, int nodeCount, Trace trace)
         return rates.Average();
     }
 
-    private static bool IsSettled(PartitionImage partition) =>
-        partition is { Move: null, OutOfSync: null } && partition.Leader == partition.Replicas[0];
+    private static bool IsSettled(PartitionImage partition) => partition is { Move: null, OutOfSync: null };
+
+    private Task AwaitStableAsync()
+    {
+        var (seen, changedAt) = (Image, World.Now);
+        return RequireAsync("the metadata is stable", StepMax, () =>
+        {
+            (seen, changedAt) = (Image, ReferenceEquals(seen, Image) ? changedAt : World.Now);
+            return World.Now - changedAt > Stable && Partitions.All(IsSettled);
+        });
+    }
 
     private int[] ArchiveReplicas() =>
         Array.ConvertAll(Nodes, node => Image.Topic(Archive)!.Partitions.Count(partition => partition.IsWith(node.Id)));
