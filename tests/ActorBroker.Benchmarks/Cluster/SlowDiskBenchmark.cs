@@ -27,7 +27,7 @@ internal static class SlowDiskBenchmark
             await File.WriteAllTextAsync($"{slow}.c", Library);
             await Peer.RunAsync("gcc", "-shared", "-fPIC", $"-DSWITCH=\"{slow}\"", $"{slow}.c", "-o", $"{slow}.so");
             Environment.SetEnvironmentVariable("LD_PRELOAD", $"{slow}.so");
-            using var timeout = new CancellationTokenSource(4 * Duration);
+            using var timeout = new CancellationTokenSource(3 * Duration);
             using var fleet = new NodeFleet(3, ["broker.cluster.records-per-snapshot=10"], logs: null);
             await fleet.StartAsync(timeout.Token);
             return await MeasureAsync(fleet, slow, timeout.Token).WaitAsync(timeout.Token);
@@ -46,26 +46,34 @@ internal static class SlowDiskBenchmark
         var opening = client.CreateProducer(new ProducerOptions<string, string>());
         await fleet.CreateTopicAsync(1, "steady", Partitions, end, replicas: 3);
         await WriteAllAsync(opening, "steady");
+        while ((await client.Admin.DescribeQuorumAsync(ct: end)).Members.Count(member => member.IsVoter) < 3)
+        {
+            await Pause.ForAsync(TimeSpan.FromMilliseconds(100), end);
+        }
+
         await WriteForAsync(steady, TimeSpan.FromSeconds(3), end);
         var (before, epochsBefore) = (await client.Admin.DescribeQuorumAsync(ct: end), await EpochsAsync());
 
         await File.WriteAllTextAsync(slowSwitch, "", end);
+        using var slowPhase = new CancellationTokenSource(Duration);
+        using var recovery = slowPhase.Token.Register(() => File.Delete(slowSwitch));    // also if the load is stuck
+        Console.WriteLine($"slow fsyncs begin; the metadata is {before}");
         var writing = WriteForAsync(steady, Duration, end);
         List<Task> firstRecords = [];
-        while (!writing.IsCompleted)
+        while (!slowPhase.IsCancellationRequested)
         {
             var topic = $"new-{firstRecords.Count}";
             await fleet.CreateTopicAsync(1, topic, Partitions, end, replicas: 3);
             firstRecords.Add(WriteAllAsync(opening, topic));
         }
 
-        File.Delete(slowSwitch);
-        await Task.WhenAll(firstRecords);
         var waits = await writing;
         var elections = (await client.Admin.DescribeQuorumAsync(ct: end)).Epoch.Value - before.Epoch.Value;
-        Console.WriteLine($"{Duration.TotalSeconds} s with 2 s fsyncs, {firstRecords.Count * Partitions} partitions created and written");
+        Console.WriteLine($"{Duration.TotalSeconds} s with 2 s fsyncs, {firstRecords.Count * Partitions} partitions created");
         Console.WriteLine($"metadata elections: {elections}; elections of the steady topic: {await EpochsAsync() - epochsBefore}");
         Console.WriteLine($"steady producer, {waits.Count} rounds: p99 {waits[waits.Count * 99 / 100]:N0} ms, longest {waits[^1]:N0} ms");
+        await Task.WhenAll(firstRecords);
+        Console.WriteLine("every new partition has taken its first record");
         return elections == 0 ? 0 : 1;
 
         async Task<int> EpochsAsync() => (await fleet.MetadataAsync(1, "steady", end)).Topics[0].Partitions.Sum(each => each.LeaderEpoch);
