@@ -18,8 +18,8 @@ internal sealed class SameOffsetsRestore(BrokerAdmin admin, BackupFolder folder,
 
     /// <summary>The source's log start, unless the backup has older records.</summary>
     public long Start => Math.Min(
-        number < topic.Entry.Starts.Count ? topic.Entry.Starts[number] : long.MaxValue, _stored.Files is [var first, ..] ? first.From
-            : _stored.End);
+        number < topic.Entry.Starts.Count ? topic.Entry.Starts[number] : long.MaxValue,
+        _stored.Files is [var first, ..] ? first.From : _stored.End);
 
     /// <summary>The end of the restored partition so far.</summary>
     public long End { get; private set; }

@@ -20,8 +20,7 @@ internal static class MigratePromoteCommand
     private static readonly Option<long> Verify = Opt.Number(
         "--verify", "Compare the checksums of each partition's last N offsets; -1 for all.", "N", -1, long.MaxValue, 100_000);
 
-    public static Command Create(CliIo io) =>
-        new Command("promote", "Verify a link's topics against the source, and open them for writing.")
+    public static Command Create(CliIo io) => new Command("promote", "Verify a link's topics, and open them for writing.")
     {
         MigrateCommand.Topics, Force, Quiet, Verify, From, MigrateCommand.SourceConfig,
     }.Does(io, RunAsync);
@@ -50,8 +49,8 @@ internal static class MigratePromoteCommand
             VerifiedOffsets = context.Get(Verify) < 0 ? long.MaxValue : context.Get(Verify),
             Report = TextWriter.Synchronized(context.Io.Error).WriteLine,
         };
-        var topics = await promotion.RunAsync(topic => LinkOptions.Matches(patterns, topic), ct).OrSay(
-            "the same command resumes the promotion");
+        var topics = await promotion.RunAsync(topic => LinkOptions.Matches(patterns, topic), ct)
+            .OrSay("the same command resumes the promotion");
         Show(context, topics, status);
         await context.Output.FlushAsync(ct);
         context.ExitCode = topics.All(topic => topic.Failure is null) ? CommandLine.Ok : CommandLine.Failed;

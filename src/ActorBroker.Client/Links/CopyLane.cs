@@ -90,8 +90,8 @@ internal sealed class CopyLane(AdminOptions source, AdminOptions target, CopyRou
             }
         }
 
-        return ([.. partitions.Where(
-            partition => partition.Opening is { IsCompletedSuccessfully: true } && !partition.HasFailed)], opening > 0);
+        var ready = partitions.Where(partition => partition.Opening is { IsCompletedSuccessfully: true } && !partition.HasFailed);
+        return ([.. ready], opening > 0);
     }
 
     private Task<FetchResponse> FetchAsync(LinkedPartition[] partitions, int waitMs, CancellationToken ct)

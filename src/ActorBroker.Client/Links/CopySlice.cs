@@ -41,9 +41,8 @@ internal readonly record struct CopySlice(ReadOnlyMemory<byte> Batches, long Fro
         }
 
         return end > from ? new CopySlice(batches[start..at], from, end)
-            : error is BatchError.None or BatchError.Incomplete ? new CopySlice(
-                default, from, Math.Clamp(emptyUntil, from, from + int.MaxValue))
-            : throw Unreadable(from, error);
+            : error is not (BatchError.None or BatchError.Incomplete) ? throw Unreadable(from, error)
+            : new CopySlice(default, from, Math.Clamp(emptyUntil, from, from + int.MaxValue));
     }
 
     /// <summary>Compaction at the source can extend a batch that is already copied over the offsets after it.</summary>

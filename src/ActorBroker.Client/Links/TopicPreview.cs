@@ -19,9 +19,9 @@ internal static class TopicPreview
             ReplicationFactor = (short)topic.ReplicationFactor,
             Configs = [.. configs ?? []],
         });
+        var failure = $"Topic '{topic.Name}' was not created";
         var response = await admin.AskControllerAsync<CreateTopicsResponse>(
-            $"Topic '{topic.Name}' was not created", request, answer =>
-                (answer.Topics[0].ErrorCode, answer.Topics[0].ErrorMessage), null, ct);
+            failure, request, answer => (answer.Topics[0].ErrorCode, answer.Topics[0].ErrorMessage), null, ct);
         return (response.Topics[0].Configs ?? [])
             .ToDictionary(each => each.Name, each => new ConfigEntry(each.Name, each.Value, (ConfigSource)each.ConfigSource));
     }

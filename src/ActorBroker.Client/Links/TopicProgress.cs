@@ -51,8 +51,8 @@ internal sealed record TopicProgress(LinkState State, long Lag = 0, string Detai
             return new(RecordCopier.IsTransient(problem) ? LinkState.Retrying : LinkState.Stopped, lag, $"{name}: {problem.Message}");
         }
 
-        var notes = partitions.Select(partition => partition.Skipped).OfType<string>().Take(1).Append(Detail).Where(
-            note => note.Length > 0);
+        var notes = partitions.Select(partition => partition.Skipped).OfType<string>().Take(1)
+            .Append(Detail).Where(note => note.Length > 0);
         return new(partitions.All(each => each.HasCaughtUp) ? LinkState.Following : LinkState.Copying, lag, string.Join("; ", notes));
     }
 

@@ -57,8 +57,8 @@ public sealed class ClusterLinkTests(LinkBed bed) : IClassFixture<LinkBed>
         CopySlice[] malformed =
         [
             new(Batch(0, "overlap"), 1, 2), new(Batch(2, "beyond"), 1, 2), new(Batch(1, "cut").AsMemory(..^1), 1, 2), new(held, 1, 2),
-            new(Batch(long.MaxValue, "overflow"), 1, 2), new(default, 1, 1L << 40), new(
-                Batch(1, "t", batch => batch.IsTransactional = true), 1, 2),
+            new(Batch(long.MaxValue, "overflow"), 1, 2), new(default, 1, 1L << 40),
+            new(Batch(1, "t", batch => batch.IsTransactional = true), 1, 2),
         ];
 
         foreach (var slice in malformed)

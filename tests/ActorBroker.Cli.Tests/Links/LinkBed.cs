@@ -71,8 +71,8 @@ public sealed class LinkBed : IAsyncLifetime
 
     /// <summary>Runs a link until every topic has caught up or stopped, and the condition holds.</summary>
     internal static async Task<IReadOnlyDictionary<string, string>> RunAsync(
-        ClusterLink link, Func<IReadOnlyDictionary<string, string>, Task<bool>>? condition =
-            null, IReadOnlyDictionary<string, string>? previous = null)
+        ClusterLink link, Func<IReadOnlyDictionary<string, string>, Task<bool>>? condition = null,
+        IReadOnlyDictionary<string, string>? previous = null)
     {
         await using var statuses = link.RunAsync(previous ?? new Dictionary<string, string>()).GetAsyncEnumerator();
         await Eventually.GetAsync(NextAsync, status => status.IsDone);
