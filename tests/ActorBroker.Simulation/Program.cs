@@ -39,6 +39,7 @@ internal static class Program
         ["slow-opens"] = (seed, nodes, trace) => new SlowOpens(seed, nodes, trace),
         ["delete-records"] = (seed, nodes, trace) => new RecordDeletions(seed, nodes, trace),
         ["share-groups"] = (seed, nodes, trace) => new ShareGroups(seed, nodes, trace),
+        ["linked-clusters"] = (seed, nodes, trace) => new LinkedClusters(seed, nodes, trace),
         ["stale-markers"] = (seed, nodes, trace) => new StaleMarkers(seed, nodes, trace),
         ["controller-failure"] = (seed, nodes, trace) => new ControllerFailure(seed, nodes, trace),
         ["long-timeouts"] = (seed, nodes, trace) => new LongTimeouts(seed, nodes, trace),

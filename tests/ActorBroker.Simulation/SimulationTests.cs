@@ -86,6 +86,15 @@ public sealed class SimulationTests(ITestOutputHelper output)
         Assert.Equal(scenarios.Sum(each => each.Seeds), lines.Count(IsWithoutProblems));
     }
 
+    [Fact]
+    [Trait(Tier.Name, Tier.Integration)]
+    public async Task Linked_cluster_matches_its_source_after_a_planned_and_a_forced_promotion()
+    {
+        var (exitCode, lines) = await RunAsync(["--scenario linked-clusters --lives 2"]);
+
+        Assert.Equal((0, 2), (exitCode, lines.Count(IsWithoutProblems)));
+    }
+
     private static bool IsWithoutProblems(string line) => line.EndsWith(", 0 problems", StringComparison.Ordinal);
 
     /// <summary>One process for all runs: it spends its first seconds compiling.</summary>
