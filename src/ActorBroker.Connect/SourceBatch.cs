@@ -23,11 +23,21 @@ public sealed class SourceBatch
 
     internal List<Rejection> Rejections { get; } = [];
 
+    /// <summary>One for each of <see cref="Records"/>.</summary>
+    internal List<RecordDetails> Details { get; } = [];
+
+    /// <summary>The batch only stores <see cref="Running.SourceResources"/>, and does not report the connector as running.</summary>
+    internal bool IsResourcesOnly { get; init; }
+
     /// <param name="record">Its topic is created where it is missing.</param>
-    public void Add(in ProducerRecord<byte[], byte[]> record)
+    public void Add(in ProducerRecord<byte[], byte[]> record) => Add(record, default);
+
+    /// <param name="typedBytes">The approximate size of the typed key and value.</param>
+    internal void Add(in ProducerRecord<byte[], byte[]> record, in RecordDetails details, long typedBytes = 0)
     {
         _records.Add(record);
-        _bytes += BytesOf(record.Key, record.Value, record.Headers);
+        Details.Add(details);
+        _bytes += BytesOf(record.Key, record.Value, record.Headers) + typedBytes;
     }
 
     /// <summary>Makes unparseable input a dead letter.</summary>

@@ -1,10 +1,17 @@
 using ActorBroker.Client.Connectors;
+using ActorBroker.Connect.Running;
 
 namespace ActorBroker.Connect;
 
 /// <summary>Brings records into topics, each exactly once.</summary>
 public abstract class SourceConnector : Connector
 {
+    /// <summary>Encodes the source's typed records; null if it has none.</summary>
+    internal virtual SchemaEncoding? Schemas => null;
+
+    /// <summary>Whether the source's offsets include its <see cref="SourceResources"/>.</summary>
+    internal virtual bool CreatesResources => false;
+
     /// <summary>Reads from the given source offsets until cancelled. A batch is committed before the next is requested.</summary>
     /// <remarks>The connector counts as running from its first batch, so emit an empty one once the source is validated.</remarks>
     /// <param name="positions">The committed source offsets; empty on the first run.</param>

@@ -20,6 +20,7 @@ internal static class ConnectCommand
             Change(io, "restart", "Restart a connector from its offsets, optionally with new settings.", ConnectorGoal.Run),
             Delete(io),
             Positions(io),
+            Snapshot(io),
         ];
         Array.ForEach(all, command.Add);
         return command;
@@ -46,6 +47,24 @@ internal static class ConnectCommand
             var connector = await desk.FindAsync(context.Get(name));
             await (context.Get(force) ? desk.Catalog.ForgetAsync(connector, context.Cancellation) : desk.DeleteAsync(connector));
             context.Report($"connector {connector.Name} is deleted", new() { ["connector"] = connector.Name, ["deleted"] = true });
+        });
+    }
+
+    private static Command Snapshot(CliIo io)
+    {
+        var (name, table) = (Name(), new Argument<string>("TABLE") { Description = "A captured table or pattern, like public.orders." });
+        var command = new Command("snapshot", "Read a PostgreSQL table again while its changes keep streaming.") { name, table };
+        return command.Does(io, async context =>
+        {
+            var desk = await ConnectorDesk.OpenAsync(context);
+            var connector = await desk.FindAsync(context.Get(name));
+            if (connector.Kind != "postgres") throw new CliException($"{connector} takes no snapshots: only postgres connectors do");
+            if (connector.Goal != ConnectorGoal.Run) throw new CliException($"{connector} is not running: resume it first");
+
+            // The revision changes with every update, so it tells this request from earlier ones.
+            var settings = connector.Settings.ToDictionary();
+            settings[$"snapshot-request.{context.Get(table)}"] = connector.Revision;
+            await desk.ChangeAsync(connector with { Settings = settings });
         });
     }
 

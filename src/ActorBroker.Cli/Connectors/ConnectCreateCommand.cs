@@ -15,11 +15,20 @@ internal static class ConnectCreateCommand
     private static readonly (string, string) TopicsOrAll = ("topics", "Comma-separated topics to copy; * is a wildcard. Default: all.");
     private static readonly (string, string) Topic = ("topic", "Topic to write to.");
     private static readonly (string, string) Server = ("to", "Address of the server, like http://localhost:9200.");
+    private static readonly (string, string)[] PostgresOptions =
+    [
+        ("tables", "Tables, such as public.orders,public.users or 'public.*'. Required without --outbox."),
+        ("encoding", "avro, protobuf or json-schema, through the schema registry; typed-json; or json, the default."),
+        ("snapshot", "initial or never. Default: initial, or never with --slot."),
+        ("slot", "An existing replication slot to continue from. It is never dropped."),
+        ("publication", "An existing publication. It is never altered or dropped."),
+        ("outbox", "An outbox table, whose inserted rows become events."),
+    ];
 
     public static Command[] All(CliIo io) =>
     [
         Kind(io, "postgres", "Capture changes (CDC) from PostgreSQL into the topics NAME.SCHEMA.TABLE.",
-            ("from", "The database: 'Host=db;Database=shop;Username=me;Password={env:CONNECT_PASSWORD}'."), ("tables", "Tables, such as public.orders,public.users.")),
+            [("from", "The database: 'Host=db;Database=shop;Username=me;Password={env:CONNECT_PASSWORD}'."), .. PostgresOptions]),
         Kind(io, "files", "Read CSV, JSON lines or logs into a topic.", ("from", "A file, folder or pattern in the worker's folder `connect`."), Topic),
         Kind(io, "http-poll", "Poll a JSON API into a topic.", ("from", "The URL."), Topic),
         Kind(io, "mirror", "Mirror topics, settings and committed offsets from another cluster.", ("from", "Its bootstrap servers."), TopicsOrAll),
@@ -34,9 +43,18 @@ internal static class ConnectCreateCommand
     private static Command Kind(CliIo io, string kind, string help, params (string Name, string Help)[] settings)
     {
         var name = Opt.Text("--name", $"Name of the connector. Default: {kind}.", "NAME");
-        var options = settings.ToDictionary(each => each.Name, each => new Option<string>($"--{each.Name}") { Description = each.Help, Required = each != TopicsOrAll });
+        var options = settings.ToDictionary(each => each.Name, each => new Option<string>($"--{each.Name}")
+        {
+            Description = each.Help,
+            Required = each != TopicsOrAll && !PostgresOptions.Contains(each),
+        });
         var command = new Command(kind, help);
         foreach (var option in (Option[])[.. options.Values, name, ConnectorDesk.Set, Replace]) command.Add(option);
+        command.Validators.Add(result =>
+        {
+            if (!options.TryGetValue("tables", out var tables) || result.GetResult(options["outbox"]) is not null) return;
+            if (result.GetResult(tables) is null) result.AddError("Option '--tables' is required.");
+        });
         return command.Does(io, async context => await (await ConnectorDesk.OpenAsync(context)).CreateAsync(
             new(context.Get(name) ?? kind, kind, options.Where(each => context.Get(each.Value) is not null).ToDictionary(each => each.Key, each => context.Get(each.Value))),
             context.Get(Replace)));

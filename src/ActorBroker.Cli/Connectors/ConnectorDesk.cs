@@ -36,7 +36,15 @@ internal sealed partial class ConnectorDesk(CommandContext context, ConnectorCat
         }
         else if (await PutAsync(WithSettings(connector, null)) is (var stored, { } error))
         {
-            await DeleteAsync(stored);
+            try
+            {
+                await DeleteAsync(stored);
+            }
+            catch (CliException cleanup)
+            {
+                error = $"{error}. The cleanup failed too: {cleanup.Message}";
+            }
+
             throw new CliException($"connector {connector.Name} is not created: {error}");
         }
     }

@@ -1,4 +1,5 @@
 using System.Data.Common;
+using System.Globalization;
 using Npgsql;
 
 namespace ActorBroker.Connect.Postgres;
@@ -48,6 +49,12 @@ internal sealed class Database(string address) : IAsyncDisposable
     public static string Quote(IEnumerable<string> names) => string.Join(", ", names.Select(Quote));
 
     public static string Literal(string text) => $"E'{text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("'", "''", StringComparison.Ordinal)}'";
+
+    public static string ArrayOf(IEnumerable<uint> ids) => $"{{{string.Join(',', ids)}}}";
+
+    public static uint IdOf(string? text) => uint.Parse(text!, CultureInfo.InvariantCulture);
+
+    public static int NumberOf(string? text) => int.Parse(text!, CultureInfo.InvariantCulture);
 
     public async Task<int> VersionAsync(CancellationToken ct) => (await OpenAsync(ct)).PostgreSqlVersion.Major;
 

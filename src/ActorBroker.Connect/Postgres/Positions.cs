@@ -29,32 +29,61 @@ internal sealed record SnapshotPosition(bool IsDone = false, string[]? After = n
 {
     public const string Prefix = "snapshot ";
 
+    /// <summary>Null unless a requested snapshot is in progress.</summary>
+    public IncrementalPosition? Incremental { get; init; }
+
     public static SnapshotPosition Parse(string? text) => text is null ? new() : JsonSerializer.Deserialize<SnapshotPosition>(text, JsonText.Options)!;
 
     public override string ToString() => JsonSerializer.Serialize(this, JsonText.Options);
 }
 
-/// <summary>The positions of a run, and the batch in which they move.</summary>
+/// <param name="After">The last key that an incremental snapshot has emitted.</param>
+/// <param name="Order">The key columns that <paramref name="After"/> refers to.</param>
+internal sealed record IncrementalPosition(string[]? After = null, string Order = "");
+
+/// <summary>The offsets of a run, and the batch that will store their changes.</summary>
 internal sealed class SourceProgress(IReadOnlyDictionary<string, string> stored)
 {
-    private readonly Dictionary<uint, SnapshotPosition> _snapshots = [];
+    private readonly Dictionary<string, string> _offsets = stored.ToDictionary();
+    private readonly Dictionary<string, SnapshotPosition> _snapshots = [];
 
     public SourceBatch Batch { get; private set; } = new();
 
-    /// <summary>Null: the first snapshot has not begun.</summary>
+    /// <summary>Null until the capture has a starting point.</summary>
     public ChangePosition? Next { get; set; } = ChangePosition.Read(stored);
+
+    public bool HasMoved => Batch.Positions.Count > 0 || Next?.ToString() != this[ChangePosition.Name];
+
+    public string? this[string name]
+    {
+        get => _offsets.GetValueOrDefault(name);
+        set
+        {
+            if (this[name] != value) Batch.Positions[name] = value;
+            if (value is null) _offsets.Remove(name);
+            else _offsets[name] = value;
+        }
+    }
 
     public SnapshotPosition this[SourceTable table]
     {
-        get => _snapshots.GetValueOrDefault(table.Id) ?? (_snapshots[table.Id] = SnapshotPosition.Parse(stored.GetValueOrDefault(SnapshotPosition.Prefix + table)));
-        set => Batch.Positions[SnapshotPosition.Prefix + table] = (_snapshots[table.Id] = value).ToString();
+        get => _snapshots.GetValueOrDefault(table.ToString())
+            ?? (_snapshots[table.ToString()] = SnapshotPosition.Parse(this[SnapshotPosition.Prefix + table]));
+        set => this[SnapshotPosition.Prefix + table] = (_snapshots[table.ToString()] = value).ToString();
+    }
+
+    /// <summary>Deletes the offsets with a prefix, except those of the given names.</summary>
+    public void Retain(string prefix, IEnumerable<string> names)
+    {
+        var all = _offsets.Keys.Where(name => name.StartsWith(prefix, StringComparison.Ordinal));
+        foreach (var name in all.Except(names.Select(name => prefix + name)).ToList()) this[name] = null;
+        _snapshots.Clear();
     }
 
     public SourceBatch TakeBatch()
     {
-        var batch = Batch;
-        batch.Positions[ChangePosition.Name] = Next?.ToString();
-        Batch = new();
+        this[ChangePosition.Name] = Next?.ToString();
+        (var batch, Batch) = (Batch, new());
         return batch;
     }
 }

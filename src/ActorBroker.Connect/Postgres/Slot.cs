@@ -3,110 +3,152 @@ using Npgsql;
 
 namespace ActorBroker.Connect.Postgres;
 
-/// <summary>A connector's replication slot, and its publication of the same name.</summary>
-internal sealed class Slot(ConnectorContext context, Database database)
+/// <summary>The replication slot that a connector reads: its own, or an existing one that it never drops.</summary>
+internal sealed class Slot(ConnectorContext context, SourceSettings settings, Database database)
 {
     private const int FailoverVersion = 17;
+    private const int IdlePollsMax = 100;
     private readonly long _alarmBytes = context.Settings.Bytes("slot-alarm", ByteSizes.GiB, ByteSizes.MiB, long.MaxValue);
     private readonly long _limitBytes = context.Settings.Bytes("slot-limit", 20L * ByteSizes.GiB, ByteSizes.MiB, long.MaxValue);
 
-    public string Name { get; } = $"actorbroker_{context.Name.Replace('-', '_')}";
-
-    public string WayBack => $"Changes are missing. `actorbroker connect positions {context.Name} --reset` starts over with a snapshot; "
+    public string WayBack => $"Changes are missing. `actorbroker connect positions {context.Name} --reset"
+        + $"{(settings.SnapshotsFirst ? "" : " --set snapshot=initial")}` starts over with a snapshot; "
         + "with `--set truncate-first=on`, sinks also lose the rows that were deleted meanwhile";
 
-    /// <summary>Has the tables published. Before there is a slot: it reads each change with the publication of that change's time.</summary>
-    public async Task PublishAsync(IEnumerable<SourceTable> tables, CancellationToken ct)
+    private string Name => settings.Slot;
+
+    private string Lost =>
+        $"the slot {Name} is lost: it was dropped, or it retained too much WAL (slot-limit, max_slot_wal_keep_size). {WayBack}";
+
+    /// <summary>Refuses a slot that the connector neither created nor was given, and a given one that it cannot use.</summary>
+    public async Task CheckAsync(Ownership ownership, bool isFirstStart, CancellationToken ct)
     {
-        switch (await database.QueryAsync("SELECT pubinsert AND pubupdate AND pubdelete AND pubtruncate FROM pg_publication WHERE pubname = $1", ct, Name))
+        if (settings.ExistingSlot is not null && isFirstStart) await AwaitIdleAsync(ct);
+        var found = await database.QueryAsync(
+            "SELECT plugin, database = current_database(), active_pid FROM pg_replication_slots WHERE slot_name = $1", ct, Name);
+        if (settings.ExistingSlot is null)
         {
-            case []:
-                await database.QueryAsync($"CREATE PUBLICATION {Name} WITH (publish_via_partition_root)", ct);
-                break;
-            case [["f"]]:
-                throw new ConnectorException($"the publication leaves changes out (ALTER PUBLICATION {Name} SET (publish = 'insert, update, delete, truncate'))");
+            if (found is [_] && !ownership.HasSlot) throw Taken();
+            return;
         }
 
-        foreach (var table in await UnpublishedAsync(tables, ct))
+        var problem = found switch
         {
-            await database.QueryAsync($"ALTER PUBLICATION {Name} ADD TABLE ONLY {table.Sql}", ct);
+            _ when ownership.HasSlot => $"would abandon the connector's own slot {settings.OwnName}: delete the connector first",
+            [] => "names no existing slot: remove it, and the connector creates one",
+            [[not "pgoutput", ..]] => "names a slot that does not use the plugin pgoutput",
+            [[_, not "t", _]] => "names a slot of another database",
+            [[.., { } process]] when isFirstStart => $"names a slot that server process {process} is using: stop its consumer first",
+            _ => null,
+        };
+        if (problem is not null) throw context.Settings.Wrong("slot", problem);
+    }
+
+    public ConnectorException Taken() => new(
+        $"the replication slot {Name} exists, and this connector did not create it: another cluster may have a connector {context.Name}. "
+        + $"Choose another name. If nothing uses the slot, set slot={Name}, or drop it (SELECT pg_drop_replication_slot('{Name}'))");
+
+    /// <returns>False if another client created it first.</returns>
+    public async Task<bool> TryCreateAsync(CancellationToken ct)
+    {
+        try
+        {
+            var failover = await database.VersionAsync(ct) >= FailoverVersion ? ", failover => true" : "";
+            await database.QueryAsync($"SELECT pg_create_logical_replication_slot($1, 'pgoutput'{failover})", ct, Name);
+            return true;
+        }
+        catch (PostgresException taken) when (taken.SqlState == PostgresErrorCodes.DuplicateObject)
+        {
+            return false;
         }
     }
 
-    public async Task<SourceTable[]> UnpublishedAsync(IEnumerable<SourceTable> tables, CancellationToken ct)
-    {
-        var published = await database.QueryAsync("SELECT schemaname, tablename FROM pg_publication_tables WHERE pubname = $1", ct, Name);
-        return [.. tables.Where(table => !published.Exists(row => row[0] == table.Schema && row[1] == table.Name))];
-    }
+    /// <summary>The position of the first change that the slot has not delivered.</summary>
+    public async Task<ChangePosition> StartAsync(CancellationToken ct) =>
+        new((await ReadAsync(ct) ?? throw new ConnectorException(Lost)).Confirmed, 0);
 
-    /// <summary>In the place of one that is left from earlier positions.</summary>
-    public async Task CreateAsync(CancellationToken ct)
-    {
-        await DropAsync(ct);
-        var failover = await database.VersionAsync(ct) >= FailoverVersion ? ", failover => true" : "";
-        await database.QueryAsync($"SELECT pg_create_logical_replication_slot($1, 'pgoutput'{failover})", ct, Name);
-    }
-
-    /// <summary>Sees that it has all changes from a position on.</summary>
-    /// <returns>False: the server's log ends before that.</returns>
+    /// <summary>Checks that the slot has all changes from a position on.</summary>
+    /// <returns>False if the server's WAL ends before the position.</returns>
     public async Task<bool> ReachesAsync(ChangePosition position, CancellationToken ct)
     {
-        var state = await ReadAsync(ct) ?? throw new ConnectorException(Lost());
-        if (state.Confirmed > position.Commit) throw new ConnectorException($"another client has read from the slot {Name}, or recreated it. {WayBack}");
-        return state.End >= position.Commit;
+        var state = await ReadAsync(ct) ?? throw new ConnectorException(Lost);
+        return state.Confirmed <= position.Commit
+            ? state.End >= position.Commit
+            : throw new ConnectorException($"another client has read from the slot {Name}, or recreated it. {WayBack}");
     }
 
-    /// <summary>Gives the slot up when it holds back more than its limit: the database comes first.</summary>
-    public async Task<ConnectorLag?> MeasureAsync(ChangePosition? next, CancellationToken ct)
+    /// <summary>Waits up to five seconds: the server releases a slot a moment after its connection closes.</summary>
+    public async Task AwaitIdleAsync(CancellationToken ct)
     {
-        if (await ReadAsync(ct) is not { } state) return next is null ? null : throw new ConnectorException(Lost());
-        var lag = new ConnectorLag(Math.Max(0, (long)(state.End - (next?.Commit ?? state.End))), "bytes");
-        if (state.HeldBytes <= _limitBytes)
+        const string Poll = "SELECT pg_sleep(0.05) FROM pg_replication_slots WHERE slot_name = $1 AND active";
+        for (var polls = 0; polls < IdlePollsMax; polls++)
         {
-            return state.HeldBytes <= _alarmBytes ? lag : lag with
-            {
-                Alarm = $"the slot {Name} retains more than {Words.Size(_alarmBytes)} of WAL (slot-alarm), and is dropped at {Words.Size(_limitBytes)} (slot-limit)",
-            };
+            if (await database.QueryAsync(Poll, ct, Name) is []) return;
+        }
+    }
+
+    /// <summary>Drops the connector's own slot when it retains more than its limit, to protect the database.</summary>
+    public async Task<ConnectorLag?> MeasureAsync(ChangePosition? next, Ownership ownership, CancellationToken ct)
+    {
+        if (await ReadAsync(ct) is not { } state) return next is null ? null : throw new ConnectorException(Lost);
+        var lag = new ConnectorLag(Math.Max(0, (long)(state.End - (next?.Commit ?? state.End))), "bytes");
+        if (state.HeldBytes <= Math.Min(_alarmBytes, _limitBytes)) return lag;
+        var isOwn = settings.ExistingSlot is null && (await ownership.VerifyAsync(database, settings, ct)).HasSlot;
+        if (!isOwn || state.HeldBytes <= _limitBytes)
+        {
+            var fate = isOwn ? $"dropped at {Words.Size(_limitBytes)} (slot-limit)" : "never dropped, as this connector did not create it";
+            var size = Words.Size(Math.Min(_alarmBytes, _limitBytes));
+            return lag with { Alarm = $"the slot {Name} retains more than {size} of WAL (slot-alarm), and is {fate}" };
         }
 
         await database.QueryAsync("SELECT pg_terminate_backend(active_pid, 5000) FROM pg_replication_slots WHERE slot_name = $1", ct, Name);
-        await DropAsync(ct);
-        return lag with { Alarm = Lost() };
+        await DropOwnAsync(ct);
+        return lag with { Alarm = Lost };
     }
 
-    /// <summary>A commit that the slot gets to see, without a table.</summary>
-    public Task BeatAsync(CancellationToken ct) => database.QueryAsync("SELECT pg_logical_emit_message(true, $1, '')", ct, Name);
+    /// <summary>Commits a transaction that the slot delivers, without touching a table.</summary>
+    /// <returns>A WAL position after every commit that was visible before.</returns>
+    public async Task<ulong> BeatAsync(CancellationToken ct) =>
+        ChangePosition.Lsn((await database.QueryAsync("SELECT pg_logical_emit_message(true, $1, '')", ct, settings.OwnName))[0][0]);
 
-    /// <summary>A slot lets go of the log only up to a note of the running transactions, which the server writes every 15 s, and whenever a slot is made.
-    /// The latter is the one way to such a note that needs no further right.</summary>
+    /// <summary>A slot releases WAL only up to a record of the running transactions, which the server writes every 15 s and whenever a
+    /// slot is created. Creating one is the only way to force that record without further privileges.</summary>
     public async Task LoosenAsync(CancellationToken ct)
     {
         try
         {
             await database.QueryAsync($"""
                 SET LOCAL lock_timeout = 50;
-                SELECT pg_drop_replication_slot(slot_name) FROM pg_create_logical_replication_slot('{Name}__note', 'pgoutput', true)
+                SELECT pg_drop_replication_slot(slot_name)
+                FROM pg_create_logical_replication_slot('{settings.OwnName}__' || to_hex(pg_backend_pid()), 'pgoutput', true)
                 """, ct);
         }
-        catch (PostgresException refused) when (refused.SqlState is PostgresErrorCodes.LockNotAvailable or PostgresErrorCodes.ConfigurationLimitExceeded)
+        catch (PostgresException refused)
+            when (refused.SqlState is PostgresErrorCodes.LockNotAvailable or PostgresErrorCodes.ConfigurationLimitExceeded)
         {
-            // A long transaction, before which the note is written all the same; or no slot is free, and the server's own notes have to do.
+            // The record is written before a long transaction is awaited. Without a free slot, the server's own records must do.
         }
     }
 
-    public async Task RemoveAsync(CancellationToken ct)
+    /// <summary>Drops the connector's own slot, unless it is ahead of the connector, as in a cluster restored from a backup.</summary>
+    public async Task RemoveAsync(ChangePosition? next, CancellationToken ct)
     {
-        await DropAsync(ct);
-        if (await database.QueryAsync("SELECT FROM pg_publication WHERE pubname = $1 AND pg_has_role(pubowner, 'USAGE')", ct, Name) is [_])
+        if (settings.ExistingSlot is null && (await ReadAsync(ct))?.Confirmed > next?.Commit)
         {
-            await database.QueryAsync($"DROP PUBLICATION {Name}", ct);
+            throw new ConnectorException($"another client has read from the slot {Name}, or recreated it, so it is not dropped. "
+                + $"If nothing uses it, drop it (SELECT pg_drop_replication_slot('{Name}'))");
         }
+
+        await DropOwnAsync(ct);
     }
 
-    private string Lost() => $"the slot {Name} is lost: it was dropped, or it retained too much WAL (slot-limit, max_slot_wal_keep_size). {WayBack}";
-
-    private async Task DropAsync(CancellationToken ct) =>
-        await database.QueryAsync("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = $1 AND database = current_database()", ct, Name);
+    public async Task DropOwnAsync(CancellationToken ct)
+    {
+        await AwaitIdleAsync(ct);
+        await database.QueryAsync("""
+            SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = $1 AND database = current_database()
+            """, ct, settings.OwnName);
+    }
 
     private async Task<(ulong End, ulong Confirmed, long HeldBytes)?> ReadAsync(CancellationToken ct) => await database.QueryAsync("""
         SELECT pg_current_wal_flush_lsn(), confirmed_flush_lsn, restart_lsn FROM pg_replication_slots

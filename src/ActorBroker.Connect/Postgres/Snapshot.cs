@@ -3,77 +3,84 @@ using Npgsql.Replication;
 
 namespace ActorBroker.Connect.Postgres;
 
-/// <summary>The database as it is at one place of its log: with all that was committed before, and nothing else.</summary>
-internal sealed class Snapshot(string address, ChangeRecords records, SourceProgress progress, int chunkRows) : IAsyncDisposable
+/// <summary>The database at one WAL position: with all that was committed before it, and nothing else.</summary>
+internal sealed class Snapshot(Capture capture) : IAsyncDisposable
 {
-    private readonly Database _database = new(address);
+    private readonly Database _database = new(capture.Settings.Address);
+    private readonly SourceSettings _settings = capture.Settings;
+    private readonly SourceProgress _progress = capture.Progress;
     private ChangeOrigin _origin;
 
-    /// <summary>Only a new slot gives a snapshot together with its place. It waits for the transactions that write at the moment.</summary>
-    public async Task<ChangePosition> BeginAsync(string slot, TimeProvider clock, CancellationToken ct)
+    /// <summary>Only a new slot gives a snapshot together with its position. It waits for the current write transactions.</summary>
+    public async Task<ChangePosition> BeginAsync(CancellationToken ct)
     {
-        await using var replication = new LogicalReplicationConnection(address);
+        await using var replication = new LogicalReplicationConnection(_settings.Address);
         await replication.Open(ct);
-        var made = await replication.CreatePgOutputReplicationSlot($"{slot}__{replication.ProcessID:x}", temporarySlot: true, LogicalSlotSnapshotInitMode.Export, cancellationToken: ct);
-        await _database.QueryAsync("SET idle_in_transaction_session_timeout = 0", ct);
+        var name = $"{_settings.OwnName}__{replication.ProcessID:x}";
+        var made = await replication.CreatePgOutputReplicationSlot(
+            name, temporarySlot: true, LogicalSlotSnapshotInitMode.Export, cancellationToken: ct);
+        await _database.QueryAsync("SET idle_in_transaction_session_timeout = 0; SET statement_timeout = 0", ct);
         await _database.QueryAsync("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY", ct);
         await _database.QueryAsync($"SET TRANSACTION SNAPSHOT {Database.Literal(made.SnapshotName!)}", ct);
-        _origin = new ChangeOrigin(new((ulong)made.ConsistentPoint, 0), null, clock.GetUtcNow().ToUnixTimeMilliseconds());
+        _origin = capture.SnapshotAt(new((ulong)made.ConsistentPoint, 0));
         return _origin.Position;
     }
 
-    /// <summary>The rows of a table that its topic does not have yet, by key.</summary>
+    /// <summary>The rows of a table that its topic does not have yet. Without a key to resume from, those are always all.</summary>
     public async IAsyncEnumerable<SourceBatch> ReadAsync(SourceTable table, [EnumeratorCancellation] CancellationToken ct)
     {
         await _database.QueryAsync("SAVEPOINT unlocked", ct);
-        var only = await LockAsync(table, ct);
-        table = await SourceTable.ReadAsync(_database, table.Id, table.Schema, table.Name, ct);
-        var at = progress[table];
-        records.KeepMasks(table, at.Shape);
-        var layout = await TableLayout.ReadAsync(_database, table.Id, ct);
-        if (at.Layout is { } before && before.Key != layout.Key)
+        await LockAsync(table, ct);
+        table = await table.DescribeAsync(_database, _settings.Publication, new(_database, _settings), ct);
+        var at = Resume(table, await TableLayout.ReadAsync(_database, table, _settings, ct));
+        long count;
+        do
         {
-            // Nobody could tell which of the old keys are gone.
-            records.Add(progress.Batch, table, _origin, "t");
-            at = at with { IsRepeated = false };
-        }
-
-        var goesOn = at.Shape == table.Shape && (at.Layout is null || layout.Keeps(at.Layout));
-        at = at with { Shape = table.Shape, Layout = layout, After = goesOn ? at.After : null };
-        for (var count = chunkRows; count == chunkRows;)
-        {
-            var where = at.After is null ? "" : $"WHERE ({table.KeySql}) > {table.KeyLiteral(at.After)}";
-            await using var command = await _database.CommandAsync(
-                $"SELECT {Database.Quote(table.Columns.Select(column => column.Name))} FROM {only} {table.Sql} {where} ORDER BY {table.KeySql} LIMIT {chunkRows}", ct);
+            await using var command = await _database.CommandAsync(table.ChunkSql(at.After, _settings.ChunkRows), ct);
             await using var reader = await command.ExecuteReaderAsync(ct);
             for (count = 0; await reader.ReadAsync(ct);)
             {
                 var row = Database.ValuesOf(reader);
-                records.Add(progress.Batch, table, _origin, "r", after: row);
-                if (++count == chunkRows || progress.Batch.IsFull)
+                capture.Add(new(table, _origin, "r", After: row));
+                if (++count == _settings.ChunkRows || _progress.Batch.IsFull)
                 {
-                    progress[table] = at = at with { After = table.KeyOf(row) };
-                    yield return progress.TakeBatch();
+                    _progress[table] = at = at with { After = table.KeyOf(row) };
+                    yield return _progress.TakeBatch();
                 }
             }
         }
+        while (table.HasKey && count == _settings.ChunkRows);
 
         await _database.QueryAsync("ROLLBACK TO unlocked", ct);
-        progress[table] = at with { IsDone = true, After = null };
-        yield return progress.TakeBatch();
+        _progress[table] = at with { IsDone = true, After = null, Incremental = null };
+        yield return _progress.TakeBatch();
     }
 
     public ValueTask DisposeAsync() => _database.DisposeAsync();
 
-    /// <summary>A table that was written anew since the snapshot began would look empty.</summary>
-    /// <returns>What keeps the rows of heirs out, whose changes are not the table's; partitions' are.</returns>
-    private async Task<string> LockAsync(SourceTable table, CancellationToken ct)
+    private SnapshotPosition Resume(SourceTable table, TableLayout layout)
     {
-        await _database.QueryAsync($"LOCK {table.Sql} IN ACCESS SHARE MODE", ct);
-        var found = (await _database.QueryAsync("""
-            SELECT bool_or(relfilenode <> pg_relation_filenode(oid)), bool_or(relkind = 'p') FROM pg_class
-            WHERE oid = $1 OR oid IN (SELECT relid FROM pg_partition_tree($1))
-            """, ct, $"{table.Id}"))[0];
-        return found[0] == "t" ? throw new ConnectorException($"{table} was rewritten while its snapshot began") : found[1] == "t" ? "" : "ONLY";
+        var at = _progress[table];
+        capture.Records.KeepMasks(table, at.Shape);
+        if (!layout.KeepsKeys(at.Layout ?? layout) || (!table.HasKey && at.Shape.Length > 0))
+        {
+            // The new records would not replace the earlier ones.
+            capture.Add(new(table, _origin, "t"));
+            at = at with { IsRepeated = false };
+        }
+
+        var continues = at.Shape == table.Shape && layout.Keeps(at.Layout ?? layout);
+        return at with { Shape = table.Shape, Layout = layout, After = continues ? at.After : null };
+    }
+
+    /// <summary>A table that was rewritten since the snapshot began would look empty.</summary>
+    private async Task LockAsync(SourceTable table, CancellationToken ct)
+    {
+        await table.LockAsync(_database, ct);
+        var rewritten = await _database.QueryAsync("""
+            SELECT FROM pg_class WHERE oid IN (SELECT $1::oid UNION SELECT relid FROM pg_partition_tree($1))
+            AND relfilenode <> pg_relation_filenode(oid)
+            """, ct, $"{table.Id}");
+        if (rewritten.Count > 0) throw new ConnectorException($"{table} was rewritten while its snapshot began");
     }
 }

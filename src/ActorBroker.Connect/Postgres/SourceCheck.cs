@@ -1,76 +1,87 @@
-using System.Globalization;
-using Npgsql;
-
 namespace ActorBroker.Connect.Postgres;
 
-/// <summary>Finds all that stands in the way of taking a database's changes, before anything is set up there.</summary>
-internal static class SourceCheck
+/// <summary>Checks the prerequisites of a capture before anything is set up, and again with every heartbeat.</summary>
+internal sealed class SourceCheck(Database database, SourceSettings settings, Publication publication, ChangeRecords records)
 {
-    /// <summary>From this one on, pgoutput passes on messages: the heartbeat.</summary>
-    private const int VersionMin = 14;
+    /// <summary>Names the offset that lists what patterns select but the connector cannot capture.</summary>
+    public const string Skipped = "skipped";
 
-    /// <param name="slot">The name of the publication, too.</param>
-    /// <exception cref="ConnectorException">Names everything that is missing, each with the statement that mends it.</exception>
-    public static async Task<SourceTable[]> RunAsync(Database database, IReadOnlyList<string> names, string slot, CancellationToken ct)
+    /// <summary>The first version whose pgoutput passes on messages, which heartbeats are.</summary>
+    private const int VersionMin = 14;
+    private const int SkippedListedMax = 10;
+
+    /// <returns>The tables to capture. A new table that only a pattern selects does not stop the others: it raises an alarm.</returns>
+    /// <exception cref="ConnectorException">Names everything that is missing, each with the statement that fixes it.</exception>
+    public async Task<SourceTable[]> RunAsync(SourceProgress progress, CancellationToken ct)
     {
-        if (await database.VersionAsync(ct) is var version and < VersionMin) throw new ConnectorException($"the server is PostgreSQL {version}: {VersionMin} or later is needed");
-        var missing = (await database.QueryAsync("""
-            SELECT CASE WHEN current_setting('wal_level') <> 'logical' THEN 'wal_level is not logical (ALTER SYSTEM SET wal_level = logical, and restart the server)' END,
+        var creator = await publication.CreatorAsync(ct);
+        var problems = await CheckServerAsync(creator, ct);
+        var skipped = progress.Next is null ? problems : [];
+        var (selected, missing) = await new TableSelection(database, settings).FindAllAsync(ct);
+        foreach (var name in missing)
+        {
+            (new TablePattern(name).HasWildcard ? skipped : problems).Add($"there is no table {name} (a name with capitals or blanks "
+                + "needs double quotes; one that was dropped or renamed has to leave the setting tables)");
+        }
+
+        var mayPublish = creator is Publication.Creator.None or Publication.Creator.ThisConnector;
+        var found = await TableCheck.RunAsync(database, selected, settings.Publication, mayPublish, ct);
+        var types = new TypeCatalog(database, settings);
+        List<SourceTable> tables = [];
+        foreach (var each in selected)
+        {
+            var table = await each.DescribeAsync(database, settings.Publication, types, ct);
+            var problem = found.Contains(table.Id) ? string.Join("; ", found[table.Id]) : records.ProblemWith(table);
+            if (problem is null) tables.Add(table);
+            else if (!table.IsMatched) problems.Add(problem);
+            else (progress[table].Id == 0 ? skipped : problems).Add($"{problem}, or add it to exclude-tables");
+        }
+
+        // Brokers take two names that differ only in dots and underscores for the same.
+        problems.AddRange(tables.GroupBy(table => records.TopicOf(table).Replace('.', '_')).Where(same => same.Count() > 1)
+            .Select(same => $"{string.Join(" and ", same)} would share the topic {records.TopicOf(same.First())}: give each a connector"));
+        if (problems.Count > 0) throw new ConnectorException(string.Join("; ", problems));
+        progress[Skipped] = skipped.Count == 0 ? null : $"not captured: {string.Join("; ", skipped.Take(SkippedListedMax))}";
+        return [.. tables];
+    }
+
+    private async Task<List<string>> CheckServerAsync(Publication.Creator creator, CancellationToken ct)
+    {
+        if (await database.VersionAsync(ct) is var version and < VersionMin)
+        {
+            throw new ConnectorException($"the server is PostgreSQL {version}: {VersionMin} or later is needed");
+        }
+
+        var takesOver = (settings.ExistingPublication ?? settings.ExistingSlot) is not null;
+        if (creator == Publication.Creator.OtherConnector && !takesOver)
+        {
+            throw new ConnectorException($"the replication slot and publication {settings.OwnName} belong to a connector with this name "
+                + "in another cluster or worker group: choose another name, or drop both if that connector is gone");
+        }
+
+        // A slot cannot decode changes that are older than the publication.
+        if (creator == Publication.Creator.None && takesOver)
+        {
+            throw new ConnectorException($"there is no publication {settings.Publication}: "
+                + "set publication to an existing one, which is as old as the slot (Debezium's is dbz_publication)");
+        }
+
+        var found = await database.QueryAsync("""
+            SELECT CASE WHEN current_setting('wal_level') <> 'logical'
+                        THEN 'wal_level is not logical (ALTER SYSTEM SET wal_level = logical, and restart the server)' END,
                    CASE WHEN pg_is_in_recovery() THEN 'the server is a standby (name the primary)' END,
-                   CASE WHEN NOT (rolsuper OR rolreplication OR EXISTS (SELECT FROM pg_roles r WHERE r.rolname = 'rds_replication' AND pg_has_role(r.oid, 'USAGE')))
+                   CASE WHEN NOT (rolsuper OR rolreplication
+                                  OR EXISTS (SELECT FROM pg_roles r WHERE r.rolname = 'rds_replication' AND pg_has_role(r.oid, 'USAGE')))
                         THEN format('the user may not replicate (ALTER ROLE %I REPLICATION)', rolname) END,
-                   CASE WHEN NOT has_database_privilege(current_database(), 'CREATE') AND NOT EXISTS (SELECT FROM pg_publication WHERE pubname = $1)
-                        THEN format('the user may not create a publication (GRANT CREATE ON DATABASE %I TO %I)', current_database(), rolname) END,
+                   CASE WHEN pubname IS NULL AND NOT has_database_privilege(current_database(), 'CREATE') THEN format(
+                            'the user may not create a publication (GRANT CREATE ON DATABASE %I TO %I)', current_database(), rolname)
+                        WHEN NOT (pubinsert AND (pubupdate AND pubdelete AND pubtruncate OR $3::bool))
+                        THEN format('the publication leaves changes out (ALTER PUBLICATION %I SET (publish = %L))',
+                                    pubname, 'insert, update, delete, truncate') END,
                    (SELECT 'two replication slots must be free (raise max_replication_slots)' FROM pg_replication_slots
                     HAVING count(*) FILTER (WHERE slot_name = $1) = 0 AND count(*) + 2 > current_setting('max_replication_slots')::int)
-            FROM pg_roles WHERE rolname = current_user
-            """, ct, slot))[0].ToList();
-        List<SourceTable> tables = [];
-        foreach (var name in names)
-        {
-            if (await FindAsync(database, name, slot, ct) is not [var row])
-            {
-                missing.Add($"there is no table {name} (a name with capitals or blanks needs double quotes; one that was dropped or renamed has to leave the setting tables)");
-                continue;
-            }
-
-            missing.AddRange(row[3..]);
-            tables.Add(await SourceTable.ReadAsync(database, uint.Parse(row[0]!, CultureInfo.InvariantCulture), row[1]!, row[2]!, ct));
-        }
-
-        return missing.OfType<string>().ToArray() is [_, ..] all ? throw new ConnectorException(string.Join("; ", all)) : [.. tables.DistinctBy(table => table.Id)];
+            FROM pg_roles LEFT JOIN pg_publication ON pubname = $2 WHERE rolname = current_user
+            """, ct, settings.Slot, settings.Publication, $"{settings.Tables.Count == 0}");
+        return [.. found[0].OfType<string>()];
     }
-
-    private static async Task<List<string?[]>> FindAsync(Database database, string name, string slot, CancellationToken ct)
-    {
-        try
-        {
-            return await CheckTableAsync(database, name, slot, ct);
-        }
-        catch (PostgresException wrong) when (wrong.SqlState is PostgresErrorCodes.InvalidName or PostgresErrorCodes.SyntaxError or PostgresErrorCodes.FeatureNotSupported)
-        {
-            return [];
-        }
-    }
-
-    /// <summary>Published without a usable key, a table would refuse its own application's updates.</summary>
-    private static Task<List<string?[]>> CheckTableAsync(Database database, string name, string slot, CancellationToken ct) => database.QueryAsync("""
-        SELECT c.oid, nspname, relname,
-               CASE WHEN indrelid IS NULL THEN format('%s has no primary key (ALTER TABLE %1$s ADD PRIMARY KEY (…))', t)
-                    WHEN NOT indimmediate THEN format('the primary key of %s is deferrable, so that two rows may have one key', t)
-                    WHEN EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid AND attnum = ANY (indkey) AND attgenerated <> '')
-                         THEN format('the primary key of %s has a generated column, which changes do not tell', t)
-                    WHEN relreplident NOT IN ('d', 'f') AND NOT indisreplident THEN format('changes of %s do not tell its key (ALTER TABLE %1$s REPLICA IDENTITY DEFAULT)', t) END,
-               (SELECT string_agg(format('published, %s would refuse updates: it has no replica identity, or a full one with generated columns (ALTER TABLE %1$s REPLICA IDENTITY DEFAULT)', p.oid::regclass), '; ')
-                FROM pg_class p WHERE (p.oid = c.oid OR p.oid IN (SELECT relid FROM pg_partition_tree(c.oid)))
-                AND (p.relreplident = 'n' AND p.oid <> c.oid OR p.relreplident = 'f' AND current_setting('server_version_num')::int >= 180000
-                     AND EXISTS (SELECT FROM pg_attribute WHERE attrelid = p.oid AND attgenerated <> '' AND NOT attisdropped))),
-               CASE WHEN relpersistence <> 'p' THEN format('changes of %s are not logged (ALTER TABLE %1$s SET LOGGED)', t) END,
-               CASE WHEN NOT has_table_privilege(c.oid, 'SELECT') THEN format('the user may not read %s (GRANT SELECT ON %1$s TO %I)', t, current_user) END,
-               CASE WHEN row_security_active(c.oid) THEN format('the user does not see all rows of %s (ALTER ROLE %I BYPASSRLS)', t, current_user) END,
-               CASE WHEN NOT pg_has_role(relowner, 'USAGE') AND NOT EXISTS (SELECT FROM pg_publication_tables WHERE (pubname, schemaname, tablename) = ($2, nspname, relname))
-                    THEN format('only its owner can publish %s (as the owner: CREATE PUBLICATION %s FOR TABLE %1$s, … WITH (publish_via_partition_root))', t, $2) END
-        FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace LEFT JOIN pg_index ON indrelid = c.oid AND indisprimary, format('%I.%I', nspname, relname) t
-        WHERE c.oid = to_regclass($1) AND relkind IN ('r', 'p')
-        """, ct, name, slot);
 }

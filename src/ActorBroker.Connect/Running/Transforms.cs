@@ -1,76 +1,137 @@
+using System.Runtime.CompilerServices;
 using System.Text.Json.Nodes;
+using ActorBroker.Connect.Rows;
 using ActorBroker.Log;
 
 namespace ActorBroker.Connect.Running;
 
-/// <summary>What settings do to records on their way: flatten, pick, mask, rename, in this order, and route.</summary>
-/// <remarks>They work on rows: a JSON object, or <c>before</c> and <c>after</c> of a change.</remarks>
-internal sealed class Transforms(ConnectorSettings settings)
+/// <summary>Filters and routes records by their original fields, and then applies the <see cref="FieldRules"/>.</summary>
+/// <remarks>Transforms work on rows: a typed row, a JSON object, or <c>before</c> and <c>after</c> of a change.</remarks>
+internal sealed class Transforms
 {
-    private readonly bool _flattens = settings.Flag("flatten");
-    private readonly IReadOnlyList<string> _picked = settings.List("pick");
-    private readonly IReadOnlyList<string> _masked = settings.List("mask");
-    private readonly IReadOnlyDictionary<string, string> _renamed = settings.Section("rename");
-    private readonly string? _route = settings.OptionalText("route");
-    private readonly IReadOnlyDictionary<string, string> _routes = settings.Section("routes");
+    private readonly ConditionalWeakTable<DataType, RowProjection> _keys = [], _rows = [], _envelopes = [];
+    private readonly FieldRules _rules;
+    private readonly JsonProjection _json;
+    private readonly RecordFilter? _filter;
+    private readonly RouteTemplate? _route;
+    private readonly Dictionary<string, RouteTemplate> _routes;
 
-    public string Route(string topic) => _routes.GetValueOrDefault(topic) ?? _route?.Replace("{topic}", topic, StringComparison.Ordinal) ?? topic;
+    public Transforms(ConnectorSettings settings)
+    {
+        _rules = new(settings);
+        _json = new(_rules);
+        _filter = settings.OptionalText(RecordFilter.Setting) is { } filter ? new(settings, filter) : null;
+        _route = settings.OptionalText("route") is { } route ? new(route) : null;
+        _routes = settings.Section("routes").ToDictionary(each => each.Key, each => new RouteTemplate(each.Value));
+        string[] fields = [.. _route?.Fields ?? [], .. _routes.Values.SelectMany(each => each.Fields)];
+        RoutesByField = fields.Length > 0;
+        if (fields.FirstOrDefault(_rules.Masked.Contains) is { } masked)
+        {
+            throw settings.Wrong("mask", $"names {masked}, whose values a route would reveal: route by another field");
+        }
+    }
 
-    /// <returns>Why it cannot be done; null: it is.</returns>
-    /// <exception cref="ConnectorException">A field of the key is to be masked.</exception>
+    public bool ChangesRows => !_rules.IsEmpty;
+
+    public bool Filters => _filter is not null;
+
+    public bool RoutesByField { get; }
+
+    public bool ReadsRows => ChangesRows || Filters || RoutesByField;
+
+    /// <summary>The target of a topic, or the topic itself if its route depends on a field.</summary>
+    public string Route(string topic) => TemplateOf(topic) is { Fields: [] } route ? route.Fill(topic) : topic;
+
+    /// <summary>Applies only the field rules, to plain JSON.</summary>
+    /// <inheritdoc cref="Apply(ref TransformRecord)"/>
     public string? Apply(ref byte[]? key, ref byte[]? value, IReadOnlyList<RecordHeader>? headers = null)
     {
-        if (!_flattens && _picked.Count + _masked.Count + _renamed.Count == 0) return null;
-        if (key is [(byte)'{', ..] && JsonText.ObjectOf(key, out _) is { } fields)
+        if (!ChangesRows) return null;
+        var record = new TransformRecord("", key, value, headers);
+        var problem = Read(record, out var content) ?? Project(ref record, content);
+        (key, value) = (record.Key, record.Value);
+        return problem;
+    }
+
+    /// <returns>Why the record is a dead letter, or null.</returns>
+    /// <exception cref="ConnectorException">The settings fit no record of this kind, such as a mask on a key field.</exception>
+    public string? Apply(ref TransformRecord record)
+    {
+        var route = TemplateOf(record.Topic) is { Fields: [_, ..] } byField ? byField : null;
+        var (topic, selects) = (Route(record.Topic), Filters || route is not null);
+        object? content = null;
+        var problem = selects || ChangesRows ? Read(record, out content) : null;
+        if (selects && problem is null)
         {
-            if (_masked.FirstOrDefault(fields.ContainsKey) is { } name) throw settings.Wrong("mask", $"names {name}, which is in the records' keys: masked, all would be the same");
-            if (_renamed.Keys.Any(fields.ContainsKey))
+            try
             {
-                if (Refill(fields, [.. fields]) is { } clash) return clash;
-                key = JsonText.BytesOf(fields);
+                problem = Select(ref record, new RecordFields(record, content), route, ref topic);
+            }
+            catch (Exception cause) when (cause is FormatException or ArgumentException)
+            {
+                problem = "a JSON field that the filter or route reads is malformed, or has a name twice";
             }
         }
 
-        if (value is null) return null;
-        if (JsonText.ObjectOf(value, out var problem) is not { } whole) return problem;
-        var trouble = RowChange.IsEnvelope(whole, headers) ? Apply(whole["before"]) ?? Apply(whole["after"]) : Apply(whole);
-        value = JsonText.BytesOf(whole);
-        return trouble;
-    }
+        record.Topic = topic;
 
-    private static IEnumerable<KeyValuePair<string, JsonNode?>> Flat(JsonObject row, string prefix) =>
-        row.SelectMany(field => field.Value is JsonObject inner ? Flat(inner, $"{prefix}{field.Key}_") : [new(prefix + field.Key, field.Value?.DeepClone())]);
-
-    private string? Apply(JsonNode? node)
-    {
-        if (node is not JsonObject row) return null;
-        var unchanged = RowChange.TakeUnchanged(row).Where(IsPicked).Select(name => (JsonNode)Renamed(name)).ToArray();
-        Mask(row);    // also before: what lies in a masked object must not come out flat
-        var clash = Refill(row, [.. (_flattens ? Mask(Flat(row, "")) : row).Where(field => IsPicked(field.Key))]);
-        if (unchanged.Length > 0) row[RowChange.UnchangedField] = new JsonArray(unchanged);
+        // A record that cannot be routed is masked too, because it becomes a dead letter.
+        if (!ChangesRows || record.IsDropped || Project(ref record, content) is not { } clash) return problem;
+        record.IsForAllRoutes = false;
         return clash;
     }
 
-    private void Mask(JsonObject row)
+    /// <param name="content">A <see cref="TypedValue"/> of a row or a <see cref="JsonObject"/>; null for a tombstone.</param>
+    private static string? Read(in TransformRecord record, out object? content)
     {
-        foreach (var name in _masked.Where(name => row[name] is not null)) row[name] = "***";
+        var problem = "the value is not a row with fields";
+        content = record.TypedValue switch
+        {
+            { Type.Kind: DataKind.Row } row => row,
+            { Type.Kind: DataKind.Json } json => JsonText.ObjectOf(RowJson.ToBytes(json.Type, json.Value), out problem),
+            null when record.Value is { } bytes => JsonText.ObjectOf(bytes, out problem),
+            _ => null,
+        };
+        return content is not null || record is { TypedValue.Value: null } or { TypedValue: null, Value: null } ? null : problem;
     }
 
-    private IEnumerable<KeyValuePair<string, JsonNode?>> Mask(IEnumerable<KeyValuePair<string, JsonNode?>> fields) =>
-        fields.Select(field => field.Value is not null && _masked.Contains(field.Key) ? new(field.Key, "***") : field);
+    private RouteTemplate? TemplateOf(string topic) => _routes.GetValueOrDefault(topic) ?? _route;
 
-    private string? Refill(JsonObject row, KeyValuePair<string, JsonNode?>[] fields)
+    private string? Select(ref TransformRecord record, RecordFields fields, RouteTemplate? route, ref string topic)
     {
-        row.Clear();
-        foreach (var (name, content) in fields)
+        record.IsDropped = _filter?.Accepts(fields) == false;
+        if (record.IsDropped || route is null) return null;
+        record.IsForAllRoutes = fields.IsRemoval && !route.Fields.All(name => fields.TryGet(name, out _));
+        return route.Fill(ref topic, name => fields.TryGet(name, out var text) ? text : null);
+    }
+
+    private string? Project(ref TransformRecord record, object? content)
+    {
+        var key = record.Key;
+        var problem = record.TypedKey is null ? _json.ApplyToKey(ref key) : null;
+        record.Key = key;
+        if (record.TypedKey is { } typedKey) record.TypedKey = Project(typedKey, _keys, RowProjection.OfKey);
+        if (content is TypedValue typed)
         {
-            if (!row.TryAdd(Renamed(name), content)) return $"two fields would have the name {Renamed(name)}";
+            record.TypedValue = RowProjection.IsEnvelope(typed.Type, record.Headers)
+                ? Project(typed, _envelopes, RowProjection.OfEnvelope)
+                : Project(typed, _rows, RowProjection.OfRow);
+        }
+        else if (content is JsonObject whole)
+        {
+            JsonNode?[] rows = RowChange.IsEnvelope(whole, record.Headers) ? [whole["before"], whole["after"]] : [whole];
+            foreach (var row in rows) problem = _json.ApplyToRow(row) ?? problem;
+            record.Value = JsonText.BytesOf(whole);
+            if (record.TypedValue is { } json) record.TypedValue = json with { Value = JsonText.TextOf(whole) };
         }
 
-        return null;
+        return problem;
     }
 
-    private bool IsPicked(string name) => _picked.Count == 0 || _picked.Contains(name);
-
-    private string Renamed(string name) => _renamed.GetValueOrDefault(name, name);
+    private TypedValue Project(
+        TypedValue value, ConditionalWeakTable<DataType, RowProjection> cache, Func<DataType, FieldRules, RowProjection> compile)
+    {
+        var projection = cache.GetOrAdd(value.Type, compile, _rules);
+        return new(projection.Type, projection.Convert(value.Value));
+    }
 }

@@ -1,0 +1,20 @@
+namespace ActorBroker.Connect.Postgres;
+
+/// <summary>What the parts of one run of the source share.</summary>
+internal sealed record Capture(
+    SourceSettings Settings,
+    Database Database,
+    Slot Slot,
+    Publication Publication,
+    ChangeRecords Records,
+    SourceProgress Progress,
+    TimeProvider Clock)
+{
+    public void Add(in Change change) => Records.Add(Progress.Batch, change);
+
+    /// <summary>The origin of rows that are read, not changed, at a position.</summary>
+    public ChangeOrigin SnapshotAt(ChangePosition position) => new(position, null, Clock.GetUtcNow().ToUnixTimeMilliseconds());
+
+    /// <summary>Whether a table is read again when its columns change. An outbox would repeat its events.</summary>
+    public bool RepeatsSnapshots(SourceTable table) => Settings.RepeatsSnapshots && !table.IsOutbox;
+}

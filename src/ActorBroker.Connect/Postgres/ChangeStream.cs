@@ -1,0 +1,94 @@
+using System.Runtime.CompilerServices;
+using Npgsql.Replication;
+using Npgsql.Replication.PgOutput;
+using Npgsql.Replication.PgOutput.Messages;
+using NpgsqlTypes;
+
+namespace ActorBroker.Connect.Postgres;
+
+/// <summary>One replication connection: batches its changes, confirms those that are stored, and sends the heartbeats.</summary>
+/// <param name="until">Ends before the first commit from this position on. If null, it ends when the plan is out of date.</param>
+internal sealed class ChangeStream(Capture capture, CapturePlan plan, ulong? until)
+{
+    private const long LoosenBytes = 8 * ByteSizes.MiB;
+    private static readonly TimeSpan Linger = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan IdlePause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan BusyTime = TimeSpan.FromSeconds(1);
+    private readonly IncrementalSnapshot _incremental = new(capture, until is null ? plan.Tables : []);
+
+    public async IAsyncEnumerable<SourceBatch> ReadAsync([EnumeratorCancellation] CancellationToken ct)
+    {
+        var (settings, slot, progress, clock) = (capture.Settings, capture.Slot, capture.Progress, capture.Clock);
+        var decoder = new ChangeDecoder(capture, plan.Tables, _incremental);
+        await slot.AwaitIdleAsync(ct);
+        await using var replication = new LogicalReplicationConnection(settings.Address);
+        await replication.Open(ct);
+        var options = new PgOutputReplicationOptions(settings.Publication, PgOutputProtocolVersion.V1, messages: true);
+        var messages = replication.StartReplication(new PgOutputReplicationSlot(settings.Slot), options, ct);
+        await using var feed = new Feed<PgOutputReplicationMessage>(messages, clock, ct);
+        await slot.BeatAsync(ct);
+        var (beatAt, loosened) = (clock.GetTimestamp(), (Place: progress.Next!.Value.Commit, At: 0L));
+        for (var isOver = false; !isOver;)
+        {
+            var isLogBusy = clock.GetElapsedTime(loosened.At) < BusyTime;
+            isOver = await FillAsync(feed, decoder, replication, isLogBusy, beatAt, ct);
+            if (!decoder.IsInTransaction) _incremental.Emit(decoder.Reached);
+            if (progress.HasMoved) yield return progress.TakeBatch();
+
+            // Confirms only whole transactions that are stored. A busy server reports its position only in response to this.
+            if (decoder.Reached > (ulong)replication.LastFlushedLsn || isLogBusy)
+            {
+                replication.SetReplicationStatus(new NpgsqlLogSequenceNumber(decoder.Reached));
+                await replication.SendStatusUpdate(ct);
+            }
+
+            if (decoder.IsInTransaction) continue;
+            if (decoder.Reached > loosened.Place + LoosenBytes)
+            {
+                loosened = (decoder.Reached, clock.GetTimestamp());
+                await slot.LoosenAsync(ct);
+            }
+
+            if (clock.GetElapsedTime(beatAt) >= settings.Heartbeat)
+            {
+                await slot.BeatAsync(ct);
+                isOver |= await plan.ReviewAsync(mayReschedule: until is null, ct);
+                beatAt = clock.GetTimestamp();
+            }
+
+            if (!isOver) await _incremental.ReadAsync(ct);
+        }
+    }
+
+    /// <returns>Whether the stream is over.</returns>
+    private async Task<bool> FillAsync(
+        Feed<PgOutputReplicationMessage> feed,
+        ChangeDecoder decoder,
+        ReplicationConnection replication,
+        bool isLogBusy,
+        long beatAt,
+        CancellationToken ct)
+    {
+        var (batch, clock) = (capture.Progress.Batch, capture.Clock);
+        for (var began = clock.GetTimestamp(); !batch.IsFull;)
+        {
+            if (!await feed.WaitAsync((batch.Records.Count > 0 || isLogBusy ? Linger : IdlePause) - clock.GetElapsedTime(began)))
+            {
+                // The position of the last keepalive. If a transaction begins just now, it is not beyond its commit.
+                if (!decoder.IsInTransaction) decoder.Reach(Math.Min((ulong)replication.LastReceivedLsn, until ?? ulong.MaxValue));
+                break;
+            }
+
+            var message = feed.Take();
+            if (message is BeginMessage begin && (ulong)begin.TransactionFinalLsn >= until) return true;
+            await decoder.TakeAsync(message, ct);
+            if (decoder.IsInTransaction) continue;
+            if (until is null && decoder.WantsSnapshot) return true;
+
+            // Under load, a full batch rarely ends between transactions, where this work is done.
+            if (_incremental.IsDue(decoder.Reached) || clock.GetElapsedTime(beatAt) >= capture.Settings.Heartbeat) break;
+        }
+
+        return false;
+    }
+}

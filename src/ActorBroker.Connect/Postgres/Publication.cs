@@ -1,0 +1,89 @@
+namespace ActorBroker.Connect.Postgres;
+
+/// <summary>The publication that a connector reads. A comment marks one that it created; any other is never altered or dropped.</summary>
+/// <param name="token">Tells this connector from one with the same name in another cluster.</param>
+internal sealed class Publication(Database database, string name, string token)
+{
+    /// <summary>Whether the row of <c>pg_attribute</c> is a published column, given <see cref="EntrySql"/>.</summary>
+    public const string HasColumnSql =
+        "attnum > 0 AND NOT attisdropped AND coalesce(attnum = ANY (listed), attgenerated = '' OR attgenerated::text = generated, false)";
+
+    private const string MarkPrefix = "Created by ActorBroker connector ";
+    private const int FiltersVersion = 15;
+
+    public enum Creator
+    {
+        /// <summary>The publication does not exist.</summary>
+        None,
+        ThisConnector,
+        OtherConnector,
+        User,
+    }
+
+    private string Sql => Database.Quote(name);
+
+    private string MarkSql => $"COMMENT ON PUBLICATION {Sql} IS {Database.Literal(MarkPrefix + token)}";
+
+    /// <summary>Joins the column list and row filter of <c>c</c> in publication <c>$2</c>. A published schema overrides both.</summary>
+    public static string EntrySql(int version) => version < FiltersVersion
+        ? "(SELECT $2::text, NULL::int2[] AS listed, NULL::text AS filter, NULL::text AS generated) entry ON true"
+        : """
+            LATERAL (SELECT prattrs::int2[] AS listed, pg_get_expr(prqual, prrelid) AS filter, to_jsonb(p) ->> 'pubgencols' AS generated
+                     FROM pg_publication p LEFT JOIN pg_publication_rel ON prpubid = p.oid AND prrelid = c.oid
+                          AND NOT EXISTS (SELECT FROM pg_publication_namespace WHERE pnpubid = p.oid AND pnnspid = c.relnamespace)
+                     WHERE pubname = $2) entry ON true
+            """;
+
+    public async Task<Creator> CreatorAsync(CancellationToken ct) =>
+        await database.QueryAsync("SELECT obj_description(oid, 'pg_publication') FROM pg_publication WHERE pubname = $1", ct, name) switch
+        {
+            [] => Creator.None,
+            [[var mark]] when mark == MarkPrefix + token => Creator.ThisConnector,
+            [[{ } mark]] when mark.StartsWith(MarkPrefix, StringComparison.Ordinal) => Creator.OtherConnector,
+            _ => Creator.User,
+        };
+
+    /// <summary>Release 1.0.0 left no mark. Its publications belong to the connector's role, and got their tables later.</summary>
+    public async Task MarkIfOfEarlierReleaseAsync(CancellationToken ct)
+    {
+        var found = await database.QueryAsync("""
+            SELECT FROM pg_publication p
+            WHERE pubname = $1 AND pg_get_userbyid(pubowner) = current_user AND pubviaroot
+            AND obj_description(oid, 'pg_publication') IS NULL
+            AND (SELECT bool_and(coalesce(to_jsonb(r) ->> 'prattrs', to_jsonb(r) ->> 'prqual') IS NULL AND NOT r.xmin = p.xmin)
+                 FROM pg_publication_rel r WHERE prpubid = p.oid)
+            """, ct, name);
+        if (found is [_]) await database.QueryAsync(MarkSql, ct);
+    }
+
+    /// <summary>Must precede the slot, which decodes each change with the publication as it was at that time.</summary>
+    public async Task PublishAsync(SourceTable[] tables, CancellationToken ct)
+    {
+        // The two statements are one transaction.
+        var create = $"CREATE PUBLICATION {Sql} WITH (publish_via_partition_root); {MarkSql}";
+        if (await CreatorAsync(ct) == Creator.None) await database.QueryAsync(create, ct);
+        foreach (var table in await UnpublishedAsync(tables, ct))
+        {
+            if (await CreatorAsync(ct) != Creator.ThisConnector) throw Lacks(table);
+            await database.QueryAsync($"ALTER PUBLICATION {Sql} ADD TABLE ONLY {table.Sql}", ct);
+        }
+    }
+
+    public async Task<SourceTable[]> UnpublishedAsync(SourceTable[] tables, CancellationToken ct)
+    {
+        var rows = await database.QueryAsync("SELECT schemaname, tablename FROM pg_publication_tables WHERE pubname = $1", ct, name);
+        var published = rows.Select(row => (row[0], row[1])).ToHashSet();
+        return Array.FindAll(tables, table => !published.Contains((table.Schema, table.Name)));
+    }
+
+    public ConnectorException Lacks(SourceTable table) => new($"{table} was dropped, renamed, or taken out of the publication {name}");
+
+    public async Task DropIfOwnAsync(CancellationToken ct)
+    {
+        const string MayDrop = "SELECT FROM pg_publication WHERE pubname = $1 AND pg_has_role(pubowner, 'USAGE')";
+        if (await CreatorAsync(ct) == Creator.ThisConnector && await database.QueryAsync(MayDrop, ct, name) is [_])
+        {
+            await database.QueryAsync($"DROP PUBLICATION {Sql}", ct);
+        }
+    }
+}

@@ -1,0 +1,43 @@
+using System.Text.RegularExpressions;
+
+namespace ActorBroker.Connect.Running;
+
+/// <summary>A target's name with the placeholders <c>{topic}</c> and <c>{field:NAME}</c>.</summary>
+internal sealed partial class RouteTemplate(string text)
+{
+    /// <summary>Routing by a field with unique values must not create topics without end.</summary>
+    private const int TargetsMax = 1000;
+    private readonly Dictionary<string, string> _targets = [];
+
+    public string[] Fields { get; } = [.. Field().Matches(text).Select(found => found.Groups[1].Value)];
+
+    /// <summary>Replaces each character that topic names cannot have with an underscore and its code.</summary>
+    public static string Escape(string name) => Illegal().Replace(name, found => $"_{(int)found.ValueSpan[0]:x}");
+
+    public string Fill(string topic) => text.Replace("{topic}", topic, StringComparison.Ordinal);
+
+    /// <returns>Why the record has no target, or null.</returns>
+    public string? Fill(ref string topic, Func<string, string?> valueOf)
+    {
+        if (Array.Find(Fields, name => valueOf(name) is null) is { } missing) return $"it has no {missing} for the route {text}";
+        var target = Field().Replace(Fill(topic), found => Escape(valueOf(found.Groups[1].Value)!));
+        if (target is "" or "." or ".." || target.Length > TopicNameRule.LengthMax || OwnNames.HasPrefix(target))
+        {
+            return $"the route {text} gives no valid name: it needs {TopicNameRule.Text}, and no __ at the start";
+        }
+
+        // Brokers refuse a topic that differs from another only in dots and underscores.
+        var normal = target.Replace('.', '_');
+        if (_targets.Count < TargetsMax) _targets.TryAdd(normal, target);
+        if (!_targets.TryGetValue(normal, out var known)) return $"the route {text} has reached its limit of {TargetsMax} targets";
+        if (known != target) return $"the route {text} gives {target}, which collides with {known}";
+        topic = known;
+        return null;
+    }
+
+    [GeneratedRegex(@"\{field:([^{}]+)\}")]
+    private static partial Regex Field();
+
+    [GeneratedRegex("[^A-Za-z0-9._-]")]
+    private static partial Regex Illegal();
+}
