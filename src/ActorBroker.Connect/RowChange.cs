@@ -1,7 +1,9 @@
+using System.Collections.Immutable;
 using System.Text;
 using System.Text.Json.Nodes;
 using System.Text.Unicode;
 using ActorBroker.Client;
+using ActorBroker.Connect.Rows;
 using ActorBroker.Log;
 
 namespace ActorBroker.Connect;
@@ -30,49 +32,84 @@ public sealed record RowChange(ConsumeResult<byte[], byte[]> Record, RowAction A
     /// <summary>The record is a change in Debezium's form, or a <see cref="PlainRow"/>.</summary>
     internal bool IsOfDatabase { get; private init; }
 
-    /// <summary>Fields with names that a sink needs for itself get underscores behind them.</summary>
+    /// <summary>The types of the fields of key and row, as far as schemas declare them.</summary>
+    internal ImmutableDictionary<string, DataType> Types { get; private init; } = [];
+
+    /// <summary>For an update or delete without a key: the old row, which alone identifies it.</summary>
+    internal JsonObject? Before { get; private init; }
+
+    /// <summary>Whether the following records have the same fields, so that a target which refuses them refuses all.</summary>
+    internal bool HasFixedFields => IsOfDatabase || Types.Count > 0;
+
+    /// <summary>Appends underscores to the fields whose names a sink or its target reserves.</summary>
     internal RowChange Sparing(params ReadOnlySpan<string> names)
     {
+        var row = this;
         foreach (var name in names)
         {
             var free = name;
-            while (Fields.ContainsKey(free) || Key.ContainsKey(free)) free += "_";
-            foreach (var fields in (ReadOnlySpan<JsonObject>)[Key, Fields])
+            while (Fields.ContainsKey(free) || Key.ContainsKey(free) || Before?.ContainsKey(free) == true || Unchanged.Contains(free))
             {
-                if (fields.TryGetPropertyValue(name, out var value) && fields.Remove(name)) fields[free] = value;
+                free += "_";
             }
+
+            if (free != name) row = row.Renaming(name, free);
         }
 
-        return this;
+        return row;
     }
 
     internal static bool IsPlainRow(IReadOnlyList<RecordHeader>? headers) => headers?.Any(header => header.Key == PlainRow[0].Key) == true;
 
-    internal static bool IsEnvelope(JsonObject value, IReadOnlyList<RecordHeader>? headers) => !IsPlainRow(headers) && value["op"] is JsonValue && value["source"] is JsonObject && value.ContainsKey("after");
+    /// <summary>Debezium's truncate events, and the deletes of converters that omit nulls, have no <c>after</c>.</summary>
+    internal static bool IsEnvelope(JsonObject value, IReadOnlyList<RecordHeader>? headers) =>
+        !IsPlainRow(headers) && value["op"] is JsonValue op && value["source"] is JsonObject source
+        && (value.ContainsKey("after") || ($"{op}" is "d" or "t" && source.ContainsKey("connector")));
 
-    internal static RowChange? Read(ConsumeResult<byte[], byte[]> record, out string problem)
+    internal static RowChange? Read(ConsumeResult<byte[], byte[]> record, DecodedRecord content, out string problem)
     {
         problem = "";
-        var key = KeyOf(record);
-        if (record.Value is null) return new(record, RowAction.Delete, key, [], []);
-        if (JsonText.ObjectOf(record.Value, out problem) is not { } row) return null;
-        var isChange = IsEnvelope(row, record.Headers);
-        if (isChange)
+        var key = KeyOf(record, content.Key);
+        if (content.Value is null) return new(record, RowAction.Delete, key, [], []) { Types = content.ColumnTypes(isEnvelope: false) };
+        if (JsonText.ObjectOf(content.Value, out problem) is not { } value) return null;
+        var op = IsEnvelope(value, record.Headers) ? $"{value["op"]}" : null;
+        if (op == "t") return new(record, RowAction.Truncate, key, [], []);
+        var row = op switch
         {
-            switch (row["op"]!.ToString())
-            {
-                case "d": return new(record, RowAction.Delete, key, [], []) { IsOfDatabase = true };
-                case "t": return new(record, RowAction.Truncate, key, [], []);
-                case "c" or "u" or "r" when row["after"] is JsonObject after:
-                    row = after;
-                    break;
-                default:
-                    problem = "it is a change, but its op is none of c, u, r, d and t, or it has no row as after";
-                    return null;
-            }
+            null => value,
+            "c" or "u" or "r" => value["after"] as JsonObject,
+            "d" => [],
+            _ => null,
+        };
+        if (row is null)
+        {
+            problem = "it is a change, but its op is none of c, u, r, d and t, or it has no row as after";
+            return null;
         }
 
-        return new(record, RowAction.Upsert, key, row, TakeUnchanged(row)) { IsOfDatabase = isChange || IsPlainRow(record.Headers) };
+        var (types, isOfDatabase) = (content.ColumnTypes(op is not null), op is not null || IsPlainRow(record.Headers));
+
+        // A name that key and row give different values may also have different types in them.
+        types = types.IsEmpty ? types : types.RemoveRange(key
+            .Where(field => row[field.Key] is { } same ? !JsonNode.DeepEquals(field.Value, same) : IsPlain(field.Key))
+            .Select(field => field.Key));
+        var before = content.Key is null && op is "u" or "d" ? value["before"] as JsonObject ?? [] : null;
+        var unchanged = RemoveUnchanged(row, types);
+        if (before is not null)
+        {
+            RemoveUnchanged(before, types);
+            foreach (var name in unchanged.Where(before.ContainsKey)) row[name] = before[name]?.DeepClone();
+            unchanged = [.. unchanged.Where(name => !row.ContainsKey(name))];
+        }
+
+        return new(record, op == "d" ? RowAction.Delete : RowAction.Upsert, key, row, unchanged)
+        {
+            IsOfDatabase = isOfDatabase,
+            Types = types,
+            Before = before,
+        };
+
+        bool IsPlain(string name) => !content.ColumnTypesOfKey().ContainsKey(name);
     }
 
     /// <summary>Takes their list out of a row.</summary>
@@ -83,10 +120,33 @@ public sealed record RowChange(ConsumeResult<byte[], byte[]> Record, RowAction A
         return [.. names.Select(name => $"{name}")];
     }
 
-    private static JsonObject KeyOf(ConsumeResult<byte[], byte[]> record) =>
-        record.Key is [(byte)'{', ..] && JsonText.ObjectOf(record.Key, out _) is { Count: > 0 } fields ? fields : new()
+    /// <summary>A row with a schema cannot leave a field out: it has a null or Debezium's placeholder instead.</summary>
+    private static string[] RemoveUnchanged(JsonObject row, ImmutableDictionary<string, DataType> types)
+    {
+        string[] unchanged = [.. TakeUnchanged(row), .. row.Where(field => UnavailableValue.Is(field.Value)).Select(field => field.Key)];
+        if (types.GetValueOrDefault(UnchangedField)?.Kind == DataKind.Array) row.Remove(UnchangedField);
+        foreach (var name in unchanged) row.Remove(name);
+        return unchanged;
+    }
+
+    private static JsonObject KeyOf(ConsumeResult<byte[], byte[]> record, byte[]? key) =>
+        key is [(byte)'{', ..] && JsonText.ObjectOf(key, out _) is { Count: > 0 } fields ? fields : new()
         {
-            ["_key"] = record.Key is null ? $"{record.TopicPartition}@{record.Offset}"
-                : Utf8.IsValid(record.Key) && !record.Key.Contains((byte)0) ? Encoding.UTF8.GetString(record.Key) : $"\\x{Convert.ToHexStringLower(record.Key)}",
+            ["_key"] = key is null ? $"{record.TopicPartition}@{record.Offset}"
+                : Utf8.IsValid(key) && !key.Contains((byte)0) ? Encoding.UTF8.GetString(key) : $"\\x{Convert.ToHexStringLower(key)}",
         };
+
+    private RowChange Renaming(string old, string name)
+    {
+        foreach (var fields in (ReadOnlySpan<JsonObject>)[Key, Fields, Before ?? []])
+        {
+            if (fields.TryGetPropertyValue(old, out var value) && fields.Remove(old)) fields[name] = value;
+        }
+
+        return this with
+        {
+            Types = Types.TryGetValue(old, out var type) ? Types.Remove(old).SetItem(name, type) : Types,
+            Unchanged = [.. Unchanged.Select(each => each == old ? name : each)],
+        };
+    }
 }

@@ -1,3 +1,5 @@
+using ActorBroker.Messages;
+
 namespace ActorBroker.Connect;
 
 /// <summary>Writes the committed records of the configured <c>topics</c> to an external system.</summary>
@@ -5,11 +7,20 @@ public abstract class SinkConnector : Connector
 {
     public virtual SinkBatching Batching => new();
 
+    /// <summary>False spares a sink that only passes bytes on the decoding of its records.</summary>
+    internal virtual bool DecodesRecords => true;
+
     /// <summary>Validates the target before the first batch.</summary>
     public virtual Task OpenAsync(CancellationToken ct) => Task.CompletedTask;
 
     /// <summary>Durably writes or rejects every record. Must be idempotent, because records are redelivered after a crash.</summary>
     public abstract Task WriteAsync(SinkBatch batch, CancellationToken ct);
+
+    /// <summary>Throws if a target has lost what was written to it. Called at the start, and regularly while no record comes.</summary>
+    /// <param name="notes">A copy of <see cref="SinkBatch.Notes"/>.</param>
+    /// <param name="targets">The task's partitions, by target.</param>
+    internal virtual Task CheckAsync(IDictionary<string, string> notes, ILookup<string, TopicPartition> targets, CancellationToken ct) =>
+        Task.CompletedTask;
 }
 
 /// <summary>How records are put together for a sink.</summary>

@@ -105,7 +105,9 @@ public sealed class ShopTests(PostgresServer server) : IClassFixture<PostgresSer
             else rows[id] = row;
         }
 
-        Assert.Equal((await database.RunAsync($"{select} orders ORDER BY id")).Split('\n'), rows.Values.Select(row => string.Join('|', Columns.Select(name => row[name]))));
+        Assert.Equal(
+            (await database.RunAsync($"{select} orders ORDER BY id")).Split('\n'),
+            rows.Values.Select(row => string.Join('|', Columns.Select(name => row[name] is decimal exact ? $"{exact:G29}" : row[name]))));
     }
 
     /// <summary>Short transactions in one half of the rows; in the other, long ones that they overtake, some of which are rolled back.</summary>

@@ -44,14 +44,22 @@ public sealed class ConnectorCatalog
     /// <summary>Lists connectors by name, skipping records that are not valid descriptions.</summary>
     /// <param name="isWanted">Chooses partitions of <see cref="Descriptions"/>; null: all.</param>
     public async Task<IReadOnlyDictionary<string, ConnectorDescription>> ListAsync(Func<int, bool>? isWanted = null, CancellationToken ct = default) =>
-        (await Descriptions.ReadAsync(waitsForTransactions: false, ct).ConfigureAwait(false)).Values
-        .Where(record => isWanted?.Invoke(record.Partition) != false && IsName(record.Key ?? ""))
-        .Select(record => Parse<ConnectorDescription>(record.Value) is { } read && read.Name == record.Key ? read : null)
-        .OfType<ConnectorDescription>().ToDictionary(connector => connector.Name);
+        (await ListWithPartitionsAsync(ct).ConfigureAwait(false)).Where(each => isWanted?.Invoke(each.Partition) != false)
+        .ToDictionary(each => each.Connector.Name, each => each.Connector);
 
-    /// <summary>Reads the latest status of each connector, by name.</summary>
+    /// <summary>Lists connectors with their partition of <see cref="Descriptions"/>, which decides where their tasks run.</summary>
+    public async Task<IReadOnlyList<(ConnectorDescription Connector, int Partition)>> ListWithPartitionsAsync(CancellationToken ct) =>
+    [
+        .. from record in (await Descriptions.ReadAsync(waitsForTransactions: false, ct).ConfigureAwait(false)).Values
+           let connector = IsName(record.Key ?? "") ? Parse<ConnectorDescription>(record.Value) : null
+           where connector is not null && connector.Name == record.Key
+           select (connector, record.Partition),
+    ];
+
+    /// <summary>Reads the latest status of each connector, by name. The statuses of a connector's tasks are combined.</summary>
     public async Task<IReadOnlyDictionary<string, ConnectorStatus?>> ReadStatusesAsync(CancellationToken ct = default) =>
-        (await Statuses.ReadAsync(waitsForTransactions: false, ct).ConfigureAwait(false)).ToDictionary(each => each.Key, each => Parse<ConnectorStatus>(each.Value.Value));
+        TaskStatuses.Combine((await Statuses.ReadAsync(waitsForTransactions: false, ct).ConfigureAwait(false))
+            .ToDictionary(each => each.Key, each => Parse<ConnectorStatus>(each.Value.Value)));
 
     /// <inheritdoc cref="CompactedTopic.ReadAsync"/>
     public async Task<ImmutableDictionary<string, string>> ReadPositionsAsync(ConnectorDescription connector, bool waitsForTransactions = false, CancellationToken ct = default) =>
@@ -75,7 +83,12 @@ public sealed class ConnectorCatalog
     public async Task ForgetAsync(ConnectorDescription connector, CancellationToken ct = default)
     {
         await PositionsOf(connector).DeleteAsync(ct).ConfigureAwait(false);
-        await Statuses.WriteAsync(connector.Name, null, ct).ConfigureAwait(false);
+        var reported = (await Statuses.ReadAsync(waitsForTransactions: false, ct).ConfigureAwait(false)).Keys;
+        foreach (var key in reported.Where(key => key.StartsWith($"{connector.Name}.", StringComparison.Ordinal)).Append(connector.Name))
+        {
+            await Statuses.WriteAsync(key, null, ct).ConfigureAwait(false);
+        }
+
         await Descriptions.WriteAsync(connector.Name, null, ct).ConfigureAwait(false);
     }
 

@@ -67,6 +67,9 @@ public sealed record ConnectorStatus(string Revision, string Worker, ConnectorSt
 
     public int Failures { get; init; }
 
+    /// <summary>The number of tasks that the connector is divided into, at least 1.</summary>
+    public int Tasks { get; init => field = Math.Max(value, 1); } = 1;
+
     /// <summary>Why it is failing, without secrets.</summary>
     public string? Error { get; init; }
 }

@@ -19,6 +19,11 @@ internal sealed class WebhookSink(ConnectorContext context) : SinkConnector
         ? type
         : throw context.Settings.Wrong("content-type", "is not a content type, like text/plain");
 
+    /// <summary>By default only binary formats are decoded, and only where they would be labelled as JSON.</summary>
+    private readonly bool _decodesAll = context.Settings.Flag("decode");
+
+    internal override bool DecodesRecords { get; } = context.Settings.Flag("decode", context.Settings.OptionalText("content-type") is null);
+
     /// <summary>Few: after a failure all of a batch are posted again.</summary>
     public override SinkBatching Batching => new(RecordsMax: 50);
 
@@ -26,7 +31,8 @@ internal sealed class WebhookSink(ConnectorContext context) : SinkConnector
     {
         foreach (var record in batch.Records)
         {
-            var answer = await _peer.SendAsync(() => RequestOf(record, batch.TargetOf(record)), AnswerBytesMax, ct);
+            if (Decode(record, batch) is not { } decoded) continue;
+            var answer = await _peer.SendAsync(() => RequestOf(decoded, batch.TargetOf(record)), AnswerBytesMax, ct);
 
             // Any other refusal is about the connector, and would make a dead letter of every record.
             if (answer.Status is 400 or 409 or 413 or 422) batch.Reject(record, _peer.Describe(answer));
@@ -38,6 +44,17 @@ internal sealed class WebhookSink(ConnectorContext context) : SinkConnector
     {
         _peer.Dispose();
         return ValueTask.CompletedTask;
+    }
+
+    /// <returns>Null if the record was rejected.</returns>
+    private ConsumeResult<byte[], byte[]>? Decode(ConsumeResult<byte[], byte[]> record, SinkBatch batch)
+    {
+        if (!DecodesRecords || (!_decodesAll && (record.Value ?? record.Key) is not [0, ..])) return record;
+        var content = batch.ContentOf(record);
+        if (content.Failure is not { } failure) return record with { Key = content.Key!, Value = content.Value! };
+        if (!_decodesAll && failure is FormatException or { InnerException: FormatException }) return record;
+        batch.Fail(record, failure);
+        return null;
     }
 
     private HttpRequestMessage RequestOf(ConsumeResult<byte[], byte[]> record, string topic)

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using ActorBroker.Connect.Rows;
 
 namespace ActorBroker.Connect.Lake;
 
@@ -8,12 +9,20 @@ namespace ActorBroker.Connect.Lake;
 /// <remarks>A batch that comes again has the same records, and its files the same names: they take the place of themselves.</remarks>
 internal sealed class LakeSink : SinkConnector
 {
-    /// <summary>Of one file: each row costs a cell in each column.</summary>
-    private const int ColumnsMax = 2000;
+    private const string Timestamp = "_timestamp", Before = "_before";
+    private static readonly DataType Instant = DataType.Of(DataKind.TimestampTz);
+
+    /// <summary>Readers take <c>dt</c> and <c>hr</c> from the directory names, and most of them ignore case.</summary>
+    private readonly HashSet<string> _reserved = new(StringComparer.OrdinalIgnoreCase)
+    {
+        "_op", "_partition", "_offset", Timestamp, RowChange.UnchangedField, Before, "dt",
+    };
+
     private readonly ILakeStore _store;
     private readonly string _format;
     private readonly string _period;
     private readonly string _lineage;
+    private readonly Dictionary<string, DataType> _published = [];
 
     public LakeSink(ConnectorContext context)
     {
@@ -24,6 +33,7 @@ internal sealed class LakeSink : SinkConnector
             : new FolderStore(to, settings);
         _format = settings.Choice("format", "parquet", "jsonl");
         _period = settings.Choice("by", "day", "hour") == "day" ? "'dt='yyyy-MM-dd" : "'dt='yyyy-MM-dd'/hr='HH";
+        if (_period.EndsWith('H')) _reserved.Add("hr");
         _lineage = context.Lineage;
         Batching = new SinkBatching(
             int.MaxValue,
@@ -38,27 +48,27 @@ internal sealed class LakeSink : SinkConnector
 
     public override async Task WriteAsync(SinkBatch batch, CancellationToken ct)
     {
-        var files = batch.Rows().Select(row => row.Sparing("_op", "_partition", "_offset", "_timestamp", RowChange.UnchangedField)).GroupBy(row => (row.Record.TopicPartition, Period: (row.Record.Timestamp ?? DateTimeOffset.UnixEpoch).ToString(_period, CultureInfo.InvariantCulture)));
-        foreach (var changes in files)
+        foreach (var changes in batch.Rows().Select(Spare).GroupBy(change => batch.TargetOf(change.Record)))
         {
-            var (partition, period) = changes.Key;
-            using var content = new MemoryStream();
-            if (_format == "jsonl")
+            var hasInstants = _format == "parquet" && !batch.IsOfFirstRelease;
+            List<(RowChange Change, Dictionary<string, JsonNode?> Row)> rows =
+                [.. changes.Select(each => (each, RowOf(each, hasInstants)))];
+            DataType? type = null;
+            if (_format == "parquet")
             {
-                foreach (var change in changes)
-                {
-                    JsonSerializer.Serialize(content, RowOf(change), JsonText.Options);
-                    content.WriteByte((byte)'\n');
-                }
-            }
-            else if (Fitting(batch, changes) is [_, ..] rows)
-            {
-                await ParquetFile.WriteAsync(rows, content, ct);
+                var schema = new LakeSchema(batch, changes.Key);
+                rows = rows.FindAll(each => schema.TryAdd(each.Change, each.Row, name => TypeOf(each.Change, name, hasInstants)));
+                type = schema.Store(rows.Select(each => each.Row));
+                if (schema.HasWidened) await PublishAsync(changes.Key, type, ct);
             }
 
-            if (content.Length == 0) continue;
-            content.Position = 0;
-            await _store.PutAsync($"{batch.TargetOf(changes.First().Record)}/{period}/{partition}-{batch.Starts[partition].Value:D19}-{_lineage}.{_format}", content, ct);
+            foreach (var file in rows.GroupBy(each => FileOf(each.Change, batch), each => each.Row))
+            {
+                using var content = new MemoryStream();
+                if (type is null) WriteLines(file, content);
+                else await ParquetFile.WriteAsync(type.Fields, column => ValuesOf(column, file), content, ct);
+                await PutAsync($"{changes.Key}/{file.Key}", content, ct);
+            }
         }
     }
 
@@ -68,35 +78,65 @@ internal sealed class LakeSink : SinkConnector
         return ValueTask.CompletedTask;
     }
 
-    private static List<Dictionary<string, JsonNode?>> Fitting(SinkBatch batch, IEnumerable<RowChange> changes)
+    private static void WriteLines(IEnumerable<Dictionary<string, JsonNode?>> rows, MemoryStream to)
     {
-        HashSet<string> columns = [];
-        List<Dictionary<string, JsonNode?>> rows = [];
-        foreach (var change in changes)
+        foreach (var row in rows)
         {
-            var row = RowOf(change);
-            if (row.ContainsKey("") || columns.Count + row.Keys.Count(name => !columns.Contains(name)) > ColumnsMax)
-            {
-                batch.Reject(change.Record, $"it has a field without a name, or its file would have more than {ColumnsMax} columns");
-                continue;
-            }
-
-            columns.UnionWith(row.Keys);
-            rows.Add(row);
+            JsonSerializer.Serialize(to, row, JsonText.Options);
+            to.WriteByte((byte)'\n');
         }
-
-        return rows;
     }
 
-    private static Dictionary<string, JsonNode?> RowOf(RowChange change)
+    private static object?[] ValuesOf(DataField column, IEnumerable<Dictionary<string, JsonNode?>> rows) =>
+        [.. rows.Select(row => LakeTypes.ValueOf(column.Type, row.GetValueOrDefault(column.Name)))];
+
+    private static DataType? TypeOf(RowChange change, string name, bool hasInstants) => name switch
+    {
+        Timestamp => hasInstants ? Instant : null,
+        RowChange.UnchangedField or Before => TypeWidening.Text,
+        "_op" or "_partition" or "_offset" => null,
+        _ => change.Types.GetValueOrDefault(name),
+    };
+
+    /// <param name="isTyped">For Parquet with logical types, which has the sink's own columns from the first file on.</param>
+    private static Dictionary<string, JsonNode?> RowOf(RowChange change, bool isTyped)
     {
         Dictionary<string, JsonNode?> row = change.Action == RowAction.Truncate || change.Record.Key is null ? [] : new(change.Key);
         foreach (var (name, value) in change.Fields) row[name] = value;
         row["_op"] = change.Action.ToString().ToLowerInvariant();
         row["_partition"] = (long)change.Record.Partition;
         row["_offset"] = change.Record.Offset.Value;
-        row["_timestamp"] = change.Record.TimestampMs;
+        row[Timestamp] = isTyped ? (JsonNode?)RowJson.ToText(Instant, change.Record.Timestamp?.UtcDateTime) : change.Record.TimestampMs;
+        if (isTyped && change.IsOfDatabase) row[change.Record.Key is null ? Before : RowChange.UnchangedField] = null;
         if (change.Unchanged.Count > 0) row[RowChange.UnchangedField] = JsonSerializer.SerializeToNode(change.Unchanged);
+        if (change.Before is not null) row[Before] = change.Before;
         return row;
+    }
+
+    private RowChange Spare(RowChange change) =>
+        change.Sparing([.. change.Key.Concat(change.Fields).Select(field => field.Key).Concat(change.Unchanged).Where(_reserved.Contains)]);
+
+    private string PeriodOf(DateTimeOffset time) => time.ToString(_period, CultureInfo.InvariantCulture);
+
+    private string FileOf(RowChange change, SinkBatch batch)
+    {
+        var (partition, time) = (change.Record.TopicPartition, change.Record.Timestamp ?? DateTimeOffset.UnixEpoch);
+        return $"{PeriodOf(time)}/{partition}-{batch.Starts[partition].Value:D19}-{_lineage}.{_format}";
+    }
+
+    /// <summary>Readers take the types from the first file, and would round later values to them. This empty file sorts first.</summary>
+    private async Task PublishAsync(string target, DataType type, CancellationToken ct)
+    {
+        if (_published.GetValueOrDefault(target) == type) return;
+        using var content = new MemoryStream();
+        await ParquetFile.WriteAsync(type.Fields, null, content, ct);
+        await PutAsync($"{target}/{PeriodOf(DateTimeOffset.UnixEpoch.AddDays(-1))}/schema.parquet", content, ct);
+        _published[target] = type;
+    }
+
+    private Task PutAsync(string name, MemoryStream content, CancellationToken ct)
+    {
+        content.Position = 0;
+        return _store.PutAsync(name, content, ct);
     }
 }

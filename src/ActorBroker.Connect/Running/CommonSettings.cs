@@ -17,6 +17,12 @@ internal sealed class CommonSettings(ConnectorSettings settings, string name, bo
     /// <summary>Of topics that it creates.</summary>
     public int Partitions { get; } = isSink ? 1 : settings.Count("partitions", 1, 1, 1000);
 
+    public int Tasks { get; } = isSink ? settings.Count(ConnectorTask.Setting, 1, 1, ConnectorTask.CountMax) : 1;
+
+    public bool DecodesKeys { get; } = isSink && settings.Flag("decode-keys", byDefault: true);
+
+    public bool StopsAtUnknownSchema { get; } = isSink && settings.Choice("unknown-schemas", "stop", "dead-letter") == "stop";
+
     public string WithoutSecrets(string text) => settings.WithoutSecrets(text);
 
     /// <summary>Whether a sink reads a topic. Never its own dead letters: they would go round in a circle.</summary>

@@ -7,13 +7,16 @@ using Akka.Pattern;
 
 namespace ActorBroker.Connect.Running;
 
-/// <summary>One revision of one connector: has it run under supervision, measures it whether it runs or not, and tells its status.</summary>
+/// <summary>One task of a connector's revision: runs it under supervision, measures it even while paused, and reports its status.</summary>
 internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
 {
+    /// <summary>This many dead letters in a row point at the target or the settings, and not at single records.</summary>
+    private const int DeadLettersInRowMax = 100;
     private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan StallTime = TimeSpan.FromMinutes(1);
     private readonly WorkerSite _site;
     private readonly ConnectorDescription _description;
+    private readonly ConnectorTask _task;
     private readonly ConnectorJobs _jobs;
     private readonly ILoggingAdapter _log = Logging.GetLogger(Context.System, "connect");
     private readonly CancellationTokenSource _end = new();
@@ -25,12 +28,13 @@ internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
     private Task _run = Task.CompletedTask;
     private long _toldAt;
     private long _keptUpAt;
+    private long _deadLettersInRow;
     private long? _openedAt;
     private bool _isMeasuring;
 
-    public ConnectorActor(WorkerSite site, ConnectorDescription description)
+    public ConnectorActor(WorkerSite site, ConnectorDescription description, ConnectorTask task)
     {
-        (_site, _description, _jobs) = (site, description, new ConnectorJobs(site, description));
+        (_site, _description, _task, _jobs) = (site, description, task, new ConnectorJobs(site, description, task));
         _producer = site.Client.CreateProducer<string, string>(new() { CloseTimeout = TimeSpan.FromSeconds(1) });
         _status = new ConnectorStatus(description.Revision, site.Options.Worker, description.Goal == ConnectorGoal.Pause ? ConnectorState.Paused : ConnectorState.Starting);
         Receive<RunBegan>(m => _run = m.Run);
@@ -61,7 +65,7 @@ internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
     protected override void PostStop()
     {
         _end.Cancel();
-        _site.Meter.Forget(_description.Name, _shown ?? _status);
+        _site.Meter.Forget(_description.Name, _task.Number, _shown ?? _status);
         _producer.DisposeAsync().AsTask().PipeTo(ActorRefs.Nobody);
     }
 
@@ -69,6 +73,7 @@ internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
     {
         (_positions, _keptUpAt) = (progressed.Positions, Clock.GetTimestamp());
         _openedAt ??= _keptUpAt;
+        _deadLettersInRow = progressed.Records > 0 ? 0 : _deadLettersInRow + progressed.DeadLetters;
         _status = _status with { Records = _status.Records + progressed.Records, DeadLetters = _status.DeadLetters + progressed.DeadLetters };
 
         // To have started again is not yet to be past what it has failed at.
@@ -87,13 +92,22 @@ internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
         TellStatus();
         if (_isMeasuring) return;
         _isMeasuring = true;
-        _jobs.MeasureAsync(_positions, _end.Token).PipeTo(Self, failure: cause => new Measured(null, Trouble: cause.Message));
+
+        // A measurement that ignores its cancellation would otherwise freeze the state.
+        _jobs.MeasureAsync(_positions, _end.Token).WaitAsync(StallTime, Clock)
+            .PipeTo(Self, failure: cause => new Measured(null, Trouble: cause.Message));
     }
 
     private void OnMeasured(Measured measured)
     {
         _isMeasuring = false;
         _positions ??= measured.Positions;
+        if (_deadLettersInRow >= DeadLettersInRowMax && measured.Lag is { Alarm: null } lag)
+        {
+            var rejected = $"the last {DeadLettersInRowMax} records were all rejected: see {_description.Name}{OwnNames.DeadLettersSuffix}";
+            measured = measured with { Lag = lag with { Alarm = rejected } };
+        }
+
         if (measured.Lag?.Alarm is { } alarm && alarm != _status.Lag?.Alarm) _log.Warning("Connector {0}: {1}", _description.Name, alarm);
         _status = _status with { Lag = measured.Lag };
         if (measured is { Trouble: null, Lag: null or { Amount: 0 } }) _keptUpAt = Clock.GetTimestamp();
@@ -118,8 +132,9 @@ internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
     {
         if (_status == _told && Clock.GetElapsedTime(_toldAt) < SilenceMax) return;
         (_told, _toldAt) = (_status, Clock.GetTimestamp());
-        _site.Meter.Show(_description.Name, _shown = _status);
-        ((Task)_producer.SendAsync(_site.Catalog.RecordOf(_description.Name, _status with { Time = Clock.GetUtcNow() }))).PipeTo(Self);
+        _site.Meter.Show(_description.Name, _task.Number, _shown = _status);
+        var record = _site.Catalog.RecordOf(_task.NameIn(_description), _status with { Time = Clock.GetUtcNow(), Tasks = _task.Count });
+        ((Task)_producer.SendAsync(record)).PipeTo(Self);
     }
 
     private void OnStop()

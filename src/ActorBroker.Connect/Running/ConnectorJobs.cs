@@ -10,11 +10,11 @@ namespace ActorBroker.Connect.Running;
 internal sealed record Measured(ConnectorLag? Lag, ImmutableDictionary<string, string>? Positions = null, TimeSpan Linger = default, string? Trouble = null) : IDeadLetterSuppression;
 
 /// <summary>All that is done with a connector's code: each time with a new object, outside of any actor, and with no secret in what it throws.</summary>
-internal sealed class ConnectorJobs(WorkerSite site, ConnectorDescription description)
+internal sealed class ConnectorJobs(WorkerSite site, ConnectorDescription description, ConnectorTask task)
 {
     private const int ReasonLettersMax = 2000;
     private static readonly TimeSpan MeasureTimeout = TimeSpan.FromSeconds(30);
-    private readonly SourceResources _resources = new(site, description.Name);
+    private readonly SourceResources _resources = new(site, $"{description.Kind} {description.Name}");
 
     /// <summary>Works towards the description's goal.</summary>
     public async Task RunAsync(Action<Progressed> tell, CancellationToken ct)
@@ -35,7 +35,7 @@ internal sealed class ConnectorJobs(WorkerSite site, ConnectorDescription descri
 
         await WithConnectorAsync(async (connector, common) =>
         {
-            await using var log = new ConnectorLog(site, description, common, tell);
+            await using var log = new ConnectorLog(site, description, common, tell, task);
             await log.TakeOverAsync(ct);
             await (connector is SourceConnector source
                 ? new SourceRun(source, common.Transforms, log, _resources).RunAsync(ct)
@@ -51,7 +51,7 @@ internal sealed class ConnectorJobs(WorkerSite site, ConnectorDescription descri
         positions ??= await _resources.AddToAsync(await site.Catalog.ReadPositionsAsync(description, ct: limit.Token), limit.Token);
         Measured measured = null!;
         await WithConnectorAsync(async (connector, common) => measured = connector is SinkConnector sink
-            ? new(await SinkRun.MeasureAsync(site.Client.Admin, common, positions, limit.Token), positions, sink.Batching.Linger)
+            ? new(await SinkRun.MeasureAsync(site.Client.Admin, common, task, positions, limit.Token), positions, sink.Batching.Linger)
             : new(await ((SourceConnector)connector).MeasureAsync(positions, limit.Token), positions));
         return measured;
     }
@@ -68,6 +68,8 @@ internal sealed class ConnectorJobs(WorkerSite site, ConnectorDescription descri
             await using var connector = create(new ConnectorContext(description.Name, description.Lineage, settings, site.Client, site.Options.Clock));
             var common = new CommonSettings(settings, description.Name, connector is SinkConnector);
             settings.RefuseUnknown();
+            var placed = ConnectorTask.CountIn(description.Settings);
+            if (common.Tasks != placed) throw settings.Wrong(ConnectorTask.Setting, "cannot be a secret");
             await work(connector, common);
         }
         catch (Exception cause)

@@ -7,7 +7,9 @@ using ActorBroker.Client.Connectors;
 namespace ActorBroker.Connect.Running;
 
 /// <summary>All that one run of a connector writes to the cluster: records, dead letters and positions, together or not at all.</summary>
-internal sealed class ConnectorLog(WorkerSite site, ConnectorDescription description, CommonSettings common, Action<Progressed> tell) : IAsyncDisposable
+internal sealed class ConnectorLog(
+    WorkerSite site, ConnectorDescription description, CommonSettings common, Action<Progressed> tell, ConnectorTask? task = null)
+    : IAsyncDisposable
 {
     /// <summary>Of topics that are created here: rows are larger than events.</summary>
     private const int RecordBytesMax = 16 * ByteSizes.MiB;
@@ -15,21 +17,51 @@ internal sealed class ConnectorLog(WorkerSite site, ConnectorDescription descrip
     private const string LimitSetting = "max.message.bytes";
     private readonly CompactedTopic _positions = site.Catalog.PositionsOf(description);
     private readonly Dictionary<string, (int Partitions, long BytesMax)> _topics = [];
-    private readonly Producer<byte[], byte[]> _producer = site.Client.CreateProducer<byte[], byte[]>(new()
-    {
-        TransactionalId = $"{site.Catalog.GroupId}.{description.Name}",
-        CloseTimeout = TimeSpan.FromSeconds(2),
-    });
+    private readonly Producer<byte[], byte[]> _producer = ProducerOf(site, description, task ?? ConnectorTask.Only);
+
+    public ConnectorTask Part => task ?? ConnectorTask.Only;
 
     public ImmutableDictionary<string, string> Positions { get; private set; } = [];
 
-    /// <summary>Shuts out whoever has run the connector before, and only then reads where they have come to.</summary>
+    /// <summary>Fences the previous run, and only then reads its offsets.</summary>
     public async Task TakeOverAsync(CancellationToken ct)
     {
         await _positions.EnsureAsync(ct);
-        await (await _producer.BeginTransactionAsync(ct)).AbortAsync(ct);
-        Positions = await site.Catalog.ReadPositionsAsync(description, waitsForTransactions: true, ct);
+        await FenceAsync(_producer, ct);
+        await ReloadAsync(ct);
     }
+
+    /// <summary>Fences the tasks of a sink's previous task count, which divided the partitions differently.</summary>
+    public async Task FenceOtherTasksAsync(CancellationToken ct)
+    {
+        // A task that restarts before its worker has seen the new count must neither run nor fence its successors.
+        if ((await site.Catalog.ListAsync(ct: ct)).GetValueOrDefault(description.Name) is { } current
+            && ConnectorTask.CountIn(current.Settings) != Part.Count)
+        {
+            throw new ConnectorException("the number of tasks has changed; this task is being replaced");
+        }
+
+        var previous = ConnectorTask.CountIn(Positions);
+        if (previous == Part.Count) return;
+        foreach (var other in ConnectorTask.All(previous))
+        {
+            await using var producer = ProducerOf(site, description, other);
+            try
+            {
+                await FenceAsync(producer, ct);
+            }
+            catch (ProducerFencedException)
+            {
+                // Another new task has just done the same.
+            }
+        }
+
+        await ReloadAsync(ct);
+    }
+
+    /// <summary>Includes what the connector's other tasks have stored.</summary>
+    public async Task ReloadAsync(CancellationToken ct) =>
+        Positions = await site.Catalog.ReadPositionsAsync(description, waitsForTransactions: true, ct);
 
     /// <summary>Creates a topic that is missing.</summary>
     /// <param name="isFresh">Not as it was when this was asked first.</param>
@@ -81,6 +113,16 @@ internal sealed class ConnectorLog(WorkerSite site, ConnectorDescription descrip
     }
 
     public ValueTask DisposeAsync() => _producer.DisposeAsync();
+
+    private static Producer<byte[], byte[]> ProducerOf(WorkerSite site, ConnectorDescription connector, ConnectorTask task) =>
+        site.Client.CreateProducer<byte[], byte[]>(new()
+        {
+            TransactionalId = $"{site.Catalog.GroupId}.{connector.Name}{task.Suffix}",
+            CloseTimeout = TimeSpan.FromSeconds(2),
+        });
+
+    private static async Task FenceAsync(Producer<byte[], byte[]> producer, CancellationToken ct) =>
+        await (await producer.BeginTransactionAsync(ct)).AbortAsync(ct);
 
     private static void RefuseInternal(string topic)
     {

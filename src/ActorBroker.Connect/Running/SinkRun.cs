@@ -1,6 +1,7 @@
 using System.Globalization;
 using ActorBroker.Client;
 using ActorBroker.Client.Connectors;
+using ActorBroker.Connect.Codecs;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using Record = ActorBroker.Client.ConsumeResult<byte[], byte[]>;
@@ -9,23 +10,32 @@ namespace ActorBroker.Connect.Running;
 
 /// <summary>Takes the records of topics to a sink, batch by batch.</summary>
 /// <remarks>Its positions: <c>orders-3</c>, the next offset; <c>writing orders-3</c>, where a repeatable batch ends that is under way; <c>topic orders</c>,
-/// the id of the topic that these are about.</remarks>
+/// the id of the topic that these are about; <c>tasks</c>, how many tasks wrote them.
+/// Tasks share these entries, each writing its own.</remarks>
 internal sealed class SinkRun(WorkerSite site, SinkConnector sink, CommonSettings common, ConnectorLog log)
 {
     public const string WayBack = "`actorbroker connect positions NAME --reset` starts over with what is there";
     private const string Note = "note ";
+
+    /// <summary>Marks offsets that began under release 1.0, which stored no task count.</summary>
+    private const string FirstRelease = "created by 1.0";
+
+    /// <summary>An idle sink checks its target once in this many lag measurements.</summary>
+    private const int IdleRoundsMax = 5;
 
     /// <summary>Without any wait, a batch would end with each answer of a node.</summary>
     private static readonly TimeSpan LingerMin = TimeSpan.FromMilliseconds(20);
     private static readonly OffsetSpec CommittedEnd = OffsetSpec.Latest with { IsolationLevel = IsolationLevel.ReadCommitted };
     private readonly SinkBatching _batching = sink.Batching;
     private readonly TimeProvider _clock = site.Options.Clock;
+    private readonly SinkInput _input = new(new RecordCodecs(site.Client), common, sink.DecodesRecords);
 
-    public static async Task<ConnectorLag> MeasureAsync(BrokerAdmin admin, CommonSettings common, IReadOnlyDictionary<string, string> positions, CancellationToken ct)
+    public static async Task<ConnectorLag> MeasureAsync(
+        BrokerAdmin admin, CommonSettings common, ConnectorTask task, IReadOnlyDictionary<string, string> positions, CancellationToken ct)
     {
         var topics = await TopicsAsync(admin, common, ct);
         var alarm = common.AlarmFor(topics.Select(topic => topic.Name));
-        var partitions = PartitionsOf(topics);
+        var partitions = PartitionsOf(topics, task);
         if (partitions.Length == 0) return new(0, "records", alarm);
         var starts = await admin.OffsetsAsync(partitions, OffsetSpec.Earliest, ct: ct);
         var ends = await admin.OffsetsAsync(partitions, CommittedEnd, ct: ct);
@@ -39,8 +49,12 @@ internal sealed class SinkRun(WorkerSite site, SinkConnector sink, CommonSetting
 
     public async Task RunAsync(CancellationToken ct)
     {
+        await log.FenceOtherTasksAsync(ct);
         await sink.OpenAsync(ct);
-        await log.CommitAsync([], [], new Dictionary<string, string?>(), 0, ct);
+        await CheckAsync(PartitionsOf(await TopicsAsync(site.Client.Admin, common, ct), log.Part), ct);
+        Dictionary<string, string?> opened = new() { [ConnectorTask.Setting] = $"{log.Part.Count}" };
+        if (!log.Positions.IsEmpty && !log.Positions.ContainsKey(ConnectorTask.Setting)) opened[FirstRelease] = "true";
+        await log.CommitAsync([], [], opened, 0, ct);
         try
         {
             while (true)
@@ -59,8 +73,8 @@ internal sealed class SinkRun(WorkerSite site, SinkConnector sink, CommonSetting
     private static async Task<TopicDescription[]> TopicsAsync(BrokerAdmin admin, CommonSettings common, CancellationToken ct) =>
         [.. (await admin.ListTopicsAsync(ct: ct)).Where(topic => common.Reads(topic.Name))];
 
-    private static TopicPartition[] PartitionsOf(TopicDescription[] topics) =>
-        [.. topics.SelectMany(topic => topic.Partitions.Select(partition => new TopicPartition(topic.Name, partition.Number)))];
+    private static TopicPartition[] PartitionsOf(TopicDescription[] topics, ConnectorTask task) =>
+        [.. topics.SelectMany(topic => topic.Partitions.Select(each => new TopicPartition(topic.Name, each.Number))).Where(task.Owns)];
 
     private static Offset? OffsetOf(IReadOnlyDictionary<string, string> positions, string name) =>
         positions.TryGetValue(name, out var text) ? new Offset(long.Parse(text, CultureInfo.InvariantCulture)) : null;
@@ -68,6 +82,12 @@ internal sealed class SinkRun(WorkerSite site, SinkConnector sink, CommonSetting
     private static string IdOf(TopicDescription topic) => $"topic {topic.Name}";
 
     private static string Writing(TopicPartition partition) => $"writing {partition}";
+
+    private Dictionary<string, string> Notes() => log.Positions.Where(each => each.Key.StartsWith(Note, StringComparison.Ordinal))
+        .ToDictionary(each => each.Key[Note.Length..], each => each.Value);
+
+    private Task CheckAsync(TopicPartition[] partitions, CancellationToken ct) =>
+        sink.CheckAsync(Notes(), partitions.ToLookup(partition => common.Transforms.Route(partition.Topic)), ct);
 
     private async Task<TopicPartition[]> FindPartitionsAsync(CancellationToken ct)
     {
@@ -80,7 +100,7 @@ internal sealed class SinkRun(WorkerSite site, SinkConnector sink, CommonSetting
         }
 
         if (ids.Count > 0) await log.CommitAsync([], [], ids, 0, ct);
-        return PartitionsOf(topics);
+        return PartitionsOf(topics, log.Part);
     }
 
     private Consumer<byte[], byte[]> Read(IEnumerable<TopicPartition> partitions)
@@ -107,9 +127,10 @@ internal sealed class SinkRun(WorkerSite site, SinkConnector sink, CommonSetting
     {
         await using var consumer = Read(partitions);
         await using var feed = new Feed<Record>(consumer, _clock, ct);
-        for (var lookedAt = _clock.GetTimestamp(); ;)
+        for (var (lookedAt, idleRounds) = (_clock.GetTimestamp(), 0L); ;)
         {
             var records = await CollectAsync(feed);
+            if (records.Count == 0 && ++idleRounds % IdleRoundsMax == 0) await CheckAsync(partitions, ct);
             if (_clock.GetElapsedTime(lookedAt) >= site.Options.MeasureInterval)
             {
                 if (!partitions.ToHashSet().SetEquals(await FindPartitionsAsync(ct))) return;
@@ -144,22 +165,21 @@ internal sealed class SinkRun(WorkerSite site, SinkConnector sink, CommonSetting
         if (_batching.IsRepeatable && records.Count > 0)
         {
             await log.CommitAsync([], [], ends.ToDictionary(end => Writing(end.Key), string? (end) => $"{end.Value}"), 0, ct);
+
+            // Such batches are rare and become files, which should have the types that other tasks have settled on.
+            if (log.Part.Count > 1) await log.ReloadAsync(ct);
         }
 
         var changed = new List<Record>(records.Count);
         var batch = new SinkBatch(changed, ends.Keys.ToDictionary(each => each, each => OffsetOf(log.Positions, $"{each}") ?? Offset.Zero))
         {
-            Notes = log.Positions.Where(each => each.Key.StartsWith(Note, StringComparison.Ordinal)).ToDictionary(each => each.Key[Note.Length..], each => each.Value),
+            Notes = Notes(),
+            Task = log.Part,
+            IsOfFirstRelease = log.Positions.ContainsKey(FirstRelease),
             Route = common.Transforms.Route,
             StopsAtRejection = common.DeadLetterTopic is null,
         };
-        foreach (var record in records)
-        {
-            byte[]? key = record.Key, value = record.Value;
-            if (common.Transforms.Apply(ref key, ref value, record.Headers) is { } problem) batch.Reject(record, problem);
-            else changed.Add(record with { Key = key!, Value = value! });
-        }
-
+        changed.AddRange(await _input.PrepareAsync(records, batch, ct));
         if (changed.Count > 0) await sink.WriteAsync(batch, ct);
         Rejection[] rejections = [.. records.Where(record => batch.Rejected.ContainsKey((record.TopicPartition, record.Offset))).Select(record =>
             new Rejection(record.Key, record.Value, record.Headers, $"{record.TopicPartition}@{record.Offset}", batch.Rejected[(record.TopicPartition, record.Offset)]))];

@@ -7,7 +7,8 @@ using Akka.Event;
 
 namespace ActorBroker.Connect.Running;
 
-/// <summary>A member of the group that reads the descriptions: has a <see cref="ConnectorActor"/> for each one in its partitions.</summary>
+/// <summary>A member of the group that reads the descriptions: has a <see cref="ConnectorActor"/> for each
+/// task placed in its partitions.</summary>
 internal sealed class WorkerActor : ReceiveActor, IWithTimers, IDisposable
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(2);
@@ -15,7 +16,7 @@ internal sealed class WorkerActor : ReceiveActor, IWithTimers, IDisposable
     private readonly ILoggingAdapter _log = Logging.GetLogger(Context.System, "connect");
     private readonly CancellationTokenSource _end = new();
     private readonly Dictionary<string, (string Revision, IActorRef Actor)> _running = [];
-    private Dictionary<string, ConnectorDescription> _wanted = [];
+    private Dictionary<string, Work> _wanted = [];
     private ImmutableHashSet<int> _owned = [];
     private Task _membership = Task.CompletedTask;
     private string? _lastTrouble;
@@ -50,7 +51,7 @@ internal sealed class WorkerActor : ReceiveActor, IWithTimers, IDisposable
     /// <summary>A record is only the sign to read the catalog: it may be one of long ago.</summary>
     private static async Task BeMemberAsync(WorkerSite site, IActorRef self, CancellationToken ct)
     {
-        await site.Catalog.Descriptions.EnsureAsync(ct);
+        var topic = await site.Catalog.Descriptions.EnsureAsync(ct);
         await site.Catalog.Statuses.EnsureAsync(ct);
         await using var consumer = site.Client.CreateConsumer<byte[], byte[]>(new()
         {
@@ -61,9 +62,20 @@ internal sealed class WorkerActor : ReceiveActor, IWithTimers, IDisposable
             OnRevoked = Tell,
         });
         consumer.Subscribe(site.Catalog.Descriptions.Name);
-        await foreach (var _ in consumer.WithCancellation(ct))
+
+        // A task may belong to a description in another worker's partition.
+        await using var others = site.Client.CreateConsumer<byte[], byte[]>(new() { OffsetReset = OffsetReset.Earliest });
+        others.Assign(topic.Partitions.Select(each => new TopicPartitionStart(new(topic.Name, each.Number), Start.Earliest)));
+        using var both = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        Task[] watches = [WatchAsync(consumer), WatchAsync(others)];
+        var ended = await Task.WhenAny(watches);
+        await both.CancelAsync();
+        await Task.WhenAny(Task.WhenAll(watches));
+        await ended;
+
+        async Task WatchAsync(Consumer<byte[], byte[]> records)
         {
-            self.Tell(new Changed());
+            await foreach (var _ in records.WithCancellation(both.Token)) self.Tell(new Changed());
         }
 
         Task Tell(object message)
@@ -72,6 +84,13 @@ internal sealed class WorkerActor : ReceiveActor, IWithTimers, IDisposable
             return Task.CompletedTask;
         }
     }
+
+    private static async Task<ImmutableDictionary<string, Work>> ListAsync(
+        ConnectorCatalog catalog, ImmutableHashSet<int> owned, CancellationToken ct) => (
+        from stored in await catalog.ListWithPartitionsAsync(ct)
+        from task in ConnectorTask.Of(stored.Connector)
+        where owned.Contains(task.Placement(stored.Partition))
+        select new Work(stored.Connector, task)).ToImmutableDictionary(work => work.Task.NameIn(work.Connector));
 
     private void OnJoin()
     {
@@ -97,7 +116,8 @@ internal sealed class WorkerActor : ReceiveActor, IWithTimers, IDisposable
         else if (!_isListing)
         {
             _isListing = true;
-            _site.Catalog.ListAsync(owned.Contains, _end.Token).PipeTo(Self, success: all => new Listed(all, ""), failure: cause => new Listed(null, cause.Message));
+            ListAsync(_site.Catalog, owned, _end.Token)
+                .PipeTo(Self, success: all => new Listed(all, ""), failure: cause => new Listed(null, cause.Message));
         }
     }
 
@@ -145,12 +165,13 @@ internal sealed class WorkerActor : ReceiveActor, IWithTimers, IDisposable
     {
         foreach (var (name, (revision, actor)) in _running)
         {
-            if (!_wanted.TryGetValue(name, out var wanted) || wanted.Revision != revision) actor.Tell(new Stop());
+            if (!_wanted.TryGetValue(name, out var wanted) || wanted.Connector.Revision != revision) actor.Tell(new Stop());
         }
 
-        foreach (var connector in _wanted.Values.Where(connector => !_running.ContainsKey(connector.Name)))
+        foreach (var (name, (connector, task)) in _wanted.Where(work => !_running.ContainsKey(work.Key)))
         {
-            _running[connector.Name] = (connector.Revision, Context.Watch(Context.ActorOf(Props.Create(() => new ConnectorActor(_site, connector)), connector.Name)));
+            var actor = Context.ActorOf(Props.Create(() => new ConnectorActor(_site, connector, task)), name);
+            _running[name] = (connector.Revision, Context.Watch(actor));
         }
 
         if (_isStopping && _running.Count == 0 && !_end.IsCancellationRequested)
@@ -160,13 +181,15 @@ internal sealed class WorkerActor : ReceiveActor, IWithTimers, IDisposable
         }
     }
 
+    private sealed record Work(ConnectorDescription Connector, ConnectorTask Task);
+
     private sealed record Join;
 
     private sealed record Changed : IDeadLetterSuppression;
 
     private sealed record Assigned(ImmutableArray<TopicPartition> Partitions);
 
-    private sealed record Listed(IReadOnlyDictionary<string, ConnectorDescription>? Connectors, string Trouble) : IDeadLetterSuppression;
+    private sealed record Listed(IReadOnlyDictionary<string, Work>? Connectors, string Trouble) : IDeadLetterSuppression;
 
     private sealed record Left(string Reason) : IDeadLetterSuppression;
 }

@@ -6,7 +6,8 @@ namespace ActorBroker.Connect.Search;
 
 /// <summary>What a record does to a document.</summary>
 /// <param name="Origin">The partition, with its topic's id: only offsets of the same one can be compared.</param>
-internal sealed record DocumentChange(RowChange Row, string Index, string Origin)
+/// <param name="Lineage">Tells documents from before an offset reset apart.</param>
+internal sealed record DocumentChange(RowChange Row, string Index, string Origin, string Lineage)
 {
     /// <summary>The field of each document that says where it has come from.</summary>
     public const string OwnField = "actorbroker";
@@ -16,23 +17,40 @@ internal sealed record DocumentChange(RowChange Row, string Index, string Origin
 
     public string Id { get; } = IdOf(Row.Key);
 
+    /// <summary>The record's own, or after a reset that of the newer document which it replaces.</summary>
+    public long Offset { get; init; } = Row.Record.Offset.Value;
+
+    /// <summary>The document that unchanged fields are taken from.</summary>
+    public JsonObject? Stored { get; init; }
+
     /// <summary>From 1: a document of version 0 cannot be deleted by a query.</summary>
-    public long Version => Row.Record.Offset.Value + 1;
+    public long Version => Offset + 1;
+
+    /// <summary>After a reset a document is rebuilt from all its records, since the last one may lack unchanged fields.</summary>
+    /// <param name="own">The <see cref="OwnField"/> of a document with a higher version.</param>
+    public bool Rebuilds(JsonNode own) =>
+        Row.Action == RowAction.Upsert && ((string?)own["lineage"] != Lineage || (long?)own["replayed"] < Row.Record.Offset.Value);
 
     /// <summary>Its lines in a bulk. An update takes no external version, so the whole document is written.</summary>
-    /// <param name="stored">What unchanged fields are taken from.</param>
-    public byte[] LinesOf(JsonObject? stored)
+    /// <param name="masked">These fields may be stored in the clear, from before the mask was set.</param>
+    public byte[] Lines(IReadOnlySet<string> masked)
     {
-        var target = new JsonObject { ["_index"] = Index, ["_id"] = Id, ["version"] = Version, ["version_type"] = "external" };
+        var target = new JsonObject { ["_index"] = Index, ["_id"] = Id, ["version"] = Version, ["version_type"] = "external_gte" };
         if (Row.Action == RowAction.Delete) return [.. JsonText.BytesOf(new JsonObject { ["delete"] = target }), (byte)'\n'];
         var document = Row.Fields.DeepClone().AsObject();
-        var own = new JsonObject { ["origin"] = Origin, ["offset"] = Row.Record.Offset.Value };
-        stored ??= [];
+        var own = new JsonObject { ["origin"] = Origin, ["offset"] = Offset, ["lineage"] = Lineage };
+        if (Offset != Row.Record.Offset.Value) own["replayed"] = Row.Record.Offset.Value;
+        var stored = Stored ?? [];
         foreach (var name in Row.Unchanged)
         {
             // One that was flattened is stored as its parts.
             var kept = stored.Where(field => stored.ContainsKey(name) ? field.Key == name : field.Key.StartsWith($"{name}_", StringComparison.Ordinal) && !Row.Fields.ContainsKey(field.Key)).ToList();
-            foreach (var (part, content) in kept) document[part] = content?.DeepClone();
+            foreach (var (part, content) in kept)
+            {
+                var isHidden = content is not null && (masked.Contains(name) || masked.Contains(part));
+                document[part] = !isHidden ? content?.DeepClone() : content is JsonValue ? (JsonNode)"***" : null;
+            }
+
             if (kept.Count == 0) (own["missing"] ??= new JsonArray()).AsArray().Add((JsonNode)name);
         }
 

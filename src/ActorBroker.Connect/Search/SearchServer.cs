@@ -5,29 +5,61 @@ namespace ActorBroker.Connect.Search;
 
 /// <summary>What became of one change in a bulk.</summary>
 /// <param name="Error">Its type; null: it is done.</param>
-internal sealed record BulkItem(int Status, string? Error, string? Reason);
+internal sealed record BulkItem(int Status, string? Error, string? Reason)
+{
+    /// <summary>Whether the document caused the error. The status does not tell: a missing pipeline is a 400 too.</summary>
+    public bool IsFaultOf(RowChange row) => Error switch
+    {
+        _ when Error == "strict_dynamic_mapping_exception" || Mentions("Limit of ") => !row.HasFixedFields,
+        "mapper_parsing_exception" or "document_parsing_exception" or "too_large" => true,
+        "illegal_argument_exception" =>
+            Mentions("immense term") || Mentions("is too large") || Mentions("mapper [") || Mentions("object mapping"),
+        _ => false,
+    };
+
+    private bool Mentions(string text) => Reason?.Contains(text, StringComparison.Ordinal) == true;
+}
 
 /// <summary>The requests that Elasticsearch, from 7 on, and OpenSearch have in common.</summary>
 internal sealed class SearchServer(HttpPeer peer)
 {
     private const int AnswerBytesMax = 256 * ByteSizes.MiB;
     private const string Own = DocumentChange.OwnField;
-    private const string Mapping = $$"""
-        { "properties": { "{{Own}}": { "properties": { "origin": { "type": "keyword" }, "offset": { "type": "long" }, "missing": { "type": "keyword" } } } } }
-        """;
+
+    /// <summary>The field type that indexes JSON of any structure; null if the server has none, or does not say what it is.</summary>
+    public string? JsonType { get; private set; }
 
     public async Task GreetAsync(CancellationToken ct)
     {
-        // Who may write need not be allowed to look at the cluster.
-        if (await SendAsync(HttpMethod.Get, "", null, ct) is { Status: not 403 } answer) Read(answer, "there is no search server");
+        // A user who may write need not be allowed to monitor the cluster.
+        if (await SendAsync(HttpMethod.Get, "", null, ct) is not { Status: not 403 } answer) return;
+        var about = Read(answer, "there is no search server")["version"] as JsonObject;
+        if (!Version.TryParse($"{about?["number"]}".Split('-')[0], out var version)) return;
+        JsonType = $"{about!["distribution"]}" == "opensearch" ? (version >= new Version(2, 7) ? "flat_object" : null)
+            : $"{about["build_flavor"]}" is "default" or "serverless" && version >= new Version(7, 3) ? "flattened" : null;
     }
 
-    /// <summary>Creates the index where it is missing, and makes the origins of its documents searchable, whatever its mapping says of unknown fields.</summary>
-    public async Task PrepareAsync(string index, CancellationToken ct)
+    /// <returns>Aliases, mappings and settings of each index that has this name or alias; null if there is none.</returns>
+    public async Task<JsonObject?> DescribeAsync(string index, CancellationToken ct) =>
+        await SendAsync(HttpMethod.Get, Uri.EscapeDataString(index), null, ct) is { Status: not 404 } answer
+            ? Read(answer, $"the index {index}, which the setting route can give another name, cannot be read")
+            : null;
+
+    /// <summary>Succeeds too if another task was first.</summary>
+    public async Task CreateAsync(string index, JsonNode mapping, CancellationToken ct)
     {
-        var answer = await SendAsync(HttpMethod.Put, $"{Uri.EscapeDataString(index)}/_mapping", JsonNode.Parse(Mapping), ct);
-        if (answer.Status == 404) answer = await SendAsync(HttpMethod.Put, Uri.EscapeDataString(index), new JsonObject { ["mappings"] = JsonNode.Parse(Mapping) }, ct);
-        Read(answer, $"the index {index}, which the setting route can give another name, is not prepared");
+        var answer = await SendAsync(HttpMethod.Put, Uri.EscapeDataString(index), new JsonObject { ["mappings"] = mapping }, ct);
+        if (answer.Body.AsSpan().IndexOf("resource_already_exists_exception"u8) >= 0) return;
+        Read(answer, $"the index {index}, which the setting route can give another name, cannot be created");
+    }
+
+    /// <returns>Why the mapping is invalid, or null if it was added.</returns>
+    public async Task<string?> TryMapAsync(string index, JsonNode mapping, CancellationToken ct)
+    {
+        var answer = await SendAsync(HttpMethod.Put, $"{Uri.EscapeDataString(index)}/_mapping", mapping, ct);
+        if (answer.Status == 400 && answer.Body.AsSpan().IndexOf("index_closed_exception"u8) < 0) return peer.Describe(answer);
+        Read(answer, $"the mapping of index {index} cannot be extended");
+        return null;
     }
 
     /// <returns>An item for each change.</returns>

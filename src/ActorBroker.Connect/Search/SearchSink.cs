@@ -1,5 +1,6 @@
 using ActorBroker.Client;
 using ActorBroker.Connect.Http;
+using ActorBroker.Messages;
 
 namespace ActorBroker.Connect.Search;
 
@@ -8,6 +9,16 @@ internal sealed class SearchSink : SinkConnector
 {
     /// <summary>Documents that are read at once. Fields are left out as unchanged because they are large.</summary>
     private const int PartialMax = 16;
+
+    /// <summary>The servers' metadata fields, which a document may not contain, and the sink's own.</summary>
+    private static readonly string[] Reserved =
+    [
+        DocumentChange.OwnField, "_id", "_index", "_type", "_source", "_routing", "_version", "_seq_no", "_primary_term", "_field_names",
+        "_ignored", "_ignored_source", "_doc_count", "_nested_path", "_data_stream_timestamp", "_feature", "_tier", "_tsid",
+    ];
+
+    private readonly string _lineage;
+    private readonly HashSet<string> _masked;
     private readonly BrokerAdmin _admin;
     private readonly HttpPeer _peer;
     private readonly SearchServer _server;
@@ -16,7 +27,9 @@ internal sealed class SearchSink : SinkConnector
     public SearchSink(ConnectorContext context)
     {
         (_admin, _peer) = (context.Client.Admin, new HttpPeer(context, "to"));
-        _server = new SearchServer(_peer);
+        (_server, _lineage) = (new SearchServer(_peer), context.Lineage);
+        var renamed = context.Settings.Section("rename");
+        _masked = [.. context.Settings.List("mask").Select(name => renamed.GetValueOrDefault(name, name))];
     }
 
     public override Task OpenAsync(CancellationToken ct) => _server.GreetAsync(ct);
@@ -25,9 +38,10 @@ internal sealed class SearchSink : SinkConnector
     {
         List<DocumentChange> whole = [], partial = [];
         HashSet<(string, string)> touched = [];
-        foreach (var row in batch.Rows())
+        Dictionary<string, SearchIndex> indexes = [];
+        foreach (var row in batch.Rows().Select(row => row.Sparing(Reserved)))
         {
-            var change = await ChangeOfAsync(row, batch.TargetOf(row.Record).ToLowerInvariant(), ct);
+            if (await AdmitAsync(row, batch, indexes, ct) is not { } change) continue;
             if (row.Action == RowAction.Truncate)
             {
                 await FlushAsync();
@@ -43,12 +57,22 @@ internal sealed class SearchSink : SinkConnector
 
         await FlushAsync();
 
+        // A bulk request silently recreates an index that was deleted meanwhile.
+        foreach (var index in indexes.Values) await index.RefreshAsync(ct);
+
         async Task FlushAsync()
         {
             var stored = await _server.GetAsync(partial, isOriginEnough: false, ct);
-            await SendAsync([.. partial.Zip(stored, (change, old) => (change, change.LinesOf(old))), .. whole.Select(change => (change, change.LinesOf(null)))], batch, ct);
+            await SendAsync([.. partial.Zip(stored, (change, old) => change with { Stored = old }), .. whole], batch, ct);
             (whole, partial, touched) = ([], [], []);
         }
+    }
+
+    internal override async Task CheckAsync(
+        IDictionary<string, string> notes, ILookup<string, TopicPartition> targets, CancellationToken ct)
+    {
+        var indexes = targets.Select(target => new SearchIndex(_server, target.Key.ToLowerInvariant(), notes, _masked));
+        foreach (var index in indexes.Where(index => index.WasWritten)) await index.RefreshAsync(ct);
     }
 
     protected override ValueTask CloseAsync()
@@ -57,47 +81,75 @@ internal sealed class SearchSink : SinkConnector
         return ValueTask.CompletedTask;
     }
 
-    private async ValueTask<DocumentChange> ChangeOfAsync(RowChange row, string index, CancellationToken ct)
+    /// <returns>Null if the row was rejected.</returns>
+    private async ValueTask<DocumentChange?> AdmitAsync(
+        RowChange row, SinkBatch batch, Dictionary<string, SearchIndex> indexes, CancellationToken ct)
     {
+        var name = batch.TargetOf(row.Record).ToLowerInvariant();
+        if (!indexes.TryGetValue(name, out var index))
+        {
+            indexes[name] = index = new(_server, name, batch.Notes, _masked);
+            await index.PrepareAsync(ct);
+        }
+
         if (!_topicIds.TryGetValue(row.Record.Topic, out var id))
         {
-            await _server.PrepareAsync(index, ct);
             _topicIds[row.Record.Topic] = id = (await _admin.DescribeTopicsAsync([row.Record.Topic], ct: ct))[0].Id;
         }
 
-        return new(row, index, $"{row.Record.TopicPartition}/{id:N}");
+        var problem = row.Before is null ? await index.AdmitAsync(row, ct) : "an update or delete without a key identifies no document";
+        if (problem is null) return new(row, name, $"{row.Record.TopicPartition}/{id:N}", _lineage);
+        batch.Reject(row.Record, problem);
+        return null;
     }
 
-    private async Task SendAsync(List<(DocumentChange Change, byte[] Lines)> open, SinkBatch batch, CancellationToken ct)
+    private async Task SendAsync(List<DocumentChange> changes, SinkBatch batch, CancellationToken ct)
+    {
+        var late = await BulkAsync(changes, batch, ct);
+        late.Sort((one, other) => one.Offset.CompareTo(other.Offset));
+        Dictionary<(string, string), DocumentChange> rebuilt = [];
+        foreach (var (change, stored) in late.Zip(await _server.GetAsync(late, isOriginEnough: true, ct)))
+        {
+            if (stored is null) continue;
+            var own = stored[DocumentChange.OwnField];
+            var origin = (string?)own?["origin"];
+            if (origin == change.Origin)
+            {
+                if (change.Rebuilds(own!)) rebuilt[(change.Index, change.Id)] = change with { Offset = (long)own!["offset"]! };
+                continue;
+            }
+
+            // Losing against a version that is not an offset of the same partition does not mean being older.
+            batch.Reject(change.Row.Record, $"the document {change.Id} of {change.Index} has a higher version from "
+                + $"{origin ?? "another writer"}, and this is {change.Origin}: "
+                + "keep each key in one partition, and fill a new index (route)");
+        }
+
+        foreach (var change in await BulkAsync([.. rebuilt.Values], batch, ct))
+        {
+            batch.Reject(change.Row.Record, $"another writer changed document {change.Id} of {change.Index}: fill a new index (route)");
+        }
+    }
+
+    /// <returns>The changes that met a higher version.</returns>
+    private async Task<List<DocumentChange>> BulkAsync(List<DocumentChange> open, SinkBatch batch, CancellationToken ct)
     {
         List<DocumentChange> late = [];
         for (var attempt = 0; open.Count > 0; attempt++)
         {
             if (attempt > 0) await _peer.PauseAsync(attempt - 1, ct);
-            var outcomes = open.Zip(await _server.BulkAsync([.. open.Select(each => each.Lines)], ct));
+            var outcomes = open.Zip(await _server.BulkAsync([.. open.Select(change => change.Lines(_masked))], ct));
             open = [];
-            foreach (var (sent, item) in outcomes.Where(outcome => outcome.Second.Error is not null))
+            foreach (var (change, item) in outcomes.Where(outcome => outcome.Second.Error is not null))
             {
-                var refusal = $"the index {sent.Change.Index} at {_peer} answers {item.Status} {item.Error}: {item.Reason}";
-                if (item.Error == "version_conflict_engine_exception") late.Add(sent.Change);
-                else if (item is { Status: 400 or 413, Error: not ("index_closed_exception" or "invalid_index_name_exception") }) batch.Reject(sent.Change.Row.Record, refusal);
-                else if (HttpAnswer.MayPass(item.Status) && attempt < _peer.Retries) open.Add(sent);
+                var refusal = $"the index {change.Index} at {_peer} answers {item.Status} {item.Error}: {item.Reason}";
+                if (item.Error == "version_conflict_engine_exception") late.Add(change);
+                else if (item.IsFaultOf(change.Row)) batch.Reject(change.Row.Record, refusal);
+                else if (HttpAnswer.MayPass(item.Status) && attempt < _peer.Retries) open.Add(change);
                 else throw new ConnectorException(refusal);
             }
         }
 
-        await RejectIncomparableAsync(late, batch, ct);
-    }
-
-    /// <summary>To have lost against a version that is no offset of the same partition does not mean to be older.</summary>
-    private async Task RejectIncomparableAsync(List<DocumentChange> late, SinkBatch batch, CancellationToken ct)
-    {
-        foreach (var (change, stored) in late.Zip(await _server.GetAsync(late, isOriginEnough: true, ct)))
-        {
-            var origin = (string?)stored?[DocumentChange.OwnField]?["origin"];
-            if (stored is null || origin == change.Origin) continue;
-            batch.Reject(change.Row.Record, $"the document {change.Id} of {change.Index} has a higher version from {origin ?? "another writer"}, and this is {change.Origin}: "
-                + "keep each key in one partition, and fill a new index (route)");
-        }
+        return late;
     }
 }

@@ -1,29 +1,58 @@
 using System.Text.Json.Nodes;
+using ActorBroker.Connect.Rows;
+using ActorBroker.Messages;
 
 namespace ActorBroker.Connect.Sql;
 
-/// <summary>What differs between the databases that rows are written to. One connection.</summary>
+/// <summary>One connection to a database that rows are written to.</summary>
 internal interface ISqlTarget : IAsyncDisposable
 {
-    /// <summary>Runs a statement that all of them understand, with arguments <c>$1</c> and on; results are text.</summary>
+    /// <summary>Runs a statement that every database understands, with arguments from <c>$1</c>. Results are text.</summary>
     Task<List<string?[]>> QueryAsync(string sql, CancellationToken ct, params string[] arguments);
 
-    /// <summary>Begins a transaction beside which no other run of this connector has one.</summary>
-    Task BeginAsync(CancellationToken ct);
+    /// <summary>Begins a transaction that excludes other runs of this connector.</summary>
+    /// <param name="partitions">If not null, tasks with other partitions may write meanwhile, and any method may throw
+    /// <see cref="ExclusiveAccessException"/>.</param>
+    Task BeginAsync(IEnumerable<TopicPartition>? partitions, CancellationToken ct);
 
-    /// <summary>The columns of the primary key; null: there is no such table.</summary>
-    Task<string[]?> KeyOfAsync(string table, CancellationToken ct);
+    /// <returns>Null if there is no such table.</returns>
+    Task<TableShape?> DescribeAsync(string table, CancellationToken ct);
 
-    Task CreateAsync(string table, IReadOnlyDictionary<string, FieldType> key, CancellationToken ct);
+    Task CreateAsync(string table, IReadOnlyDictionary<string, SqlColumn> key, CancellationToken ct);
 
-    /// <summary>Adds the columns that are missing, and widens those that are too narrow.</summary>
-    Task WidenAsync(string table, IReadOnlyDictionary<string, FieldType> columns, CancellationToken ct);
+    /// <summary>Adds missing columns, and widens the sink's own. Precedes the calls that take rows.</summary>
+    Task PrepareAsync(string table, IReadOnlyDictionary<string, SqlColumn> columns, CancellationToken ct);
 
-    Task DeleteAsync(string table, string[] key, IReadOnlyList<JsonObject> keys, CancellationToken ct);
+    Task DeleteAsync(string table, string[] key, IReadOnlyList<SqlRow> keys, CancellationToken ct);
 
-    /// <param name="rows">All with the same fields, each with another key. Other columns stay as they are.</param>
-    Task UpsertAsync(string table, string[] key, IReadOnlyList<Dictionary<string, JsonNode?>> rows, CancellationToken ct);
+    /// <summary>Deletes one row that has these values, and returns whether there was one.</summary>
+    Task<bool> DeleteMatchAsync(string table, string[] key, SqlRow values, CancellationToken ct);
 
-    /// <summary>Whether it was a row's fault, and not the database's.</summary>
-    bool IsRefusal(Exception failure);
+    /// <param name="rows">With the same fields and different keys. Other columns keep their values.</param>
+    Task UpsertAsync(string table, string[] key, IReadOnlyList<SqlRow> rows, CancellationToken ct);
+
+    /// <summary>Whether a row caused the failure, and not the database or the table's definition.</summary>
+    /// <param name="isSupplied">Whether the topic has a field for a column.</param>
+    bool IsRefusal(Exception failure, Func<string, bool> isSupplied);
 }
+
+/// <param name="Key">The columns of the primary key.</param>
+internal sealed record TableShape(string[] Key, HashSet<string> Columns)
+{
+    /// <param name="columns">The name of each, and 0 unless it is in the key.</param>
+    public static TableShape? Of(List<string?[]> columns) => columns.Count == 0 ? null
+        : new([.. columns.Where(column => column[1] != "0").Select(column => column[0]!)], [.. columns.Select(column => column[0]!)]);
+}
+
+/// <summary>Values by column, with their declared types.</summary>
+internal sealed class SqlRow : Dictionary<string, (JsonNode? Value, DataType? Type)>
+{
+    public SqlRow With(JsonObject fields, RowChange of)
+    {
+        foreach (var (name, value) in fields) this[name] = (value, of.Types.GetValueOrDefault(name));
+        return this;
+    }
+}
+
+/// <summary>The batch has to be written again, while the connector's other tasks wait.</summary>
+internal sealed class ExclusiveAccessException : Exception;

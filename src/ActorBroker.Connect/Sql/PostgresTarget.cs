@@ -1,103 +1,99 @@
-using System.Data;
 using System.Text.Json;
-using System.Text.Json.Nodes;
 using ActorBroker.Connect.Postgres;
+using ActorBroker.Messages;
 using Npgsql;
 using static ActorBroker.Connect.Postgres.Database;
 
 namespace ActorBroker.Connect.Sql;
 
-/// <summary>Rows go as one JSON text for each statement; the server makes of it what its columns are, also in tables that somebody else has made.</summary>
-internal sealed class PostgresTarget(ConnectorContext context) : ISqlTarget
+/// <summary>Sends the rows of a statement as one JSON text, which the server converts to the types of its columns.</summary>
+internal sealed class PostgresTarget : ISqlTarget
 {
-    /// <summary>The comment of a column that gets its type with its first value.</summary>
-    private const string OnlyNulls = "no value so far";
+    private readonly string _connector;
+    private readonly Database _database;
+    private readonly PostgresSchema _schema;
+    private Dictionary<string, PostgresColumn> _columns = [];
 
-    /// <summary>The server's limit, for which dropped columns count, too. Left to find that itself, it takes a statement for each column before.</summary>
-    private const int ColumnsMax = 1600;
-    public const string Search = "_search";
-    private readonly Database _database = new(AddressOf(context, "to"));
-    private readonly IReadOnlyList<string> _searched = context.Settings.List("search");
-    private readonly string _language = context.Settings.OptionalText("language") ?? "simple";
-    private readonly bool _retypes = context.Settings.Flag("retype", byDefault: true);
-
-    public Task<List<string?[]>> QueryAsync(string sql, CancellationToken ct, params string[] arguments) => _database.QueryAsync(sql, ct, arguments);
-
-    /// <summary>A worker that stands still loses the lock after a minute.</summary>
-    public Task BeginAsync(CancellationToken ct) => QueryAsync($"""
-        BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL idle_in_transaction_session_timeout = '1min'; SET LOCAL synchronous_commit = on; SET LOCAL jit = off;
-        SET CONSTRAINTS ALL IMMEDIATE; SELECT pg_advisory_xact_lock(hashtext('actorbroker'), hashtext({Literal(context.Name)}))
-        """, ct);
-
-    public async Task<string[]?> KeyOfAsync(string table, CancellationToken ct) => await QueryAsync("""
-        SELECT attname FROM pg_class c LEFT JOIN pg_constraint ON conrelid = c.oid AND contype = 'p' LEFT JOIN pg_attribute ON attrelid = c.oid AND attnum = ANY (conkey)
-        WHERE c.oid = to_regclass($1)
-        """, ct, Quote(table)) is [_, ..] rows ? [.. rows.Select(row => row[0]).OfType<string>()] : null;
-
-    public Task CreateAsync(string table, IReadOnlyDictionary<string, FieldType> key, CancellationToken ct) => QueryAsync(
-        $"CREATE TABLE {Quote(table)} ({string.Concat(key.Select(column => $"{Quote(column.Key)} {NameOf(_searched.Contains(column.Key) ? FieldType.Text : column.Value)}, "))}PRIMARY KEY ({Quote(key.Keys)}))", ct);
-
-    public async Task WidenAsync(string table, IReadOnlyDictionary<string, FieldType> columns, CancellationToken ct)
+    public PostgresTarget(ConnectorContext context)
     {
-        table = Quote(table);
-        var present = (await QueryAsync(
-            "SELECT attname, format_type(atttypid, atttypmod), col_description(attrelid, attnum) FROM pg_attribute WHERE attrelid = to_regclass($1) AND attnum > 0", ct, table))
-            .ToDictionary(row => row[0]!, row => (Type: row[1]!, Comment: row[2]));
-        if (present.Keys.Union(columns.Keys).Count() is var count and > ColumnsMax) throw new DataException($"the table would have {count} columns, and PostgreSQL takes {ColumnsMax}");
-        foreach (var (name, given) in columns)
-        {
-            var needed = _searched.Contains(name) ? FieldType.Text : given;
-            var isPresent = present.TryGetValue(name, out var column);
-            var has = !isPresent || column.Comment == OnlyNulls ? FieldType.Unknown : TypeOf(column.Type);
-            var type = FieldTypes.Wider(has, needed);
-            if (isPresent && (type == has || (!_retypes && has != FieldType.Unknown))) continue;
-            await QueryAsync($"ALTER TABLE {table} {(isPresent ? $"ALTER {Quote(name)} TYPE {NameOf(type)} USING {Quote(name)}::" : $"ADD {Quote(name)} ")}{NameOf(type)}", ct);
-            if (has == FieldType.Unknown) await QueryAsync($"COMMENT ON COLUMN {table}.{Quote(name)} IS {(type == has ? Literal(OnlyNulls) : "NULL")}", ct);
-        }
-
-        var texts = _searched.Where(name => present.ContainsKey(name) || columns.ContainsKey(name)).Select(name => $"coalesce({Quote(name)}::text, '')").ToArray();
-        var words = $"to_tsvector({Literal(_language)}, {string.Join(" || ' ' || ", texts)})";
-        if (texts.Length == 0 || present.GetValueOrDefault(Search).Comment == words) return;
-        await QueryAsync($"ALTER TABLE {table} DROP IF EXISTS {Search}, ADD {Search} tsvector GENERATED ALWAYS AS ({words}) STORED", ct);
-        await QueryAsync($"COMMENT ON COLUMN {table}.{Search} IS {Literal(words)}; CREATE INDEX ON {table} USING gin ({Search})", ct);
+        (_connector, _database) = (context.Name, new(AddressOf(context, "to")));
+        _schema = new(_database, context.Settings);
     }
 
-    public Task DeleteAsync(string table, string[] key, IReadOnlyList<JsonObject> keys, CancellationToken ct) =>
-        QueryAsync($"DELETE FROM {Quote(table)} t USING {Given(table)} WHERE {Same(key)}", ct, JsonSerializer.Serialize(keys, JsonText.Options));
+    public Task<List<string?[]>> QueryAsync(string sql, CancellationToken ct, params string[] arguments) =>
+        _database.QueryAsync(sql, ct, arguments);
 
-    /// <summary>Not ON CONFLICT: that refuses a row which leaves out an unchanged column that may not be null.</summary>
-    public Task UpsertAsync(string table, string[] key, IReadOnlyList<Dictionary<string, JsonNode?>> rows, CancellationToken ct) => QueryAsync($"""
-        WITH _given AS (SELECT * FROM {Given(table)}),
-             _updated AS (UPDATE {Quote(table)} t SET {string.Join(", ", rows[0].Keys.Except(key).Select(name => $"{Quote(name)} = g.{Quote(name)}"))} FROM _given g WHERE {Same(key)})
-        INSERT INTO {Quote(table)} ({Quote(rows[0].Keys)}) OVERRIDING SYSTEM VALUE
-        SELECT {Quote(rows[0].Keys)} FROM _given g WHERE NOT EXISTS (SELECT FROM {Quote(table)} t WHERE {Same(key)})
-        """, ct, JsonSerializer.Serialize(rows, JsonText.Options));
+    /// <summary>A worker that hangs loses its locks after a minute.</summary>
+    public Task BeginAsync(IEnumerable<TopicPartition>? partitions, CancellationToken ct)
+    {
+        _schema.IsShared = partitions is not null;
+        var locks = (partitions ?? []).Select(partition => Lock("", $"{_connector} {partition}")).Order(StringComparer.Ordinal);
+        return QueryAsync($"""
+            BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL idle_in_transaction_session_timeout = '1min'; SET LOCAL synchronous_commit = on;
+            SET LOCAL jit = off; SET CONSTRAINTS ALL IMMEDIATE; {Lock(_schema.IsShared ? "_shared" : "", _connector)} {string.Concat(locks)}
+            """, ct);
 
-    /// <summary>Classes 22, 23 and 54: data, constraints, limits.</summary>
-    public bool IsRefusal(Exception failure) =>
-        failure is PostgresException { SqlState: ['2', '2' or '3', ..] or ['5', '4', ..] or PostgresErrorCodes.DuplicateColumn or "428C9" };
+        static string Lock(string mode, string name) =>
+            $"SELECT pg_advisory_xact_lock{mode}(hashtext('actorbroker'), hashtext({Literal(name)}));";
+    }
+
+    public async Task<TableShape?> DescribeAsync(string table, CancellationToken ct) => TableShape.Of(await QueryAsync("""
+        SELECT attname, (SELECT count(*) FROM pg_constraint WHERE conrelid = attrelid AND contype = 'p' AND attnum = ANY (conkey))
+        FROM pg_attribute WHERE attrelid = to_regclass($1) AND attnum > 0 AND NOT attisdropped
+        """, ct, Quote(table)));
+
+    public Task CreateAsync(string table, IReadOnlyDictionary<string, SqlColumn> key, CancellationToken ct) =>
+        _schema.CreateAsync(table, key, ct);
+
+    public async Task PrepareAsync(string table, IReadOnlyDictionary<string, SqlColumn> columns, CancellationToken ct) =>
+        _columns = await _schema.PrepareAsync(table, columns, ct);
+
+    public Task DeleteAsync(string table, string[] key, IReadOnlyList<SqlRow> keys, CancellationToken ct) =>
+        QueryAsync($"DELETE FROM {Quote(table)} t USING {Given(key)} WHERE {Same(key)}", ct, JsonOf(keys));
+
+    /// <summary>Compares text, because nulls must match and some types have no equality.</summary>
+    public async Task<bool> DeleteMatchAsync(string table, string[] key, SqlRow values, CancellationToken ct) => await QueryAsync($"""
+        DELETE FROM {Quote(table)} WHERE ({Quote(key)}) = (
+            SELECT {Of("t", key)} FROM {Quote(table)} t, {Given(values.Keys)}
+            WHERE ROW({Of("t", values.Keys)})::text = ROW({Of("g", values.Keys)})::text LIMIT 1)
+        RETURNING 1
+        """, ct, JsonOf([values])) is [_];
+
+    /// <summary>Not ON CONFLICT, which refuses a row that leaves out an unchanged NOT NULL column.</summary>
+    public Task UpsertAsync(string table, string[] key, IReadOnlyList<SqlRow> rows, CancellationToken ct)
+    {
+        string[] names = [.. rows[0].Keys.Where(name => !_columns[name].IsGenerated)];
+        var assignments = string.Join(", ", names.Except(key).Select(name => $"{Quote(name)} = g.{Quote(name)}"));
+        return QueryAsync($"""
+            WITH _given AS (SELECT * FROM {Given(rows[0].Keys)}),
+                 _updated AS (UPDATE {Quote(table)} t SET {assignments} FROM _given g WHERE {Same(key)})
+            INSERT INTO {Quote(table)} ({Quote(names)}) OVERRIDING SYSTEM VALUE
+            SELECT {Quote(names)} FROM _given g WHERE NOT EXISTS (SELECT FROM {Quote(table)} t WHERE {Same(key)})
+            """, ct, JsonOf(rows));
+    }
+
+    public bool IsRefusal(Exception failure, Func<string, bool> isSupplied) => (failure as PostgresException) switch
+    {
+        { SqlState: PostgresErrorCodes.NotNullViolation, ColumnName: { } column } => isSupplied(column),
+        { SqlState: PostgresErrorCodes.CheckViolation, Routine: "ExecFindPartition" } => false,
+        { SqlState: "2200H" } => false,    // a sequence is exhausted
+        { SchemaName: "pg_catalog" } => false,    // another session created the table at the same moment
+
+        // The classes for data, constraints and limits.
+        { SqlState: ['2', '2' or '3', ..] or ['5', '4', ..] } => true,
+        _ => false,
+    };
 
     public ValueTask DisposeAsync() => _database.DisposeAsync();
 
-    private static string Given(string table) => $"jsonb_populate_recordset((SELECT coalesce(t.*) FROM {Quote(table)} t LIMIT 0), $1) g";
+    private static string Same(string[] key) => $"({Of("t", key)}) = ({Of("g", key)})";
 
-    private static string Same(string[] key) => string.Join(" AND ", key.Select(name => $"t.{Quote(name)} = g.{Quote(name)}"));
+    private static string Of(string alias, IEnumerable<string> names) => string.Join(", ", names.Select(name => $"{alias}.{Quote(name)}"));
 
-    private static string NameOf(FieldType type) => type switch
-    {
-        FieldType.Boolean => "boolean",
-        FieldType.Integer => "bigint",
-        FieldType.Number => "numeric",
-        FieldType.Json => "jsonb",
-        FieldType.Text or FieldType.Unknown => "text",
-    };
+    private string Given(IEnumerable<string> names) =>
+        $"jsonb_to_recordset($1) AS g ({string.Join(", ", names.Select(name => $"{Quote(name)} {_columns[name].TypeName}"))})";
 
-    /// <summary>All others are never changed.</summary>
-    private static FieldType TypeOf(string name) => name switch
-    {
-        "boolean" => FieldType.Boolean,
-        "bigint" => FieldType.Integer,
-        "numeric" => FieldType.Number,
-        _ => FieldType.Text,
-    };
+    private string JsonOf(IEnumerable<SqlRow> rows) => JsonSerializer.Serialize(
+        rows.Select(row => row.ToDictionary(cell => cell.Key, cell => _columns[cell.Key].InputOf(cell.Value.Value, cell.Value.Type))),
+        JsonText.Options);
 }

@@ -1,17 +1,25 @@
 using System.Data;
-using System.Text.Json.Nodes;
+using ActorBroker.Connect.Rows;
+using ActorBroker.Messages;
 using Microsoft.Data.Sqlite;
 using static ActorBroker.Connect.Postgres.Database;
 
 namespace ActorBroker.Connect.Sql;
 
-/// <summary>Columns are made without a type: each holds any value as it comes.</summary>
+/// <summary>Columns get a type only from a schema. They are never retyped, because any of them holds any value.</summary>
 internal sealed class SqliteTarget(string file) : ISqlTarget
 {
     /// <summary>SQLITE_MAX_COLUMN.</summary>
     private const int ColumnsMax = 2000;
-    private const int TooBig = 18, Constraint = 19, Mismatch = 20;
+
+    /// <summary>A numeric column keeps only this many digits.</summary>
+    private const int DigitsMax = 15;
+    private const int TooBig = 18, Constraint = 19, Mismatch = 20, NotNull = 1299;
+    private static readonly string[] NumericTypes = ["INT", "REAL", "FLOA", "DOUB", "NUM", "DEC", "BOOL", "DATE", "TIME"];
     private readonly SqliteConnection _connection = new(new SqliteConnectionStringBuilder { DataSource = file, Pooling = false }.ConnectionString);
+
+    /// <summary>The prepared table's columns for which an empty text means null.</summary>
+    private HashSet<string> _numeric = [];
 
     public async Task<List<string?[]>> QueryAsync(string sql, CancellationToken ct, params string[] arguments)
     {
@@ -30,38 +38,58 @@ internal sealed class SqliteTarget(string file) : ISqlTarget
         return rows;
     }
 
-    public Task BeginAsync(CancellationToken ct) => QueryAsync("BEGIN IMMEDIATE", ct);
+    public Task BeginAsync(IEnumerable<TopicPartition>? partitions, CancellationToken ct) => QueryAsync("BEGIN IMMEDIATE", ct);
 
-    public async Task<string[]?> KeyOfAsync(string table, CancellationToken ct) =>
-        await ColumnsAsync(table, ct) is [_, ..] columns ? [.. columns.Where(column => column[1] != "0").Select(column => column[0]!)] : null;
+    public async Task<TableShape?> DescribeAsync(string table, CancellationToken ct) => TableShape.Of(await ColumnsAsync(table, ct));
 
-    public Task CreateAsync(string table, IReadOnlyDictionary<string, FieldType> key, CancellationToken ct) =>
-        QueryAsync($"CREATE TABLE {Quote(table)} ({Quote(Checked(key.Keys))}, PRIMARY KEY ({Quote(key.Keys)}))", ct);
-
-    public async Task WidenAsync(string table, IReadOnlyDictionary<string, FieldType> columns, CancellationToken ct)
+    public Task CreateAsync(string table, IReadOnlyDictionary<string, SqlColumn> key, CancellationToken ct)
     {
-        var present = (await ColumnsAsync(table, ct)).ConvertAll(column => column[0]!);
-        foreach (var name in Checked(present.Union(columns.Keys)).Skip(present.Count)) await QueryAsync($"ALTER TABLE {Quote(table)} ADD {Quote(name)}", ct);
+        var columns = Checked(key.Keys).Select(name => $"{Quote(name)} {TypeOf(key[name])}, ");
+        return QueryAsync($"CREATE TABLE {Quote(table)} ({string.Concat(columns)}PRIMARY KEY ({Quote(key.Keys)}))", ct);
     }
 
-    public async Task DeleteAsync(string table, string[] key, IReadOnlyList<JsonObject> keys, CancellationToken ct)
+    public async Task PrepareAsync(string table, IReadOnlyDictionary<string, SqlColumn> columns, CancellationToken ct)
+    {
+        var present = (await ColumnsAsync(table, ct)).ToDictionary(column => column[0]!, column => column[2]!.ToUpperInvariant());
+        foreach (var name in Checked(present.Keys.Union(columns.Keys)).Skip(present.Count))
+        {
+            await QueryAsync($"ALTER TABLE {Quote(table)} ADD {Quote(name)} {TypeOf(columns[name])}", ct);
+        }
+
+        _numeric = [.. present.Keys.Where(name => NumericTypes.Any(type => present[name].Contains(type, StringComparison.Ordinal)))];
+    }
+
+    public async Task DeleteAsync(string table, string[] key, IReadOnlyList<SqlRow> keys, CancellationToken ct)
     {
         await using var delete = new SqliteCommand($"DELETE FROM {Quote(table)} WHERE ({Quote(key)}) = ({Places(key)})", _connection);
-        foreach (var each in keys) await Bind(delete, key.Select(name => ValueOf(each[name]))).ExecuteNonQueryAsync(ct);
+        foreach (var each in keys) await Bind(delete, key.Select(name => ValueOf(each, name))).ExecuteNonQueryAsync(ct);
     }
 
-    public async Task UpsertAsync(string table, string[] key, IReadOnlyList<Dictionary<string, JsonNode?>> rows, CancellationToken ct)
+    public async Task<bool> DeleteMatchAsync(string table, string[] key, SqlRow values, CancellationToken ct)
+    {
+        string[] names = [.. values.Keys];
+        var match = $"SELECT {Quote(key)} FROM {Quote(table)} WHERE ({Quote(names)}) IS ({Places(names)}) LIMIT 1";
+        await using var delete = new SqliteCommand($"DELETE FROM {Quote(table)} WHERE ({Quote(key)}) = ({match})", _connection);
+        return await Bind(delete, names.Select(name => ValueOf(values, name))).ExecuteNonQueryAsync(ct) > 0;
+    }
+
+    public async Task UpsertAsync(string table, string[] key, IReadOnlyList<SqlRow> rows, CancellationToken ct)
     {
         string[] columns = [.. key.Union(rows[0].Keys)];
         await using var update = new SqliteCommand($"UPDATE {Quote(table)} SET ({Quote(columns)}) = ({Places(columns)}) WHERE ({Quote(key)}) = ({Places(key)})", _connection);
         await using var insert = new SqliteCommand($"INSERT INTO {Quote(table)} ({Quote(columns)}) VALUES ({Places(columns)})", _connection);
-        foreach (var values in rows.Select(row => Array.ConvertAll(columns, name => ValueOf(row[name]))))
+        foreach (var values in rows.Select(row => Array.ConvertAll(columns, name => ValueOf(row, name))))
         {
             if (await Bind(update, values).ExecuteNonQueryAsync(ct) == 0) await Bind(insert, values).ExecuteNonQueryAsync(ct);
         }
     }
 
-    public bool IsRefusal(Exception failure) => failure is SqliteException { SqliteErrorCode: TooBig or Constraint or Mismatch };
+    public bool IsRefusal(Exception failure, Func<string, bool> isSupplied) => (failure as SqliteException) switch
+    {
+        // The message ends with "table.column'."
+        { SqliteExtendedErrorCode: NotNull } when failure.Message.Split('.', 2) is [_, [.. var column, '\'', '.']] => isSupplied(column),
+        var other => other is { SqliteErrorCode: TooBig or Constraint or Mismatch },
+    };
 
     public ValueTask DisposeAsync() => _connection.DisposeAsync();
 
@@ -82,14 +110,32 @@ internal sealed class SqliteTarget(string file) : ISqlTarget
         return command;
     }
 
-    private static object ValueOf(JsonNode? value) => FieldTypes.Of(value) switch
+    private static string TypeOf(SqlColumn column) => (column.IsDeclared ? column.Type?.Kind : null) switch
     {
-        FieldType.Unknown => DBNull.Value,
-        FieldType.Boolean => (bool)value!,
-        FieldType.Integer => (long)value!,
-        FieldType.Number when FieldTypes.ExactDouble(value!) is { } number => number,
-        _ => JsonText.TextOf(value)!,
+        DataKind.Decimal when column.Type is { Precision: > 0 and <= DigitsMax } type => $"DECIMAL({type.Precision},{type.Scale})",
+        null or DataKind.Decimal => "",
+        DataKind.Boolean => "BOOLEAN",
+        DataKind.Int16 or DataKind.Int32 or DataKind.Int64 => "BIGINT",    // an INTEGER key would refuse any later type
+        DataKind.Float32 or DataKind.Float64 => "REAL",
+        DataKind.Bytes => "BLOB",
+        DataKind.Date => "DATE",
+        DataKind.Timestamp or DataKind.TimestampTz => "DATETIME",
+        _ => "TEXT",
     };
 
-    private Task<List<string?[]>> ColumnsAsync(string table, CancellationToken ct) => QueryAsync("SELECT name, pk FROM pragma_table_info($1)", ct, table);
+    private object ValueOf(SqlRow row, string name) => row[name] is not ({ } value, var declared)
+        ? DBNull.Value
+        : (declared?.Kind, TypeWidening.Infer(value)!.Kind) switch
+        {
+            (DataKind.Json, _) => value.ToJsonString(JsonText.Options),
+            (DataKind.Bytes, _) => Convert.FromBase64String((string)value!),
+            (_, DataKind.Boolean) => (bool)value,
+            (_, DataKind.Int64) => (long)value,
+            (_, DataKind.Decimal) when TypeWidening.ExactDouble(value.ToJsonString()) is { } number => number,
+            (_, DataKind.String) when _numeric.Contains(name) && (string?)value == "" => DBNull.Value,
+            _ => (object)JsonText.TextOf(value)!,
+        };
+
+    private Task<List<string?[]>> ColumnsAsync(string table, CancellationToken ct) =>
+        QueryAsync("SELECT name, pk, type FROM pragma_table_info($1)", ct, table);
 }

@@ -29,10 +29,11 @@ internal sealed class SearchModel
         {
             if (asked.Body.Length > BytesMax) return new(413);
             if (asked.Body.Length > 0) Assert.Equal(asked.Target == "/_bulk" ? "application/x-ndjson" : "application/json", asked.Headers["Content-Type"]);
-            if (asked.Target == "/shop/_mapping" && _mapping is null) return new(404, """{"error":{"type":"index_not_found_exception"},"status":404}""");
+            if ((asked.Method, asked.Target) is ("GET", "/shop") or (_, "/shop/_mapping") && _mapping is null) return new(404, """{"error":{"type":"index_not_found_exception"},"status":404}""");
             return new(200, JsonSerializer.Serialize($"{asked.Method} {asked.Target}" switch
             {
                 "GET /" => new { version = new { number = "8.15.0" } },
+                "GET /shop" => new { shop = new { mappings = _mapping, settings = new { index = new { uuid = "first" } } } },
                 "PUT /shop" when _mapping is null => Map(JsonNode.Parse(asked.Body)!["mappings"]),
                 "PUT /shop/_mapping" => Map(JsonNode.Parse(asked.Body)),
                 "POST /_bulk" => Bulk(asked.Body),
@@ -50,7 +51,8 @@ internal sealed class SearchModel
 
     private object Map(JsonNode? mapping)
     {
-        _mapping = mapping;
+        _mapping ??= mapping;
+        foreach (var (name, field) in mapping!["properties"]!.AsObject()) _mapping!["properties"]![name] ??= field!.DeepClone();
         return new { acknowledged = true };
     }
 
@@ -69,10 +71,10 @@ internal sealed class SearchModel
             var (action, target) = Assert.Single(line);
             Assert.True(action is "index" or "delete", "only index and delete take external versions");
             Assert.Equal(["_id", "_index", "version", "version_type"], target!.AsObject().Select(field => field.Key).Order(StringComparer.Ordinal));
-            Assert.Equal(("shop", "external"), ((string)target["_index"]!, (string)target["version_type"]!));
+            Assert.Equal(("shop", "external_gte"), ((string)target["_index"]!, (string)target["version_type"]!));
             var (id, version, source) = ((string)target["_id"]!, (long)target["version"]!, action == "index" ? lines.Dequeue() : null);
             Assert.InRange(Encoding.UTF8.GetByteCount(id), 1, 512);
-            var isLate = _documents.TryGetValue(id, out var old) && old.Version >= version;
+            var isLate = _documents.TryGetValue(id, out var old) && old.Version > version;
             var item = new JsonObject { ["_index"] = "shop", ["_id"] = id, ["status"] = old.Source is not null ? 200 : source is null ? 404 : 201 };
             if ((Trouble(id) ?? (isLate ? (409, "version_conflict_engine_exception") : null)) is var (status, type))
             {

@@ -1,3 +1,4 @@
+using ActorBroker.Client;
 using ActorBroker.Connect.Sql;
 using ActorBroker.Connect.Testing;
 
@@ -103,6 +104,60 @@ public sealed class SqlSinkTests(PostgresServer server) : IClassFixture<Postgres
         Assert.Equal("6||3", await RunAsync("SELECT doc_a, doc_b, big_a FROM items"));
 
         static string Change(string row) => $$"""{"op":"u","source":{},"after":{{row}}}""";
+    }
+
+    [Fact]
+    public async Task Debezium_json_is_unwrapped_and_its_placeholder_keeps_the_stored_value()
+    {
+        var key = """{"schema":{"type":"struct","fields":[{"field":"id","type":"int64"}]},"payload":{"id":1}}""";
+
+        await WriteAsync(0, (key, """{"schema":{"type":"struct","fields":[]},"payload":{"op":"c","source":{},"after":{"bio":"long"}}}"""));
+        await WriteAsync(1, SinkDriver.Change(1, """{"age":36,"bio":"__debezium_unavailable_value"}"""));
+
+        Assert.Equal("1|36|long", await RunAsync("SELECT id, age, bio FROM items"));
+    }
+
+    [SkippableTheory, MemberData(nameof(Both))]
+    public async Task Change_without_a_key_applies_to_one_row_that_equals_its_before(bool isPostgres)
+    {
+        _database = isPostgres ? await server.CreateAsync() : null;
+        const string Old = """{"n":1,"s":null}""", New = """{"n":2,"s":"x"}""";
+        var insert = Change("c", "null", Old);
+
+        var rejected =
+            await WriteAsync(0, insert, insert, insert, Change("d", New, "null"), Change("u", Old, New), Change("d", Old, "null"));
+
+        Assert.Equal([3], rejected);
+        Assert.Equal("1|\n2|x", await RunAsync("SELECT n, s FROM items ORDER BY n"));
+
+        static (string?, string?) Change(string op, string before, string after) =>
+            (null, $$"""{"op":"{{op}}","source":{},"before":{{before}},"after":{{after}}}""");
+    }
+
+    [Fact]
+    public async Task Topics_whose_names_collide_do_not_share_a_table()
+    {
+        await WriteToAsync("x-y");
+
+        Assert.Contains("x-y and x.y", (await Assert.ThrowsAsync<ConnectorException>(() => WriteToAsync("x.y"))).Message);
+
+        async Task WriteToAsync(string topic)
+        {
+            await using var sink = Sink();
+            ConsumeResult<byte[], byte[]>[] records = [Batches.At(0, (One, "{}")).Records[0] with { TopicPartition = new(topic, 0) }];
+            await sink.OpenAsync(default);
+            await sink.WriteAsync(new(records, records.ToDictionary(record => record.TopicPartition, record => record.Offset)), default);
+        }
+    }
+
+    [Fact]
+    public async Task Required_column_stops_the_sink_only_if_no_record_has_had_it()
+    {
+        await RunAsync("CREATE TABLE items (id int PRIMARY KEY, owner text NOT NULL)");
+
+        await Assert.ThrowsAsync<ConnectorException>(() => WriteAsync(0, (One, "{}")));
+        Assert.Equal([0], await WriteAsync(0, (One, "{}"), (Two, """{"owner":"Ada"}""")));
+        Assert.Equal([2], await WriteAsync(2, (Three, "{}")));
     }
 
     private SqlSink Sink(params string[] settings) => new(Batches.Context(_folder.Path, [$"to={_database?.Address ?? "sqlite:test.db"}", .. settings]));

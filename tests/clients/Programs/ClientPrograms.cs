@@ -37,6 +37,10 @@ internal static class ClientPrograms
     /// <summary>A server that speaks like S3.</summary>
     public static ClientProgram S3rver { get; } = new("s3rver", NpmInstall, () => SucceedsAsync("node", "-e", "require('s3rver')"));
 
+    public static ClientProgram SinkTargets { get; } = new("OpenSearch, SeaweedFS and DuckDB",
+        "micromamba create -y -p artifacts/clients/sinks -c conda-forge opensearch=3 seaweedfs=4.18 duckdb-cli",
+        () => SucceedsAsync(SinkTarget("bin/duckdb"), "--version"));
+
     /// <summary>Comes with the repository.</summary>
     public static ClientProgram Native { get; } = new("native", "nothing", () => Task.FromResult(true));
 
@@ -58,6 +62,9 @@ internal static class ClientPrograms
     /// <summary>Where java finds the compiled program and Kafka's client.</summary>
     public static string JavaPath =>
         $"{AppContext.BaseDirectory}:{Path.Combine(Installed.Value, "java/opt/trino-server/plugin/kafka/*")}:{Environment.GetEnvironmentVariable("CLASSPATH")}";
+
+    /// <summary>A file of <see cref="SinkTargets"/>.</summary>
+    public static string SinkTarget(string path) => Path.Combine(Installed.Value, "sinks", path);
 
     public static string Script(string name) => Path.Combine(AppContext.BaseDirectory, "scripts", name);
 

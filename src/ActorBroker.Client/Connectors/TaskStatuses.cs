@@ -1,0 +1,37 @@
+namespace ActorBroker.Client.Connectors;
+
+/// <summary>Combines the statuses of tasks. Task 0 reports under the connector's name, and task N under <c>NAME.N</c>.</summary>
+internal static class TaskStatuses
+{
+    private static readonly ConnectorState[] WorstFirst =
+        [ConnectorState.Failing, ConnectorState.Stalled, ConnectorState.Starting, ConnectorState.Running, ConnectorState.Paused];
+
+    public static Dictionary<string, ConnectorStatus?> Combine(Dictionary<string, ConnectorStatus?> reported)
+    {
+        var tasks = reported.ToLookup(each => each.Key.Split('.')[0], each => each.Value);
+        return reported.Where(each => tasks.Contains(each.Key)).ToDictionary(
+            each => each.Key,
+            each => each.Value is { Tasks: > 1 } first
+                ? Combine([.. tasks[each.Key].OfType<ConnectorStatus>().Where(task => task.Revision == first.Revision)])
+                : each.Value);
+    }
+
+    /// <summary>The result is as old as its oldest part, so a task without a worker is not hidden by the others.</summary>
+    private static ConnectorStatus Combine(ConnectorStatus[] tasks)
+    {
+        var worst = tasks.MinBy(task => Array.IndexOf(WorstFirst, task.State))!;
+        ConnectorLag[] lags = [.. tasks.Select(task => task.Lag).OfType<ConnectorLag>()];
+        var isWaiting = tasks.Length < worst.Tasks && worst.State is ConnectorState.Running or ConnectorState.Paused;
+        return worst with
+        {
+            State = isWaiting ? ConnectorState.Starting : worst.State,
+            Worker = string.Join(", ", tasks.Select(task => task.Worker).Distinct().Order(StringComparer.Ordinal)),
+            Time = tasks.Min(task => task.Time),
+            Lag = lags.Length < worst.Tasks ? null : new(lags.Sum(lag => lag.Amount), lags[0].Unit, lags.Max(lag => lag.Alarm)),
+            Records = tasks.Sum(task => task.Records),
+            DeadLetters = tasks.Sum(task => task.DeadLetters),
+            Failures = tasks.Sum(task => task.Failures),
+            Error = worst.Error ?? tasks.Max(task => task.Error),
+        };
+    }
+}

@@ -1,0 +1,43 @@
+using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
+using System.Text;
+using ActorBroker.Connect.Codecs;
+using ActorBroker.Connect.Rows;
+
+namespace ActorBroker.Connect;
+
+/// <summary>A record's key and value as plain JSON, with the types that their schemas declare.</summary>
+internal sealed record DecodedRecord(byte[]? Key, byte[]? Value, DataType? KeyType = null, DataType? ValueType = null)
+{
+    private static readonly ConditionalWeakTable<DataType, ImmutableDictionary<string, DataType>> Columns = [];
+
+    /// <summary>Why the record could not be decoded: a <see cref="FormatException"/> if that is its own fault.</summary>
+    /// <remarks>It takes effect only when the sink asks for the content, because a sink may be content with the bytes.</remarks>
+    public Exception? Failure { get; init; }
+
+    /// <exception cref="FormatException">The value is too large.</exception>
+    public static DecodedRecord Of(byte[]? key, TypedValue? typedKey, byte[]? value, TypedValue? typedValue)
+    {
+        if (typedKey is var (keyType, keyContent))
+        {
+            key = RowJson.ToText(keyType, keyContent) is { } text ? Encoding.UTF8.GetBytes(text) : null;
+        }
+
+        if (typedValue is var (type, content)) value = content is null ? null : RowJson.ToBytes(type, content);
+        return new(key, value, typedKey?.Type, typedValue?.Type);
+    }
+
+    /// <summary>The declared column types of the key and the row. Empty for plain JSON.</summary>
+    public ImmutableDictionary<string, DataType> ColumnTypes(bool isEnvelope)
+    {
+        var types = ColumnsOf(isEnvelope ? ValueType?.Fields.FirstOrDefault(field => field.Name == "after")?.Type : ValueType);
+        return KeyType is null ? types : types.SetItems(ColumnsOf(KeyType));
+    }
+
+    public ImmutableDictionary<string, DataType> ColumnTypesOfKey() => ColumnsOf(KeyType);
+
+    /// <summary>A JSON property that its schema gives no type is plain JSON, and not a JSON column.</summary>
+    private static ImmutableDictionary<string, DataType> ColumnsOf(DataType? row) => row is null ? [] : Columns.GetValue(row, type => type
+        .Fields.Where(field => !ReferenceEquals(field.Type, JsonShape.Any.Type)).DistinctBy(field => field.Name)
+        .ToImmutableDictionary(field => field.Name, field => field.Type.AsColumn()));
+}

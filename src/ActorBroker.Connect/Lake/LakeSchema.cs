@@ -1,0 +1,82 @@
+using System.Text;
+using System.Text.Json.Nodes;
+using ActorBroker.Connect.Rows;
+
+namespace ActorBroker.Connect.Lake;
+
+/// <summary>The columns of one directory of Parquet files. They are stored with the offsets, and only grow and widen.</summary>
+/// <remarks>Each task stores its own note and merges those of all tasks, so none can undo another's widening.</remarks>
+internal sealed class LakeSchema
+{
+    /// <summary>Each row costs a cell in each column, and all names have to fit one stored record.</summary>
+    private const int ColumnsMax = 2000, NameBytesMax = 255;
+    private readonly OrderedDictionary<string, DataType> _columns = [];
+    private readonly SinkBatch _batch;
+    private readonly string _target;
+    private readonly List<DataField> _stored;
+
+    public LakeSchema(SinkBatch batch, string target)
+    {
+        (_batch, _target) = (batch, target);
+        _stored = [.. batch.Notes.Where(note => note.Key.StartsWith(NotePrefix, StringComparison.Ordinal))
+            .OrderBy(note => note.Key, StringComparer.Ordinal)
+            .SelectMany(note => LakeTypes.FromJson(RowJson.ElementOf(note.Value)).Fields)];
+        foreach (var (name, type, _) in _stored) _columns[name] = LakeTypes.Wider(_columns.GetValueOrDefault(name), type);
+    }
+
+    /// <summary>Whether some file has a narrower type for a column than <see cref="Store"/> returned.</summary>
+    public bool HasWidened => _batch.Notes.ContainsKey(WidenedNote);
+
+    private string NotePrefix => $"columns of {_target} in task ";
+
+    private string WidenedNote => $"widened {_target}";
+
+    /// <summary>Widens the columns for a row, or rejects it. A field without a schema becomes a column with its first value.</summary>
+    public bool TryAdd(RowChange change, Dictionary<string, JsonNode?> row, Func<string, DataType?> declared)
+    {
+        string[] added = [.. row.Keys.Where(name => !_columns.ContainsKey(name))];
+        if (_columns.Count + added.Length > ColumnsMax || added.Any(name => Encoding.UTF8.GetByteCount(name) is 0 or > NameBytesMax))
+        {
+            _batch.Reject(change.Record, $"a field name does not have 1 to {NameBytesMax} bytes, "
+                + $"or {_target} would have more than {ColumnsMax} columns");
+            return false;
+        }
+
+        foreach (var (name, value) in row)
+        {
+            var (has, given) = (_columns.GetValueOrDefault(name), declared(name) ?? Infer(value));
+            if (given is null || given == has) continue;
+            _columns[name] = LakeTypes.Wider(has, LakeTypes.Supported(given));
+        }
+
+        return true;
+    }
+
+    /// <summary>Settles the columns for the rows that were added, and stores them in the batch's notes.</summary>
+    public DataType Store(IEnumerable<Dictionary<string, JsonNode?>> rows)
+    {
+        // A number that fitted a decimal may not fit the double that a later one demands.
+        for (var isSettled = false; !isSettled;)
+        {
+            isSettled = true;
+            foreach (var (name, value) in rows.SelectMany(row => row))
+            {
+                if (value is null) continue;
+                var wider = LakeTypes.Holding(_columns[name], value);
+                if (wider != _columns[name]) (_columns[name], isSettled) = (wider, false);
+            }
+        }
+
+        var type = DataType.Row("", _columns.Select(column => new DataField(column.Key, column.Value)));
+        _batch.Notes[NotePrefix + _batch.Task.Number] = LakeTypes.ToJson(type).ToJsonString(JsonText.Options);
+        if (_stored.Any(column => column.Type != _columns[column.Name])) _batch.Notes[WidenedNote] = "true";
+        return type;
+    }
+
+    private DataType? Infer(JsonNode? value) => TypeWidening.Infer(value) switch
+    {
+        { Kind: DataKind.Decimal } when _batch.IsOfFirstRelease => TypeWidening.Double,
+        { Kind: DataKind.Json } => TypeWidening.Text,
+        var type => type,
+    };
+}

@@ -1,0 +1,100 @@
+using System.Text.Json.Nodes;
+using ActorBroker.Connect.Running;
+
+namespace ActorBroker.Connect.Search;
+
+/// <summary>An index or alias during one batch: creates it, extends its mapping, and notices when it was replaced.</summary>
+internal sealed class SearchIndex(SearchServer server, string name, IDictionary<string, string> notes, IReadOnlySet<string> masked)
+{
+    private const string Own = DocumentChange.OwnField;
+    private const string OwnMapping = $$"""
+        { "properties": { "{{Own}}": { "properties": { "origin": { "type": "keyword" }, "offset": { "type": "long" },
+          "missing": { "type": "keyword" }, "lineage": { "type": "keyword" }, "replayed": { "type": "long" } } } } }
+        """;
+
+    /// <summary>Stands for the UUID behind an alias, which the user may point at a rebuilt index.</summary>
+    private const string Alias = "alias";
+    private JsonObject _mapping = [];
+
+    public bool WasWritten => notes.ContainsKey(Note);
+
+    private string Note => $"index {name}";
+
+    public async Task PrepareAsync(CancellationToken ct)
+    {
+        if (!await RefreshAsync(ct))
+        {
+            var mapping = JsonNode.Parse(OwnMapping)!;
+            mapping["date_detection"] = false;
+            await server.CreateAsync(name, mapping, ct);
+            await RefreshAsync(ct);
+        }
+
+        var own = _mapping["properties"]?[Own]?["properties"];
+        if ((string?)own?["origin"]?["type"] == "keyword" && own?["replayed"] is not null) return;
+        if (await server.TryMapAsync(name, JsonNode.Parse(OwnMapping)!, ct) is { } refusal)
+        {
+            throw new ConnectorException($"index {name} has an unusable mapping for the field {Own}: "
+                + $"delete the index, and {SinkRun.WayBack}. {refusal}");
+        }
+    }
+
+    /// <summary>Reads the mapping, and returns whether the index exists.</summary>
+    /// <exception cref="ConnectorException">It is not the index that was written before.</exception>
+    public async Task<bool> RefreshAsync(CancellationToken ct)
+    {
+        var found = await server.DescribeAsync(name, ct);
+        var id = found is null ? null : (string?)found[name]?["settings"]?["index"]?["uuid"] ?? Alias;
+        if (notes.TryGetValue(Note, out var known) && id != known && id != Alias)
+        {
+            throw new ConnectorException($"the index {name} lacks what was written to it: it was deleted or replaced. {SinkRun.WayBack}");
+        }
+
+        if (found is null) return false;
+        notes[Note] = id!;
+        var written = found.Select(index => index.Value).MaxBy(index => (bool?)index?["aliases"]?[name]?["is_write_index"] == true);
+        _mapping = written?["mappings"] as JsonObject ?? [];
+        return true;
+    }
+
+    /// <summary>Maps the row's new fields.</summary>
+    /// <returns>Why the row cannot be indexed, or null.</returns>
+    public async ValueTask<string?> AdmitAsync(RowChange row, CancellationToken ct)
+    {
+        for (var added = Additions(); added is not null;)
+        {
+            var refusal = await server.TryMapAsync(name, added, ct);
+            await RefreshAsync(ct);
+            if (refusal is null) break;
+
+            // Another task may have mapped some of the fields first.
+            var tried = added;
+            if (!JsonNode.DeepEquals(tried, added = Additions())) continue;
+            refusal = $"index {name} cannot map the fields of {row.Record.TopicPartition}@{row.Record.Offset}: {refusal}";
+            return row.HasFixedFields ? throw new ConnectorException(refusal) : refusal;
+        }
+
+        WrapScalars(row.Fields, _mapping);
+        return null;
+
+        JsonObject? Additions() => new IndexMapping(name, _mapping, row, server.JsonType, masked).Additions();
+    }
+
+    /// <summary>The field types for arbitrary JSON take only objects, so any other value becomes <c>{"value": …}</c>.</summary>
+    private static void WrapScalars(JsonNode? node, JsonNode mapping)
+    {
+        if (mapping["properties"] is not JsonObject properties) return;
+        if (node is JsonArray items)
+        {
+            foreach (var item in items) WrapScalars(item, mapping);
+        }
+
+        for (var i = 0; node is JsonObject fields && i < fields.Count; i++)
+        {
+            if (fields.GetAt(i) is not (var name, { } value) || properties[name] is not { } field) continue;
+            var isObjects = value is JsonObject || (value is JsonArray all && all.All(item => item is JsonObject));
+            if (!isObjects && IndexMapping.IsFlat(field)) fields.SetAt(i, new JsonObject { ["value"] = value.DeepClone() });
+            else WrapScalars(value, field);
+        }
+    }
+}

@@ -1,0 +1,159 @@
+using System.Data;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using ActorBroker.Connect.Postgres;
+using ActorBroker.Connect.Rows;
+using Npgsql;
+using static ActorBroker.Connect.Postgres.Database;
+using static ActorBroker.Connect.Sql.PostgresColumn;
+
+namespace ActorBroker.Connect.Sql;
+
+/// <summary>Creates and evolves PostgreSQL tables. It retypes only columns that it has created, which it marks with a comment.</summary>
+internal sealed class PostgresSchema(Database database, ConnectorSettings settings)
+{
+    public const string Search = "_search";
+
+    /// <summary>The server's limit, for which dropped columns count too. Checked here to avoid that many futile statements.</summary>
+    private const int ColumnsMax = 1600;
+    private readonly IReadOnlyList<string> _searched = settings.List("search");
+    private readonly string _language = settings.OptionalText("language") ?? "simple";
+    private readonly bool _retypes = settings.Flag("retype", byDefault: true);
+
+    /// <summary>Other tasks may be writing, and would deadlock with a change of a table.</summary>
+    public bool IsShared { get; set; }
+
+    public async Task CreateAsync(string table, IReadOnlyDictionary<string, SqlColumn> key, CancellationToken ct)
+    {
+        await AlterAsync($"CREATE TABLE {Quote(table)} ()", ct);
+        foreach (var (name, column) in key) await AddAsync(table, name, column, ct);
+        await AlterAsync($"ALTER TABLE {Quote(table)} ADD PRIMARY KEY ({Quote(key.Keys)})", ct);
+    }
+
+    /// <returns>The table's columns afterwards.</returns>
+    public async Task<Dictionary<string, PostgresColumn>> PrepareAsync(
+        string table, IReadOnlyDictionary<string, SqlColumn> columns, CancellationToken ct)
+    {
+        var (present, isChanged) = (await ColumnsAsync(table, ct), false);
+        if (present.Keys.Union(columns.Keys).Count() is var count and > ColumnsMax)
+        {
+            throw new DataException($"the table would have {count} columns, and PostgreSQL takes {ColumnsMax}");
+        }
+
+        // Release 1.0 marked no columns, and widened all of them.
+        var isUnmarked = present.GetValueOrDefault(SqlTable.Origin) is { IsOwn: false };
+        foreach (var (name, needed) in columns)
+        {
+            if (!present.TryGetValue(name, out var column)) await AddAsync(table, name, needed, ct);
+            else if (await WiderAsync(table, name, column, needed, isUnmarked, ct) is { } wider) await RetypeAsync(table, name, wider, ct);
+            else continue;
+            isChanged = true;
+        }
+
+        if (isChanged) present = await ColumnsAsync(table, ct);
+        await IndexWordsAsync(table, present, ct);
+        return present;
+    }
+
+    private static string CommentOn(string table, string name) => $"COMMENT ON COLUMN {Quote(table)}.{Quote(name)} IS";
+
+    /// <returns>Null if the column stays as it is.</returns>
+    private async Task<DataType?> WiderAsync(
+        string table, string name, PostgresColumn column, SqlColumn needed, bool isUnmarked, CancellationToken ct)
+    {
+        var isSearched = _searched.Contains(name);
+        if (column.IsUndecided) return isSearched ? null : needed.Type;
+        if (column is not { IsGenerated: false, Type: { Kind: not DataKind.Json } has }) return null;
+        var wider = TypeWidening.Wider(has, needed.Type)!;
+        if (wider == has || !_retypes) return null;
+        var isInferable = has.IsNumber() || has.Kind == DataKind.Boolean;
+        if (column.IsOwn)
+        {
+            if (needed.IsDeclared) return wider;
+            if (!isInferable || await HoldsAsync(has, needed.Values, isExact: true, ct)) return null;
+            var isNumeric = wider.Kind == DataKind.String && has.IsNumber()
+                && await HoldsAsync(TypeWidening.AnyDecimal, needed.Values, isExact: true, ct);
+            return isNumeric ? TypeWidening.AnyDecimal : wider;
+        }
+
+        // Text that the column cannot parse is the fault of its record. A type that has outgrown the column is not.
+        var isOutgrown = needed.IsDeclared ? needed.Type!.Kind != DataKind.String : isUnmarked && isInferable;
+        var values = needed.Values.Select(value => column.InputOf(value, needed.IsDeclared ? needed.Type : null));
+        if (!isOutgrown || await HoldsAsync(has, values, isExact: false, ct)) return null;
+        throw new ConnectorException($"column {name} of table {table} is {column.TypeName}, and the records need {NameOf(wider)}. "
+            + $"Alter the column, or let the sink do it with {CommentOn(table, name)} '{MarkOf(column.TypeName)}', "
+            + "or set retype = off to make such records dead letters");
+    }
+
+    /// <param name="isExact">Whether the values must also read back unchanged: <c>"007"</c> is not the number 7.</param>
+    private async Task<bool> HoldsAsync(DataType type, IEnumerable<JsonNode?> values, bool isExact, CancellationToken ct)
+    {
+        await database.QueryAsync("SAVEPOINT probe", ct);
+        bool holds;
+        try
+        {
+            holds = await database.QueryAsync($"""
+                SELECT count(*) FROM jsonb_array_elements($1) given, jsonb_to_record(jsonb_build_object('v', given)) AS t (v {NameOf(type)})
+                WHERE to_jsonb(v) <> given AND to_jsonb(v::text) <> given
+                """, ct, JsonSerializer.Serialize(values, JsonText.Options)) is [["0"]] || !isExact;
+        }
+        catch (PostgresException refused) when (refused.SqlState is ['2', '2', ..] and not PostgresErrorCodes.UntranslatableCharacter)
+        {
+            holds = false;
+        }
+
+        await database.QueryAsync("ROLLBACK TO probe; RELEASE probe", ct);
+        return holds;
+    }
+
+    private async Task AddAsync(string table, string name, SqlColumn column, CancellationToken ct)
+    {
+        var type = _searched.Contains(name) ? TypeWidening.Text : column.Type;
+        await AlterAsync($"ALTER TABLE {Quote(table)} ADD {Quote(name)} {NameOf(type ?? TypeWidening.Text)}", ct);
+        await AlterAsync($"{CommentOn(table, name)} {Literal(type is null ? OnlyNulls : MarkOf(NameOf(type)))}", ct);
+    }
+
+    private async Task RetypeAsync(string table, string name, DataType type, CancellationToken ct)
+    {
+        // The direct cast of a float to numeric drops digits.
+        var cast = NameOf(type) == "jsonb" ? $"to_jsonb({Quote(name)})"
+            : $"{Quote(name)}{((type.Item ?? type) == TypeWidening.AnyDecimal ? "::text" : "")}::{NameOf(type)}";
+        if (_searched.Contains(name)) await DropWordsAsync(table, await ColumnsAsync(table, ct), ct);
+        await AlterAsync($"ALTER TABLE {Quote(table)} ALTER {Quote(name)} TYPE {NameOf(type)} USING {cast}", ct);
+        await AlterAsync($"{CommentOn(table, name)} {Literal(MarkOf(NameOf(type)))}", ct);
+    }
+
+    private async Task IndexWordsAsync(string table, Dictionary<string, PostgresColumn> present, CancellationToken ct)
+    {
+        var texts = _searched.Where(present.ContainsKey).Select(name => $"coalesce({Quote(name)}::text, '')").ToArray();
+        var words = $"to_tsvector({Literal(_language)}, {string.Join(" || ' ' || ", texts)})";
+        if (texts.Length == 0 || present.GetValueOrDefault(Search)?.Comment == words) return;
+        await DropWordsAsync(table, present, ct);
+        await AlterAsync($"ALTER TABLE {Quote(table)} ADD {Search} tsvector GENERATED ALWAYS AS ({words}) STORED", ct);
+        await AlterAsync($"{CommentOn(table, Search)} {Literal(words)}; CREATE INDEX ON {Quote(table)} USING gin ({Search})", ct);
+    }
+
+    private async Task DropWordsAsync(string table, Dictionary<string, PostgresColumn> present, CancellationToken ct)
+    {
+        if (!present.TryGetValue(Search, out var column)) return;
+        if (!column.IsGenerated || column.Comment?.StartsWith("to_tsvector(E'", StringComparison.Ordinal) != true)
+        {
+            throw new ConnectorException($"table {table} has its own column {Search}: rename it, or remove the setting search");
+        }
+
+        await AlterAsync($"ALTER TABLE {Quote(table)} DROP {Search}", ct);
+    }
+
+    private async Task AlterAsync(string sql, CancellationToken ct) =>
+        await database.QueryAsync(IsShared ? throw new ExclusiveAccessException() : sql, ct);
+
+    private async Task<Dictionary<string, PostgresColumn>> ColumnsAsync(
+        string table, CancellationToken ct) => (await database.QueryAsync("""
+        SELECT attname, format_type(atttypid, atttypmod),
+               CASE typtype WHEN 'd' THEN format_type(typbasetype, typtypmod) ELSE format_type(atttypid, atttypmod) END,
+               col_description(attrelid, attnum), typcategory IN ('S', 'V') OR typname IN ('bytea', 'tsvector', 'xml', 'hstore', 'ltree'),
+               attgenerated <> ''
+        FROM pg_attribute LEFT JOIN pg_type t ON t.oid = atttypid WHERE attrelid = to_regclass($1) AND attnum > 0
+        """, ct, Quote(table)))
+            .ToDictionary(row => row[0]!, row => new PostgresColumn(row[1]!, row[2]!, row[3], row[4] == "t", row[5] == "t"));
+}

@@ -1,0 +1,40 @@
+using System.Text.Json.Nodes;
+using ActorBroker.Connect.Rows;
+
+namespace ActorBroker.Connect.Sql;
+
+/// <summary>What some rows need of one column.</summary>
+internal sealed class SqlColumn
+{
+    /// <summary>Holds all values; null if there is neither a schema nor a value.</summary>
+    public DataType? Type { get; private set; }
+
+    /// <summary>Whether every value came with a schema.</summary>
+    public bool IsDeclared { get; private set; } = true;
+
+    /// <summary>Without the nulls.</summary>
+    public List<JsonNode> Values { get; } = [];
+
+    /// <summary>In the order of their first appearance.</summary>
+    public static OrderedDictionary<string, SqlColumn> Of(IEnumerable<RowChange> rows)
+    {
+        OrderedDictionary<string, SqlColumn> columns = [];
+        foreach (var row in rows)
+        {
+            foreach (var (name, value) in row.Key.Concat(row.Fields))
+            {
+                (columns.GetValueOrDefault(name) ?? (columns[name] = new())).Add(value, row.Types.GetValueOrDefault(name));
+            }
+        }
+
+        return columns;
+    }
+
+    public SqlColumn Add(JsonNode? value, DataType? declared)
+    {
+        Type = TypeWidening.Wider(Type, declared ?? TypeWidening.Infer(value));
+        IsDeclared &= declared is not null || value is null;
+        if (value is not null) Values.Add(value);
+        return this;
+    }
+}

@@ -1,0 +1,84 @@
+using System.Text.Json;
+using ActorBroker.Connect.Running;
+using ActorBroker.Messages;
+
+namespace ActorBroker.Connect.Sql;
+
+/// <summary>What one partition has written to one table. It is stored in the cluster, and so reveals changes of the database.</summary>
+internal sealed class TableHistory
+{
+    private readonly IDictionary<string, string> _notes;
+    private readonly string _table;
+    private readonly string _name;
+    private readonly HashSet<string> _eventFields;
+
+    public TableHistory(IDictionary<string, string> notes, TopicPartition partition, string table)
+    {
+        (_notes, _table, _name) = (notes, table, $"{partition} in {table}");
+        (_eventFields, Columns) = (Read("fields"), Read("columns"));
+    }
+
+    /// <summary>The columns that have been written.</summary>
+    public HashSet<string> Columns { get; }
+
+    /// <param name="next">The partition's offset as the database has it.</param>
+    /// <param name="rows">About to be written.</param>
+    public void Check(TableShape? shape, long next, RowChange[] rows)
+    {
+        if (!_notes.TryGetValue(_name, out var written)) return;
+        if (shape is null || next < JsonSerializer.Deserialize<long>(written)
+            || (Columns.Count > 0 && !shape.Columns.Contains(SqlTable.Origin)))
+        {
+            throw new ConnectorException($"the table {_table} lacks what was written to it: it was dropped, "
+                + $"or the database is a different one or was restored to an earlier state. {SinkRun.WayBack}");
+        }
+
+        if (Read("key") is { Count: > 0 } key && !key.SetEquals(shape.Key) && rows.Length > 0
+            && !rows.Any(row => row.Key.Count == shape.Key.Length && shape.Key.All(row.Key.ContainsKey)))
+        {
+            throw new ConnectorException($"the primary key of table {_table} was ({string.Join(", ", key)}), "
+                + $"and is now ({string.Join(", ", shape.Key)}), which the records do not have: restore it");
+        }
+
+        if (Columns.Except(shape.Columns).FirstOrDefault(name => rows.Any(row => row.Fields.ContainsKey(name))) is { } dropped)
+        {
+            throw new ConnectorException($"column {dropped} of table {_table} was dropped or renamed, and the records still have it: "
+                + $"add it again, or use the settings pick or rename. {SinkRun.WayBack}");
+        }
+    }
+
+    /// <summary>A change event has the whole row, so a field that it neither has nor calls unchanged has lost its value.</summary>
+    public void ClearMissingFields(RowChange[] rows, TableShape? shape)
+    {
+        HashSet<string> known = [.. _eventFields.Intersect(shape?.Columns ?? [])];
+        foreach (var row in rows.Where(IsWhole))
+        {
+            foreach (var name in known.Where(name => !row.Fields.ContainsKey(name)
+                && !row.Unchanged.Any(kept => $"{name}_".StartsWith($"{kept}_", StringComparison.Ordinal))))
+            {
+                row.Fields[name] = null;
+            }
+
+            known.UnionWith(row.Fields.Select(field => field.Key).Where(name => !known.Contains(name) && SqlTable.IsName(name)));
+        }
+    }
+
+    /// <param name="shape">After the rows were written.</param>
+    public void Store(TableShape shape, long next, RowChange[] accepted)
+    {
+        _notes[_name] = $"{next}";
+        Write("key", shape.Key);
+        Write("columns", Columns.Union(NamesOf(accepted).Where(shape.Columns.Contains)));
+        if (accepted.LastOrDefault(IsWhole) is { } last) Write("fields", _eventFields.Union(last.Fields.Select(field => field.Key)));
+    }
+
+    public static IEnumerable<string> NamesOf(RowChange[] rows) =>
+        rows.SelectMany(row => row.Key.Concat(row.Fields), (_, field) => field.Key);
+
+    private static bool IsWhole(RowChange row) => row is { IsOfDatabase: true, Action: RowAction.Upsert };
+
+    private HashSet<string> Read(string what) =>
+        _notes.TryGetValue($"{what} of {_name}", out var json) ? JsonSerializer.Deserialize<HashSet<string>>(json)! : [];
+
+    private void Write(string what, IEnumerable<string> names) => _notes[$"{what} of {_name}"] = JsonSerializer.Serialize(names);
+}

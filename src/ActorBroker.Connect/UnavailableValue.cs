@@ -1,0 +1,26 @@
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+
+namespace ActorBroker.Connect;
+
+/// <summary>Debezium's default placeholder for a large value that an update has not changed.</summary>
+internal static class UnavailableValue
+{
+    private const string Text = OwnNames.Prefix + "debezium_unavailable_value";
+    private static readonly string Base64 = Convert.ToBase64String(Encoding.ASCII.GetBytes(Text));
+
+    /// <summary>In a UUID array: the name-based UUID of the text.</summary>
+    private const string Uuid = "b68a35a7-17ad-35b3-af2a-ae46edb4545a";
+
+    /// <summary>Recognizes its form for text, JSON, bytes, arrays and hstore.</summary>
+    public static bool Is(JsonNode? value) => value switch
+    {
+        JsonArray and [JsonValue only] => Is(only) || JsonText.TextOf(only) == Uuid,
+        JsonArray codes => codes.Count == Text.Length && codes.Select(JsonText.TextOf).SequenceEqual(Text.Select(code => $"{(int)code}")),
+        JsonObject map => map.Count == 1 && map.ContainsKey(Text),
+        JsonValue scalar => scalar.TryGetValue<JsonElement>(out var text) && text.ValueKind == JsonValueKind.String
+            && (text.ValueEquals(Text) || text.ValueEquals(Base64)),
+        _ => false,
+    };
+}

@@ -1,0 +1,34 @@
+namespace ActorBroker.Connect.Tests.Support;
+
+/// <summary>Feeds the topic <c>items</c> to a sink, which is restarted for each batch. Notes survive, as they do on a worker.</summary>
+internal sealed class SinkDriver(Func<SinkConnector> create)
+{
+    private Dictionary<string, string> _notes = [];
+    private long _next;
+
+    public static (string?, string?) Row(int id, string? value) => ($$"""{"id":{{id}}}""", value);
+
+    public static (string?, string?) Change(int id, string after) => Row(id, $$"""{"op":"u","source":{},"after":{{after}}}""");
+
+    /// <summary>A row with the field <c>v</c>, in Kafka Connect's JSON with a schema.</summary>
+    public static (string?, string?) Typed(int id, string type, string value) => Row(id, $$"""
+        {"schema":{"type":"struct","fields":[{"field":"v","type":"{{type}}","optional":true}]},"payload":{"v":{{value}} } }
+        """);
+
+    public async Task WriteAsync(params (string?, string?)[] records) => Assert.Empty(await RejectedAsync(records));
+
+    /// <returns>Why the sink stopped.</returns>
+    public async Task<string> FailureAsync(params (string?, string?)[] records) =>
+        (await Assert.ThrowsAsync<ConnectorException>(() => RejectedAsync(records))).Message;
+
+    public async Task<IEnumerable<string>> RejectedAsync(params (string?, string?)[] records)
+    {
+        await using var sink = create();
+        var (given, notes) = (Batches.At(_next, records), _notes.ToDictionary());
+        var batch = new SinkBatch(given.Records, given.Starts) { Notes = notes };
+        await sink.OpenAsync(default);
+        await sink.WriteAsync(batch, default);
+        (_notes, _next) = (notes, _next + records.Length);
+        return batch.Rejected.Values;
+    }
+}
