@@ -72,11 +72,12 @@ internal static class CommandLine
             BackupCommand.Create(io),
             RestoreCommand.Create(io),
             MigrateCommand.Create(io),
-            new Command("groups", "Inspect and delete consumer groups, reset their offsets and configure retries.")
+            new Command("groups", "Inspect, configure and delete consumer and share groups, and reset their offsets.")
             {
                 GroupsListCommand.Create(io),
                 GroupsDescribeCommand.Create(io),
                 GroupsResetCommand.Create(io),
+                GroupsConfigCommand.Create(io),
                 GroupsRetryCommand.Create(io),
                 GroupsDeleteCommand.Create(io),
             },

@@ -24,6 +24,12 @@ internal static class GroupsDescribeCommand
         return new Command("describe", "Show a group's members, assignments, committed offsets and lag.") { name }.Does(io, async context =>
         {
             var group = await context.Admin.DescribeGroupAsync(context.Get(name), ct: context.Cancellation);
+            if (group.ProtocolType == ShareGroupAdmin.ProtocolType)
+            {
+                await ShareGroupReport.WriteAsync(context, group);
+                return;
+            }
+
             var committed = await context.Admin.GroupOffsetsAsync(group.GroupId, ct: context.Cancellation);
             if (group.State == "Dead" && committed.Count == 0) throw new CliException($"group '{group.GroupId}' does not exist: see `actorbroker groups list`");
             var progress = await ProgressAsync(context, group, committed);

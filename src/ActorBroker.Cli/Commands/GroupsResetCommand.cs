@@ -23,7 +23,8 @@ internal static class GroupsResetCommand
         var time = Opt.Text("--timestamp", $"Reset to the first record at or after this time. {Times.TimestampHelp}", "TIME");
         var by = Opt.Number("--by", "Shift by this many offsets; negative to rewind.", "N", -long.MaxValue, long.MaxValue);
         var execute = Opt.Flag("--execute", "Apply the reset. The default is a dry run.");
-        return new Command("reset-offsets", "Reset a group's committed offsets.") { name, topics, to, time, by, execute }.Does(io, async context =>
+        var share = Opt.Flag("--share", "Create the group as a share group, if it does not exist.");
+        return new Command("reset-offsets", "Reset a group's committed offsets.") { name, topics, to, time, by, execute, share }.Does(io, async context =>
         {
             var (group, shift) = (context.Get(name), (long?)context.Get(by));
             if ((context.Get(to) is null ? 0 : 1) + (context.Get(time) is null ? 0 : 1) + (shift is null ? 0 : 1) != 1)
@@ -32,16 +33,23 @@ internal static class GroupsResetCommand
             }
 
             var start = ConsumeStart.Parse(context.Get(to), null, context.Get(time), context.Io.Clock.GetUtcNow(), to.Name);
-            var committed = await context.Admin.GroupOffsetsAsync(group, ct: context.Cancellation);
+            var described = await DescribeAsync(context, group);
+            var isShare = context.Get(share) || described?.ProtocolType == ShareGroupAdmin.ProtocolType;
+            var committed = !isShare ? await context.Admin.GroupOffsetsAsync(group, ct: context.Cancellation)
+                : (await context.Admin.ShareGroupOffsetsAsync(group, ct: context.Cancellation))
+                    .ToDictionary(each => each.Key, each => new CommittedOffset(each.Value.Start, LeaderEpoch.None, ""));
             string[] wanted = context.Get(topics) is { Length: > 0 } named ? named : [.. committed.Keys.Select(partition => partition.Topic).Distinct().Order(StringComparer.Ordinal)];
             if (wanted.Length == 0) throw new CliException($"group '{group}' has committed no offsets: name a topic with --topic");
             var steps = new List<Step>();
             foreach (var topic in wanted) steps.AddRange(await PlanAsync(context, topic, start, shift, committed));
-            var members = await MembersAsync(context, group);
+            GroupMember[] members = [.. described?.Members ?? []];
             if (context.Get(execute) && steps.Count > 0)
             {
                 if (members.Length > 0) throw new CliException($"group '{group}' has {Words.Count(members.Length, "member")}: stop {(members.Length == 1 ? "it" : "them")} first{Lasting(members)}");
-                await context.Admin.AlterGroupOffsetsAsync(group, steps.ToDictionary(step => step.Partition, step => new Offset(step.To)), ct: context.Cancellation);
+                var offsets = steps.ToDictionary(step => step.Partition, step => new Offset(step.To));
+                await (isShare
+                    ? context.Admin.AlterShareGroupOffsetsAsync(group, offsets, ct: context.Cancellation)
+                    : context.Admin.AlterGroupOffsetsAsync(group, offsets, ct: context.Cancellation));
             }
 
             if (!context.IsJson)
@@ -55,15 +63,15 @@ internal static class GroupsResetCommand
         });
     }
 
-    private static async Task<GroupMember[]> MembersAsync(CommandContext context, string group)
+    private static async Task<GroupDescription?> DescribeAsync(CommandContext context, string group)
     {
         try
         {
-            return [.. (await context.Admin.DescribeGroupAsync(group, ct: context.Cancellation)).Members];
+            return await context.Admin.DescribeGroupAsync(group, ct: context.Cancellation);
         }
         catch (GroupException none) when (none.Error == SessionError.GroupNotFound)
         {
-            return [];
+            return null;
         }
     }
 

@@ -48,6 +48,7 @@ internal static class DoctorCommand
             CheckAsync("committed offsets", groups.OfPositionsAsync),
             CheckAsync("members of groups", () => load.Silent.Count == 0 ? groups.OfMembersAsync() : throw new CliException("a node does not answer")),
             CheckAsync("transactions", () => load.Silent.Count == 0 ? groups.OfTransactionsAsync() : throw new CliException("a node does not answer")),
+            CheckAsync("share groups", new ShareChecks(admin, load, ct).FindAsync),
             CheckAsync("dead letters", groups.OfDeadLettersAsync));
         return [.. NodeChecks.Of(load, admin.Options.Security), .. TopicChecks.Of(load, configs), .. found.SelectMany(each => each)];
     }
