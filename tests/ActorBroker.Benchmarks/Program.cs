@@ -9,15 +9,17 @@ using ActorBroker.Benchmarks.Native;
 using ActorBroker.Benchmarks.Parts;
 using ActorBroker.Benchmarks.Scale;
 using ActorBroker.Benchmarks.Segments;
+using ActorBroker.Benchmarks.Shares;
 using ActorBroker.Benchmarks.Sleep;
 using ActorBroker.Benchmarks.Streams;
 using ActorBroker.Benchmarks.WebConsole;
 
-// usage: dotnet run -c Release --project tests/ActorBroker.Benchmarks -- native | librdkafka [--nodes 1|3] [--runs N] | transactions | delays [--waiting N] [--rate N] | streams [--only copy|count|count-once|count-disk|streamiz] | standby [--gigabytes N] | idle | parts [--filter GLOB] | links | slow-disk | segments [--segments N] | metadata | console [--topics N] [--groups N] [--millions N] | cluster [--partitions N] [--logs DIR] [--set path=value]
+// usage: dotnet run -c Release --project tests/ActorBroker.Benchmarks -- native | share-groups | librdkafka [--nodes 1|3] [--runs N] | transactions | delays [--waiting N] [--rate N] | streams [--only copy|count|count-once|count-disk|streamiz] | standby [--gigabytes N] | idle | parts [--filter GLOB] | links | slow-disk | segments [--segments N] | metadata | console [--topics N] [--groups N] [--millions N] | cluster [--partitions N] [--logs DIR] [--set path=value]
 //        | fleet [--nodes N] [--partitions N] [--megabytes N] [--seconds N] [--logs DIR] [--set path=value] | partitions [--partitions N] [--set path=value] | kill [--times N] [--seed N] | abuse [--seconds-factor F] [--only KIND]
 return args switch
 {
     ["native", .. var rest] => await NativeBenchmark.RunAsync(rest),
+    ["share-groups"] => await ShareBenchmark.RunAsync(),
     ["transactions"] => await TransactionBenchmark.RunAsync(),
     ["streams-member"] => await StandbyBenchmark.RunMemberAsync(),
     ["standby", .. var rest] => await StandbyBenchmark.RunAsync(rest),
@@ -44,6 +46,6 @@ return args switch
 static int Usage()
 {
     Console.Error.WriteLine(
-        "usage: ActorBroker.Benchmarks native | librdkafka [--nodes 1|3] [--runs N] | transactions | delays [--waiting N] [--rate N] | streams [--only copy|count|count-once|streamiz] | standby [--gigabytes N] | idle | parts [--filter GLOB] | links | slow-disk | segments [--segments N] | metadata | console [--topics N] [--groups N] [--millions N] | cluster [--partitions N] [--logs DIR] [--set path=value] | fleet [--nodes N] [--partitions N] [--megabytes N] [--seconds N] [--logs DIR] [--set path=value] | partitions [--partitions N] [--set path=value] | scale [--partitions N] [--filled N] [--logs DIR] [--set path=value] | kill [--times N] [--seed N] | abuse [--seconds-factor F] [--only KIND]");
+        "usage: ActorBroker.Benchmarks native | share-groups | librdkafka [--nodes 1|3] [--runs N] | transactions | delays [--waiting N] [--rate N] | streams [--only copy|count|count-once|streamiz] | standby [--gigabytes N] | idle | parts [--filter GLOB] | links | slow-disk | segments [--segments N] | metadata | console [--topics N] [--groups N] [--millions N] | cluster [--partitions N] [--logs DIR] [--set path=value] | fleet [--nodes N] [--partitions N] [--megabytes N] [--seconds N] [--logs DIR] [--set path=value] | partitions [--partitions N] [--set path=value] | scale [--partitions N] [--filled N] [--logs DIR] [--set path=value] | kill [--times N] [--seed N] | abuse [--seconds-factor F] [--only KIND]");
     return 2;
 }

@@ -17,6 +17,7 @@ internal static class AllTargets
         ["replica-mails"] = () => new ReplicaMailTarget(),
         ["door-messages"] = () => new DoorMessageTarget(),
         ["group-records"] = () => new GroupRecordTarget(),
+        ["share-groups"] = () => new ShareTarget(),
         ["node"] = () => new NodeTarget(),
         ["node-batches"] = () => new NodeBatchTarget(),
         ["state-files"] = () => new StateFilesTarget(),

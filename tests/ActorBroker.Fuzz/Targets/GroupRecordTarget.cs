@@ -3,6 +3,7 @@ using ActorBroker.Cluster;
 using ActorBroker.Fuzz.Running;
 using ActorBroker.Groups;
 using ActorBroker.Groups.Consumers;
+using ActorBroker.Groups.Sharing;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 
@@ -24,6 +25,7 @@ internal sealed class GroupRecordTarget : FuzzTarget
         new("offset", Pair(GroupRecords.OffsetKey("billing", new TopicPartition("orders", 3)), GroupRecords.OffsetValue(new CommittedOffset(new Offset(42), new LeaderEpoch(3), "note", Now, Now + 1, new Guid(1, 2, 3, new byte[8]))))),
         new("group", Pair(GroupRecords.GroupKey("billing"), GroupRecords.GroupValue(WithMembers(), Now))),
         .. ConsumerGroupRecords.All(WithConsumers()).Select((record, i) => new FuzzSeed($"consumers-{i}", Pair(record.Key, record.Value))),
+        .. ShareRecords().Select((record, i) => new FuzzSeed($"share-{i}", Pair(record.Key, record.Value!))),
         new("empty-group", Pair(GroupRecords.GroupKey("billing"), GroupRecords.GroupValue(new Group("billing", Settings), Now))),
     ];
 
@@ -83,6 +85,14 @@ internal sealed class GroupRecordTarget : FuzzTarget
         var member = group.RestoreMember("one");
         member.Assigned = member.Target = PartitionSet.Of([new GroupPartition(new Guid(1, 2, 3, new byte[8]), 0), new GroupPartition(new Guid(1, 2, 3, new byte[8]), 2)]);
         return group;
+    }
+
+    private static (byte[] Key, byte[]? Value)[] ShareRecords()
+    {
+        var group = new ShareGroup("queue", Settings) { Members = { ["m"] = new(new ShareProfile("m", "client", "host", "r", ["jobs"])) } };
+        var state = new ShareState(9, [new(1, RecordState.Available, 2, Now), new(3, RecordState.Finished, 0, 0)]);
+        group.Offsets = group.Offsets.Add(default, new StoredShare(1, Guid.AllBitsSet, 2, 3, state));
+        return [ShareGroupTable.GroupRecord(group), ShareGroupTable.MemberRecord(group, "m"), ShareGroupTable.OffsetRecord(group, default)];
     }
 
     private static byte[] Pair(byte[] key, byte[] value)

@@ -147,7 +147,7 @@ internal sealed class NodeUnderFire : IDisposable
         }
     }
 
-    private void With(Func<KafkaClient, Task> act) => With(async client =>
+    public void With(Func<KafkaClient, Task> act) => With(async client =>
     {
         await act(client);
         return true;

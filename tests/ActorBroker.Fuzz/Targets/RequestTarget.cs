@@ -14,7 +14,8 @@ internal sealed class RequestTarget : FuzzTarget
 
     public override int Weight => 60;
 
-    public override IReadOnlyList<FuzzSeed> Seeds { get; } = TestData.Vectors("ActorBroker.Kafka.Tests/Vectors", "req-");
+    public override IReadOnlyList<FuzzSeed> Seeds { get; } =
+        [.. TestData.Vectors("ActorBroker.Kafka.Tests/Vectors", "req-"), .. ShareTarget.Frames];
 
     public override void Try(FuzzSeed seed, byte[] input)
     {
