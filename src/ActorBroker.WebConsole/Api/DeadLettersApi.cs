@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using ActorBroker.Client;
 using ActorBroker.Messages;
+using ActorBroker.Messages.Delivery;
 using ActorBroker.Sessions.Rights;
 using ActorBroker.WebConsole.Http;
 using ActorBroker.WebConsole.Records;
@@ -104,6 +105,7 @@ internal static class DeadLettersApi
     }
 
     private static string TopicOf(Call call) => DeadLetterAdmin.IsDeadLetterTopic(call.Topic().Name)
+        || (bool.TryParse(call.Topic().Configs.GetValueOrDefault(ShareSettingNames.AcceptsDeadLetters), out var accepts) && accepts)
         ? call["topic"]
         : throw Refusal.NotFound($"Topic {call["topic"]} has no dead letters: such topics are called GROUP.dead-letters, or NAME-dead-letters.");
 

@@ -26,7 +26,8 @@ internal sealed record GroupPartition(string Topic, int Partition, long? Committ
 
 internal sealed record GroupView(
     GroupRow Group, string Assignor, int MemberCount, MemberView[] Members, Page<GroupPartition> Partitions,
-    [property: Description("The caller's permissions on it.")] AccessOperation[] May);
+    [property: Description("The caller's permissions on it.")] AccessOperation[] May,
+    [property: Description("A share group: a partition has several members, and committed is its start offset.")] bool IsShare);
 
 /// <summary>Consumer groups, without what they do in topics that the caller may not describe.</summary>
 internal static class GroupsApi
@@ -55,19 +56,22 @@ internal static class GroupsApi
         var positions = PositionsOf(call, sample, name).ToDictionary(each => each.Partition, PositionFigures? (each) => each);
         var partitions = positions.Keys.Union(readers.Keys).Where(each => isWanted(each.Topic)).OrderBy(each => each.Topic, StringComparer.Ordinal).ThenBy(each => each.Partition);
         var (window, brief) = (call.Services.Sampler.Lags.Now(), call.Services.Sampler.Lags.Now(ListedTrendPoints));
+        var isShare = group.ProtocolType == ShareGroupAdmin.ProtocolType;
+        var starts = isShare ? await OffsetsApi.StartOffsetsAsync(call) : null;
         return new GroupView(
             RowOf(call, sample, name, topic: null) with { State = group.State, Trend = new Series(window.Times, window.Sum(positions.Keys.Select(each => (name, each)))) },
             group.ProtocolName,
             members.Length,
             [.. members.Take(MembersMax).Select(ViewOf)],
             call.PageOf(partitions, Show),
-            call.Caller.OperationsOn(ResourceKind.Group, name));
+            call.Caller.OperationsOn(ResourceKind.Group, name), isShare);
 
         GroupPartition Show(TopicPartition partition)
         {
             var position = positions.GetValueOrDefault(partition);
             var (lag, trend) = (position is { } known ? sample.LagOf(known) : null, new Series(brief.Times, brief.Sum((name, partition))));
-            return new(partition.Topic, partition.Partition, position?.Offset, sample.Led(partition)?.HighWatermark, lag, readers.GetValueOrDefault(partition), trend);
+            var offset = starts?.GetValueOrDefault(partition)?.Offset.Value ?? position?.Offset;
+            return new(partition.Topic, partition.Partition, offset, sample.Led(partition)?.HighWatermark, lag, readers.GetValueOrDefault(partition), trend);
         }
     }
 

@@ -40,12 +40,15 @@ internal static class OffsetsApi
 
         var isLed = topic.Partitions.Where(each => (wish.Partition ?? each.Number) == each.Number).ToLookup(each => image.LeaderOf(each) != NodeId.None, each => each.Number);
         TopicPartition[] partitions = [.. isLed[true].Select(each => new TopicPartition(topic.Name, each))];
-        var committed = await call.Admin.GroupOffsetsAsync(call["group"], partitions, ct: call.Ct);
+        var group = await GroupsApi.FindAsync(call);
+        var committed = group?.ProtocolType == ShareGroupAdmin.ProtocolType
+            ? await StartOffsetsAsync(call)
+            : await call.Admin.GroupOffsetsAsync(call["group"], partitions, ct: call.Ct);
         var starts = await call.Admin.OffsetsAsync(partitions, OffsetSpec.Earliest, ct: call.Ct);
         var ends = await call.Admin.OffsetsAsync(partitions, OffsetSpec.Latest, ct: call.Ct);
         var timed = wish.To == ResetTarget.Time ? await call.Admin.OffsetsAsync(partitions, OffsetSpec.AtTimestamp(wish.Time!.Value), ct: call.Ct) : null;
         var steps = partitions.Where(each => wish.To != ResetTarget.Shift || committed.ContainsKey(each)).Select(Step);
-        return new ResetPlan([.. steps], (await GroupsApi.FindAsync(call))?.Members.Length ?? 0, [.. isLed[false]]);
+        return new ResetPlan([.. steps], group?.Members.Length ?? 0, [.. isLed[false]]);
 
         ResetStep Step(TopicPartition partition)
         {
@@ -77,6 +80,14 @@ internal static class OffsetsApi
         }
 
         call.Details = string.Join(", ", offsets.Select(each => $"{each.Key} to {each.Value}"));
-        await call.Admin.AlterGroupOffsetsAsync(call["group"], offsets.ToDictionary(each => new TopicPartition(topic.Name, each.Key), each => new Offset(each.Value)), ct: call.Ct);
+        var wanted = offsets.ToDictionary(each => new TopicPartition(topic.Name, each.Key), each => new Offset(each.Value));
+        await ((await GroupsApi.FindAsync(call))?.ProtocolType == ShareGroupAdmin.ProtocolType
+            ? call.Admin.AlterShareGroupOffsetsAsync(call["group"], wanted, ct: call.Ct)
+            : call.Admin.AlterGroupOffsetsAsync(call["group"], wanted, ct: call.Ct));
     }
+
+    /// <summary>A share group's start offsets, in the form of committed ones.</summary>
+    public static async Task<IReadOnlyDictionary<TopicPartition, CommittedOffset>> StartOffsetsAsync(Call call) =>
+        (await call.Admin.ShareGroupOffsetsAsync(call["group"], ct: call.Ct))
+            .ToDictionary(each => each.Key, each => new CommittedOffset(each.Value.Start, LeaderEpoch.None, ""));
 }

@@ -40,7 +40,7 @@ export function groupPage(view, name) {
         may.includes('delete') && button('Delete', () => remove(view, name)),
         may.includes('read') && button('Reset offsets', () => resetOffsets(view, group), 'primary'));
       return [
-        facts(['State', stateOf(group)], ['Members', number(told.memberCount)], ['Topics', number(group.topicCount)], ['Assignor', shorten(told.assignor, 40) || none]),
+        facts(['State', stateOf(group)], ['Members', number(told.memberCount)], ['Topics', number(group.topicCount)], told.isShare ? ['Type', 'share group'] : ['Assignor', shorten(told.assignor, 40) || none]),
         chart('Lag', group.trend, number, { now: group.lag, tone: 'tall' }),
         partitions(view, told),
         members(told),
@@ -50,7 +50,9 @@ export function groupPage(view, name) {
 }
 
 function partitions(view, told) {
-  const readerOf = ({ member }) => {
+  const readerOf = ({ member, topic, partition }) => {
+    const sharing = told.members.filter(each => each.partitions.includes(`${topic}-${partition}`)).length;
+    if (told.isShare && sharing > 1) return count(sharing, 'member');
     const known = told.members.find(each => each.id === member);
     return member == null ? muted('nobody') : shorten(known?.instance ?? known?.client ?? member, 60);
   };
@@ -58,7 +60,7 @@ function partitions(view, told) {
   return card('Partitions', !told.partitions.total ? empty('It has no partitions, and no offsets.') : table('Partitions', [
     { title: 'Partition', look: 'grow', cell: each => h('a', { href: waiting(each), title: 'Records from the committed offset' }, `${each.topic}-${each.partition}`) },
     { title: 'Read by', look: 'wide whole', cell: readerOf },
-    { title: 'Committed', look: 'number wide', cell: each => number(each.committed) },
+    { title: told.isShare ? 'Start' : 'Committed', look: 'number wide', cell: each => number(each.committed) },
     { title: 'End', look: 'number wide', cell: each => number(each.end) },
     { title: 'Trend', cell: each => spark(each.trend, number) },
     { title: 'Lag', look: 'number', cell: each => number(each.lag) },

@@ -1,0 +1,39 @@
+using ActorBroker.Client;
+using ActorBroker.Log;
+using ActorBroker.Messages;
+using ActorBroker.Messages.Delivery;
+using ActorBroker.Tests.Support;
+using ActorBroker.WebConsole.Tests.Support;
+
+namespace ActorBroker.WebConsole.Tests.Api;
+
+[Collection(Stage.Name)]
+public sealed class ShareGroupTests(Stage stage)
+{
+    [Fact]
+    public async Task A_share_group_is_shown_and_reset_and_its_dead_letters_are_replayed()
+    {
+        var cluster = await stage.OpenAsync();
+        await cluster.CreateAsync("chores");
+        await cluster.SendAsync(TestCluster.Record("chores", null, "a"), TestCluster.Record("chores", null, "b"));
+        await cluster.Admin.CreateTopicAsync(new NewTopic("dlq.chores", 1, Configs: Setting(ShareSettingNames.AcceptsDeadLetters, "true")));
+        await cluster.Admin.AlterGroupConfigsAsync("chores", Setting(ShareSettingNames.DeadLetterTopic, "dlq.chores"));
+        await cluster.Admin.AlterShareGroupOffsetsAsync("chores", new Dictionary<TopicPartition, Offset> { [new("chores", 0)] = new(0) });
+
+        await cluster.Api.SendAsync("PUT", "groups/chores/offsets/chores", new Dictionary<int, long> { [0] = 1 });
+        var view = await Eventually.GetAsync(() => cluster.Api.GetAsync("groups/chores"), shown => (long)shown["group"]!["lag"]! == 1);
+        Assert.Equal((true, 1), ((bool)view["isShare"]!, (int)view["partitions"]!["items"]![0]!["committed"]!));
+
+        await using (var consumer = cluster.Client.CreateShareConsumer<string, string>(new() { GroupId = "chores", Topics = ["chores"] }))
+        {
+            (await consumer.ReceiveAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(60)))!.Reject();
+        }
+
+        await Eventually.TrueAsync(async () => (await cluster.ValuesAsync("dlq.chores")).Length == 1);
+        await cluster.Api.SendAsync("POST", "dead-letters/dlq.chores/replay/chores", new { });
+        Assert.Equal(["a", "b", "b"], await cluster.ValuesAsync("chores"));
+        await cluster.Api.SendAsync("DELETE", "groups/chores");
+    }
+
+    private static Dictionary<string, string> Setting(string name, string value) => new() { [name] = value };
+}
