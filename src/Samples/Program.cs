@@ -4,7 +4,7 @@ using ActorBroker.Samples.Streams;
 using Akka.Actor;
 using Akka.Configuration;
 
-// usage: dotnet run --project src/Samples -- telemetry|replay|survivor|sales|visits|fraud|search|totals [contact point]
+// usage: dotnet run --project src/Samples -- telemetry|replay|survivor|queue|sales|visits|fraud|search|totals [contact point]
 // A node must run: dotnet run -c Release --project src/ActorBroker.Node
 var contactPoint = args.Length > 1 ? args[1] : "127.0.0.1:9092";
 using var system = ActorSystem.Create("samples", ConfigurationFactory.ParseString($$"""
@@ -25,12 +25,13 @@ try
         "telemetry" => Telemetry.RunAsync(system, client, end.Token),
         "replay" => Replay.RunAsync(client, end.Token),
         "survivor" => Survivor.RunAsync(system, client, end.Token),
+        "queue" => WorkQueue.RunAsync(system, client, end.Token),
         "sales" => StreamSample.RunAsync(system, SalesPerMinute.Build(), "sales", SalesPerMinute.Events, end.Token),
         "visits" => StreamSample.RunAsync(system, VisitorSessions.Build(TimeSpan.FromSeconds(5)), "visits", VisitorSessions.Events, end.Token),
         "fraud" => StreamSample.RunAsync(system, FraudAlarm.Build(), "alarms", FraudAlarm.Events, end.Token),
         "search" => StreamSample.RunAsync(system, SearchTable.Build(), "search", SearchTable.Events, end.Token),
         "totals" => StreamSample.RunAsync(system, CustomerTotals.Build(1, purchase => purchase.Price), "customer-totals-v1", CustomerTotals.Events, end.Token),
-        _ => Console.Error.WriteLineAsync("usage: actorbroker-samples telemetry|replay|survivor|sales|visits|fraud|search|totals [host:port]"),
+        _ => Console.Error.WriteLineAsync("usage: actorbroker-samples telemetry|replay|survivor|queue|sales|visits|fraud|search|totals [host:port]"),
     });
 }
 catch (OperationCanceledException) when (end.IsCancellationRequested)
