@@ -1,10 +1,12 @@
 using ActorBroker.Client;
 using ActorBroker.Samples;
+using ActorBroker.Samples.Connectors;
 using ActorBroker.Samples.Streams;
 using Akka.Actor;
 using Akka.Configuration;
 
 // usage: dotnet run --project src/Samples -- telemetry|replay|survivor|queue|sales|visits|fraud|search|totals [contact point]
+//        dotnet run --project src/Samples -- outbox CONTACT_POINT 'Host=localhost;Database=shop;Username=me'
 // A node must run: dotnet run -c Release --project src/ActorBroker.Node
 var contactPoint = args.Length > 1 ? args[1] : "127.0.0.1:9092";
 using var system = ActorSystem.Create("samples", ConfigurationFactory.ParseString($$"""
@@ -31,7 +33,10 @@ try
         "fraud" => StreamSample.RunAsync(system, FraudAlarm.Build(), "alarms", FraudAlarm.Events, end.Token),
         "search" => StreamSample.RunAsync(system, SearchTable.Build(), "search", SearchTable.Events, end.Token),
         "totals" => StreamSample.RunAsync(system, CustomerTotals.Build(1, purchase => purchase.Price), "customer-totals-v1", CustomerTotals.Events, end.Token),
-        _ => Console.Error.WriteLineAsync("usage: actorbroker-samples telemetry|replay|survivor|queue|sales|visits|fraud|search|totals [host:port]"),
+        "outbox" when args is [_, _, var database] => OrderOutbox.RunAsync(client, database, Console.Out, end.Token),
+        _ => Console.Error.WriteLineAsync(
+            "usage: actorbroker-samples telemetry|replay|survivor|queue|sales|visits|fraud|search|totals [host:port]"
+            + " | outbox host:port DATABASE"),
     });
 }
 catch (OperationCanceledException) when (end.IsCancellationRequested)

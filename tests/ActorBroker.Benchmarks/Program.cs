@@ -1,10 +1,12 @@
 using ActorBroker.Benchmarks.Abuse;
 using ActorBroker.Benchmarks.Cluster;
+using ActorBroker.Benchmarks.Connectors;
 using ActorBroker.Benchmarks.Delays;
 using ActorBroker.Benchmarks.Fleet;
 using ActorBroker.Benchmarks.Kill;
 using ActorBroker.Benchmarks.Links;
 using ActorBroker.Benchmarks.Metadata;
+using ActorBroker.Benchmarks.Migration;
 using ActorBroker.Benchmarks.Native;
 using ActorBroker.Benchmarks.Parts;
 using ActorBroker.Benchmarks.Scale;
@@ -29,6 +31,8 @@ return args switch
     ["librdkafka", .. var rest] => await RdkafkaBenchmark.RunAsync(rest),
     ["parts", .. var rest] => PartsBenchmark.Run(rest),
     ["slow-disk"] => await SlowDiskBenchmark.RunAsync(),
+    ["migration"] => await MigrationBenchmark.RunAsync(),
+    ["postgres", var address, .. var rest] => await PostgresBenchmark.RunAsync(address, rest),
     ["links"] => await LinkBenchmark.RunAsync(),
     ["segments", .. var rest] => SegmentsBenchmark.Run(rest),
     ["metadata"] => await MetadataBenchmark.RunAsync(),

@@ -56,11 +56,15 @@ internal sealed record CaptureBed(ConnectBed Bed, TestDatabase Database, string 
     public async Task ExpectAsync(string table, params string[] expected) =>
         Assert.Equal(expected, (await ValuesAsync(table, expected.Length)).Select(value => Short(JsonNode.Parse(value.Json))));
 
-    public async Task<List<(string Json, DataType? Type)>> ValuesAsync(string table, int countMin)
+    public Task<List<(string Json, DataType? Type)>> ValuesAsync(string table, int countMin) => Eventually.GetAsync(
+        () => ReadAsync($"{Name}.public.{table}"), values => values.Count >= countMin, ConnectBed.Patience, table, $"{countMin} records");
+
+    private async Task<List<(string Json, DataType? Type)>> ReadAsync(string topic)
     {
-        var records = await Bed.ReadAsync($"{Name}.public.{table}", countMin);
+        if (await Bed.Client.Admin.FindTopicAsync(topic) is null) return [];
         await using var consumer = Bed.Client.CreateConsumer<byte[], byte[]>(new() { IsolationLevel = IsolationLevel.ReadCommitted });
-        consumer.Assign([new TopicPartitionStart(records[0].TopicPartition, Start.Earliest) { End = records[^1].Offset + 1 }]);
+        var ends = await consumer.EndOffsetsAsync([new TopicPartition(topic, 0)]);
+        consumer.Assign(ends.Select(end => new TopicPartitionStart(end.Key, Start.Earliest) { End = end.Value }));
         List<(string, DataType?)> values = [];
         var codecs = new RecordCodecs(Bed.Client);
         await foreach (var record in consumer)

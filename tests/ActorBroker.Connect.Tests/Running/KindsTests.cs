@@ -5,8 +5,9 @@ namespace ActorBroker.Connect.Tests.Running;
 /// <summary>The tool does not load the connectors, and has a list of its own.</summary>
 public sealed class KindsTests
 {
+    /// <summary>Except <c>link</c>, which <c>migrate start</c> creates.</summary>
     [Fact]
     public void Each_built_in_kind_has_its_command() => Assert.Equal(
-        new ConnectOptions().Kinds.Keys.Append("create").Order(StringComparer.Ordinal),
+        new ConnectOptions().Kinds.Keys.Except(["link"]).Append("create").Order(StringComparer.Ordinal),
         ConnectCreateCommand.All(io: null!).Select(command => command.Name).Order(StringComparer.Ordinal));
 }

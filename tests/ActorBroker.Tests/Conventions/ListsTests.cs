@@ -28,7 +28,8 @@ public sealed class ListsTests
     }
 
     /// <summary>Without plug-ins, dispatchers and mailboxes, which Akka reads.</summary>
-    private static IEnumerable<string> SettingsIn(HoconObject section) => section.Items.Keys.Any(key => key is "class" or "type" or "mailbox-type")
-        ? []
-        : section.Items.SelectMany(item => item.Value.GetObject() is { } inner ? SettingsIn(inner) : [item.Key]);
+    private static IEnumerable<string> SettingsIn(HoconObject section) =>
+        section.Items.Keys.Any(key => key is "class" or "type" or "executor" or "mailbox-type")
+            ? []
+            : section.Items.SelectMany(item => item.Value.GetObject() is { } inner ? SettingsIn(inner) : [item.Key]);
 }
