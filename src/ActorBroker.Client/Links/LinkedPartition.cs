@@ -1,6 +1,5 @@
 using ActorBroker.Client.Wire;
 using ActorBroker.Kafka.Messages;
-using ActorBroker.Log;
 using ActorBroker.Messages;
 
 namespace ActorBroker.Client.Links;

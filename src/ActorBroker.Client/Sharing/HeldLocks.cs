@@ -93,7 +93,7 @@ internal sealed class HeldLocks(Action onFailed)
             else if (error != ErrorCode.None && !(wereRenewals && error == ErrorCode.InvalidRecordState))
             {
                 Lose(held);
-                  // a refused renewal is no proof: the group may only forbid renewal
+                // a refused renewal is no proof: the group may only forbid renewal
             }
         }
     }

@@ -70,7 +70,7 @@ internal sealed class WorkerPoolActor<TKey, TValue> : ReceiveActor, IWithTimers
         if (received.Consumer != _consumer)
         {
             return;
-              // of the incarnation before a restart
+            // of the incarnation before a restart
         }
 
         if (received.Failure is { } failure)

@@ -78,7 +78,7 @@ internal static class ProtobufTypes
         (bytes, budget) => ((object?[])message.Read(bytes, budget)!)[0],
         (output, value) => message.Write(output, new[] { value }))
     {
-        WriteNull = message.Type.Fields[0].Type.IsNullable ? _ => { } : null,
+        WriteNull = message.Type.Fields[0].Type.IsNullable ? (_ => { }) : null,
     };
 
     /// <returns>Null for any other message.</returns>

@@ -134,7 +134,7 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
         else if (offset == Offset.None)
         {
             _reader.FindLogEnd(_config);
-              // no record is young enough for by_duration
+            // no record is young enough for by_duration
         }
         else
         {

@@ -130,7 +130,7 @@ internal sealed class ShareGroups(int seed, int nodeCount, Trace trace) : Cluste
             catch (BrokerUnavailableException outage)
             {
                 World.Note(machine.Name, outage.Message);
-                  // it started while no node was up
+                // it started while no node was up
             }
             catch (Exception failure)
             {
