@@ -70,7 +70,7 @@ internal class PartitionDirectory
     /// <summary>Who serves a partition, as far as this node knows; <see cref="NodeId.None"/>: nobody who is online.</summary>
     /// <remarks>This node's own replica hears of an election before the metadata does, which may be without a leader itself, or cannot be written here any more.</remarks>
     /// <param name="self">This node.</param>
-    public (NodeId Leader, LeaderEpoch Epoch) LeaderOf(ClusterImage image, TopicImage topic, PartitionImage partition, NodeId self)
+    public virtual (NodeId Leader, LeaderEpoch Epoch) LeaderOf(ClusterImage image, TopicImage topic, PartitionImage partition, NodeId self)
     {
         var leader = image.LeaderOf(partition);
         if (Find(new TopicPartition(topic.Name, partition.Number)) is not { } route || route.TopicId != topic.Id)

@@ -58,5 +58,13 @@ internal sealed class LostLeaders
 
         public override PartitionRoute? FindLeader(TopicPartition partition) =>
             directory.FindLeader(partition) is { } route && !lost.IsLost(route.TopicId, partition.Partition, route.Epoch) ? route : null;
+
+        /// <summary>The replica reports its new epoch before the metadata has it, and must stay hidden then too.</summary>
+        public override (NodeId Leader, LeaderEpoch Epoch) LeaderOf(
+            ClusterImage image, TopicImage topic, PartitionImage partition, NodeId self)
+        {
+            var (leader, epoch) = directory.LeaderOf(image, topic, partition, self);
+            return (lost.IsLost(topic.Id, partition.Number, epoch) ? NodeId.None : leader, epoch);
+        }
     }
 }
