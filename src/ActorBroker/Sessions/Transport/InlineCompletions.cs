@@ -10,13 +10,21 @@ namespace ActorBroker.Sessions.Transport;
 internal static class InlineCompletions
 {
     private const string ProcessWideVariable = "DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS";
+    private const string ThreadsVariable = "DOTNET_SYSTEM_NET_SOCKETS_THREAD_COUNT";
     private const string Switch = "ActorBroker.InlineSocketCompletions";
 
     /// <summary>Call before the process creates its first socket. With the variable set to 0, no socket completes inline.</summary>
     public static void EnableForBrokerSocketsOnly()
     {
-        AppContext.SetSwitch(Switch, Environment.GetEnvironmentVariable(ProcessWideVariable) != "0");
+        var isEnabled = Environment.GetEnvironmentVariable(ProcessWideVariable) != "0";
+        AppContext.SetSwitch(Switch, isEnabled);
         Environment.SetEnvironmentVariable(ProcessWideVariable, "0");
+
+        // The process-wide switch would also start a socket thread per core. Without it, one thread serves up to 30 cores.
+        if (isEnabled && Environment.GetEnvironmentVariable(ThreadsVariable) is null)
+        {
+            Environment.SetEnvironmentVariable(ThreadsVariable, $"{Environment.ProcessorCount}");
+        }
     }
 
     public static void ApplyIfEnabled(Socket socket)
