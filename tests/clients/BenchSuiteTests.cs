@@ -23,7 +23,10 @@ public sealed class BenchSuiteTests
         var medians = output.Split('\n').Where(line => line.StartsWith('{')).Select(line => JsonDocument.Parse(line).RootElement)
             .Where(line => line.TryGetProperty("median", out _)).ToDictionary(line => line.GetProperty("load").GetString()!, line => line.GetProperty("median"));
         Assert.Equal(
-            ["batches-16k", "end-to-end", "fetch", "idle-connections", "large-batches", "one-in-flight", "requests", "small-records"],
+            [
+                "batches-16k", "end-to-end", "fetch", "idle-connections", "large-batches", "many-batches", "many-clients", "one-in-flight",
+                "replicated-clients", "replicated-end-to-end", "requests", "small-records",
+            ],
             medians.Keys.Order(StringComparer.Ordinal));
         Assert.All(["requests", "fetch", "end-to-end"], load => Assert.True(medians[load].GetProperty("records").GetInt64() > 0));
     }

@@ -30,7 +30,9 @@ internal sealed class BenchTopic : IAsyncDisposable
     /// <param name="partitions">Where the broker creates by itself, it decides.</param>
     /// <param name="mustKeep">It stays when this object goes.</param>
     /// <param name="warnings">Told what the broker cannot do, and when the topic could not be deleted.</param>
-    public static async Task<BenchTopic> CreateAsync(BrokerAdmin admin, int partitions, bool mustKeep, TextWriter warnings, CancellationToken cancellationToken)
+    /// <param name="replicas">Null: the broker's default.</param>
+    public static async Task<BenchTopic> CreateAsync(
+        BrokerAdmin admin, int partitions, bool mustKeep, TextWriter warnings, CancellationToken cancellationToken, int? replicas = null)
     {
         var controller = await admin.Brokers.ToControllerAsync(cancellationToken);
         var mayDelete = controller.Versions.Choose(ApiKey.DeleteTopics) is not null;
@@ -38,7 +40,7 @@ internal sealed class BenchTopic : IAsyncDisposable
         if (!mayDelete) await warnings.WriteLineAsync($"warning: this broker serves no DeleteTopics: topic '{topic.Name}' stays");
         try
         {
-            if (controller.Versions.Choose(ApiKey.CreateTopics) is { } version) await topic.CreateAsync(partitions, version, cancellationToken);
+            if (controller.Versions.Choose(ApiKey.CreateTopics) is { } version) await topic.CreateAsync(partitions, replicas, version, cancellationToken);
             else await topic.AskForItAsync(partitions, cancellationToken);
             var info = await admin.TopicAsync(topic.Name, cancellationToken);
             await admin.OffsetsAsync(topic.Name, info.Numbers(), OffsetSpec.Earliest, cancellationToken);
@@ -71,10 +73,11 @@ internal sealed class BenchTopic : IAsyncDisposable
         }
     }
 
-    private async Task CreateAsync(int partitions, short version, CancellationToken cancellationToken)
+    private async Task CreateAsync(int partitions, int? replicas, short version, CancellationToken cancellationToken)
     {
         const short KnowsDefaults = 4;
-        await _admin.CreateTopicAsync(new NewTopic(Name, partitions, version >= KnowsDefaults ? -1 : 1), ct: cancellationToken);
+        await _admin.CreateTopicAsync(
+            new NewTopic(Name, partitions, replicas ?? (version >= KnowsDefaults ? -1 : 1)), ct: cancellationToken);
     }
 
     private async Task AskForItAsync(int partitions, CancellationToken cancellationToken)

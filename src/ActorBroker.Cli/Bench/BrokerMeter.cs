@@ -1,8 +1,8 @@
 namespace ActorBroker.Cli.Bench;
 
-/// <summary>What a run costs the broker's process, and this one beside it.</summary>
-/// <param name="process">Null: nothing is metered.</param>
-internal sealed class BrokerMeter(BrokerProcess? process, TimeProvider clock) : IDisposable
+/// <summary>Measures the CPU time of a run, summed over the brokers' processes, and the memory of the largest one.</summary>
+/// <param name="processes">Empty: nothing is metered.</param>
+internal sealed class BrokerMeter(IReadOnlyList<BrokerProcess> processes, TimeProvider clock) : IDisposable
 {
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(50);
     private ITimer? _sampling;
@@ -14,11 +14,11 @@ internal sealed class BrokerMeter(BrokerProcess? process, TimeProvider clock) : 
     /// <summary>Makes a run meter from where its load begins.</summary>
     public Func<Workload> Start(Func<Workload> load) => () =>
     {
-        if (process is not null)
+        if (processes.Count > 0)
         {
-            _brokerFrom = process.CpuTime();
+            _brokerFrom = CpuTime();
             _ownFrom = Environment.CpuUsage.TotalTime;
-            _bytesFrom = _peakBytes = process.ResidentBytes();
+            _bytesFrom = _peakBytes = ResidentBytes();
             _sampling = clock.CreateTimer(_ => Sample(), null, Period, Period);
         }
 
@@ -28,8 +28,8 @@ internal sealed class BrokerMeter(BrokerProcess? process, TimeProvider clock) : 
     /// <summary>The load has ended: the run's figures, with those of the process behind them.</summary>
     public RunResult Stop(RunResult result)
     {
-        if (process is null || _sampling is null) return result;
-        var broker = process.CpuTime() - _brokerFrom;
+        if (_sampling is null) return result;
+        var broker = CpuTime() - _brokerFrom;
         var own = Environment.CpuUsage.TotalTime - _ownFrom;
         Sample();
         Dispose();
@@ -44,16 +44,20 @@ internal sealed class BrokerMeter(BrokerProcess? process, TimeProvider clock) : 
         if (result.Bytes > 0) yield return new Figure("CPU S/GB", "brokerCpuSecondsPerGigabyte", broker.TotalSeconds / result.Bytes * 1e9, 3);
         yield return new Figure("CPU S/M", "brokerCpuSecondsPerMillionRequests", broker.TotalSeconds / Math.Max(result.Requests, 1) * 1e6, 2);
         yield return new Figure("OWN CPU S", "ownCpuSeconds", own.TotalSeconds, 2);
-        yield return new Figure("RSS MB", "brokerResidentMegabytes", process!.ResidentBytes() / 1e6, 1);
+        yield return new Figure("RSS MB", "brokerResidentMegabytes", ResidentBytes() / 1e6, 1);
         yield return new Figure("PEAK MB", "brokerPeakResidentMegabytes", Interlocked.Read(ref _peakBytes) / 1e6, 1);
         yield return new Figure("GREW MB", "brokerGrewMegabytes", (Interlocked.Read(ref _peakBytes) - _bytesFrom) / 1e6, 1);
     }
+
+    private TimeSpan CpuTime() => TimeSpan.FromTicks(processes.Sum(process => process.CpuTime().Ticks));
+
+    private long ResidentBytes() => processes.Max(process => process.ResidentBytes());
 
     private void Sample()
     {
         try
         {
-            var bytes = process!.ResidentBytes();
+            var bytes = ResidentBytes();
             var peak = Interlocked.Read(ref _peakBytes);
             while (bytes > peak && Interlocked.CompareExchange(ref _peakBytes, bytes, peak) is var seen && seen != peak) peak = seen;
         }

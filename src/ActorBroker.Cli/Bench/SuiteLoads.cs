@@ -10,11 +10,12 @@ internal static class SuiteLoads
     private const int LargeBatchBytes = 1_000_000;   // brokers take a little over 1 MiB if nothing is said
     private static readonly (string, string)[] Moved = [("megabytesPerSecond", "MB/s"), ("brokerCpuSecondsPerGigabyte", "CPU s per GB"), Peak];
     private static readonly (string, string)[] Waited = [("p50Ms", "p50 ms"), ("p99Ms", "p99 ms")];
+    private static readonly (string, string)[] Served = [("requestsPerSecond", "requests/s"), Cpu, ("p999Ms", "p99.9 ms"), Peak];
 
     public static readonly IReadOnlyList<SuiteLoad> All =
     [
         new("requests", "produce, 1 KB in a request, 100 in flight",
-            [("requestsPerSecond", "requests/s"), ("brokerCpuSecondsPerMillionRequests", "CPU s per million"), Peak],
+            [("requestsPerSecond", "requests/s"), Cpu, Peak],
             stage => stage.ProduceAsync(RecordBytes, batchBytes: 1, inFlight: 100, records: 1_000_000)),
         new("small-records", "produce, 100 B in batches of 1 MB",
             [("recordsPerSecond", "records/s"), .. Moved],
@@ -34,10 +35,24 @@ internal static class SuiteLoads
         new("end-to-end", "1,000 records/s, there and back",
             Waited,
             stage => stage.EndToEndAsync()),
+        new("many-clients", "produce, 1 KB, 64 connections, one in flight each",
+            Served,
+            stage => stage.ProduceFromManyAsync(connections: 64, batchBytes: 1, inFlight: 1, isReplicated: false, records: 1_000_000)),
+        new("many-batches", "produce, batches of 16 KB, 16 connections",
+            Moved,
+            stage => stage.ProduceFromManyAsync(connections: 16, BatchBytes, inFlight: 5, isReplicated: false, records: 1_000_000)),
+        new("replicated-clients", "produce, acks=all, 63 connections, one in flight each",
+            Served,
+            stage => stage.ProduceFromManyAsync(connections: 63, batchBytes: 1, inFlight: 1, isReplicated: true, records: 300_000)),
+        new("replicated-end-to-end", "10,000 records/s, acks=all, 16 partitions, end to end",
+            [.. Waited, Cpu],
+            stage => stage.ReplicatedEndToEndAsync(partitions: 16, rate: 10_000)),
         new("idle-connections", "5,000 idle connections",
             [("opened", "opened"), ("opensPerSecond", "opens/s"), ("brokerGrewMegabytes", "MB more")],
             stage => stage.IdleAsync(connections: 5000)),
     ];
+
+    private static (string, string) Cpu => ("brokerCpuSecondsPerMillionRequests", "CPU s per million");
 
     private static (string, string) Peak => ("brokerPeakResidentMegabytes", "resident MB");
 

@@ -6,10 +6,10 @@ namespace ActorBroker.Cli.Bench;
 
 /// <summary>A broker that the suite measures.</summary>
 /// <param name="Name">Over its column.</param>
-/// <param name="Process">Its process on this machine; null when it was not named.</param>
-internal sealed record SuitePeer(string Name, BrokerAdmin Admin, BrokerProcess? Process) : IDisposable
+/// <param name="Processes">Its nodes on this machine, if they were named.</param>
+internal sealed record SuitePeer(string Name, BrokerAdmin Admin, IReadOnlyList<BrokerProcess> Processes) : IDisposable
 {
-    /// <summary>Reads <c>NAME=HOST:PORT</c> with <c>,PID</c> behind it where the process is on this machine.</summary>
+    /// <summary>Reads <c>NAME=HOST:PORT</c> with <c>,PID</c> or <c>,PID+PID+PID</c> behind it for nodes on this machine.</summary>
     /// <exception cref="UsageException">It is something else.</exception>
     /// <exception cref="CliException">The process cannot be read.</exception>
     public static SuitePeer Parse(string text, AdminOptions options)
@@ -17,15 +17,16 @@ internal sealed record SuitePeer(string Name, BrokerAdmin Admin, BrokerProcess? 
         var parts = text.Split('=', 2);
         if (parts is not [{ Length: > 0 } name, { Length: > 0 } rest]) throw Wrong();
         var comma = rest.LastIndexOf(',');
-        BrokerProcess? process = null;
+        BrokerProcess[] processes = [];
         if (comma >= 0)
         {
-            if (!int.TryParse(rest.AsSpan(comma + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var id)) throw Wrong();
-            process = BrokerProcess.Open(id);
+            processes = [.. rest[(comma + 1)..].Split('+').Select(IdOf).Distinct().Select(BrokerProcess.Open)];
             rest = rest[..comma];
         }
 
-        return new SuitePeer(name, new BrokerAdmin(options with { ContactPoints = BootstrapAddresses.Parse(rest) }), process);
+        return new SuitePeer(name, new BrokerAdmin(options with { ContactPoints = BootstrapAddresses.Parse(rest) }), processes);
+
+        int IdOf(string digits) => int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var id) ? id : throw Wrong();
 
         UsageException Wrong() => new($"--peer '{text}' is not NAME=HOST:PORT, or NAME=HOST:PORT,PID for a broker on this machine");
     }

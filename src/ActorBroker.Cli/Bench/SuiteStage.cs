@@ -9,6 +9,8 @@ internal sealed class SuiteStage(BrokerAdmin admin, BrokerMeter meter, double sc
 {
     private const long BytesToRead = 1_000_000_000;
     private const int Rate = 1000;
+    private const int ReplicasMax = 3;
+    private const short AllAcks = -1;
     private const int RecordBytes = ByteSizes.KiB;
     private const int LargeBatchBytes = 1_000_000;   // brokers take a little over 1 MiB if nothing is said
     private static readonly TimeSpan Hold = TimeSpan.FromSeconds(1);
@@ -18,6 +20,18 @@ internal sealed class SuiteStage(BrokerAdmin admin, BrokerMeter meter, double sc
     {
         await using var topic = await NewTopicAsync();
         return meter.Stop(await new ProduceRun(admin, topic.Name, new ProduceSettings(Acks: 1, recordBytes, batchBytes, Connections: 1, inFlight))
+            .RunAsync(meter.Start(() => Load(Scaled(records), durationMax)), cancellationToken));
+    }
+
+    /// <summary>Sends from as many connections as there are partitions, spread evenly over the leaders.</summary>
+    /// <param name="isReplicated">Three replicas, or one per broker, and acks=all; otherwise one replica and acks=1.</param>
+    public async Task<RunResult> ProduceFromManyAsync(int connections, int batchBytes, int inFlight, bool isReplicated, long records)
+    {
+        var brokers = await CountBrokersAsync();
+        await using var topic = await NewTopicAsync(connections, isReplicated ? Math.Min(brokers, ReplicasMax) : 1);
+        var perLeader = Math.Max(1, connections / brokers);
+        var settings = new ProduceSettings(isReplicated ? AllAcks : (short)1, RecordBytes, batchBytes, perLeader, inFlight);
+        return meter.Stop(await new ProduceRun(admin, topic.Name, settings)
             .RunAsync(meter.Start(() => Load(Scaled(records), durationMax)), cancellationToken));
     }
 
@@ -35,8 +49,15 @@ internal sealed class SuiteStage(BrokerAdmin admin, BrokerMeter meter, double sc
     public async Task<RunResult> EndToEndAsync()
     {
         await using var topic = await NewTopicAsync();
-        return meter.Stop(await new LatencyRun(admin, topic.Name, new LatencySettings(Acks: 1, RecordBytes, InFlight: 5))
-            .RunAsync(meter.Start(() => new Workload(admin.Options.Clock, Scaled((long)(Rate * durationMax.TotalSeconds)), duration: null, Rate)), cancellationToken));
+        return await EndToEndAsync(topic, new LatencySettings(Acks: 1, RecordBytes, InFlight: 5), Rate);
+    }
+
+    /// <summary>The same with three replicas, or one per broker, and acks=all.</summary>
+    /// <param name="rate">Records per second.</param>
+    public async Task<RunResult> ReplicatedEndToEndAsync(int partitions, int rate)
+    {
+        await using var topic = await NewTopicAsync(partitions, Math.Min(await CountBrokersAsync(), ReplicasMax));
+        return await EndToEndAsync(topic, new LatencySettings(AllAcks, RecordBytes, InFlight: 100), rate);
     }
 
     /// <summary>Connections that ask for the versions and then nothing.</summary>
@@ -49,7 +70,17 @@ internal sealed class SuiteStage(BrokerAdmin admin, BrokerMeter meter, double sc
         return meter.Stop(await new ConnectionsRun(admin, count, opening: 16, Hold).RunAsync(meter.Start(() => Load(count, duration: null)), cancellationToken));
     }
 
-    private Task<BenchTopic> NewTopicAsync() => BenchTopic.CreateAsync(admin, partitions: 1, mustKeep: false, warnings, cancellationToken);
+    private async Task<RunResult> EndToEndAsync(BenchTopic topic, LatencySettings settings, int rate)
+    {
+        var records = Scaled((long)(rate * durationMax.TotalSeconds));
+        return meter.Stop(await new LatencyRun(admin, topic.Name, settings)
+            .RunAsync(meter.Start(() => new Workload(admin.Options.Clock, records, duration: null, rate)), cancellationToken));
+    }
+
+    private async Task<int> CountBrokersAsync() => Math.Max(1, (await admin.Brokers.MetadataAsync([], cancellationToken)).Brokers.Count);
+
+    private Task<BenchTopic> NewTopicAsync(int partitions = 1, int? replicas = null) =>
+        BenchTopic.CreateAsync(admin, partitions, mustKeep: false, warnings, cancellationToken, replicas);
 
     private Workload Load(long? records, TimeSpan? duration) => new(admin.Options.Clock, records, duration, rate: 0);
 

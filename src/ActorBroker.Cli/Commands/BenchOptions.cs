@@ -57,13 +57,13 @@ internal sealed class BenchOptions
     /// <param name="run">Starts the meter.</param>
     public async Task RepeatAsync(CommandContext context, string bench, Func<BrokerMeter, Task<(string? Topic, RunResult Result)>> run)
     {
-        var process = context.Get(Pid) is { } id ? BrokerProcess.Open((int)id) : null;
+        BrokerProcess[] processes = context.Get(Pid) is { } id ? [BrokerProcess.Open((int)id)] : [];
         var runs = new List<BenchReport.Row>();
         try
         {
             while (runs.Count < context.Get(Runs))
             {
-                using var meter = new BrokerMeter(process, context.Io.Clock);
+                using var meter = new BrokerMeter(processes, context.Io.Clock);
                 var (topic, result) = await run(meter);
                 runs.Add(new BenchReport.Row(topic, result.Figures));
             }

@@ -10,7 +10,8 @@ namespace ActorBroker.Cli.Commands;
 internal sealed class BenchSuiteCommand
 {
     private readonly Option<string[]> _peers = Opt.Many(
-        "--peer", "Broker to measure, with its local process ID for CPU and memory; repeatable. Default: --bootstrap.", "NAME=HOST:PORT[,PID]");
+        "--peer", "Broker to measure, with its local process IDs (PID+PID) for CPU and memory; repeatable. Default: --bootstrap.",
+        "NAME=HOST:PORT[,PID]");
 
     private readonly Option<string?> _loads = Opt.Text("--loads", $"Only these: {string.Join(", ", SuiteLoads.All.Select(load => load.Name))}.", "NAME,NAME");
     private readonly Option<long> _runs = Opt.Number("--runs", "Runs per load; the median is shown.", "N", 1, 1000, 3);
@@ -84,7 +85,7 @@ internal sealed class BenchSuiteCommand
     /// <returns>Null when the broker cannot do it: the other loads and brokers go on.</returns>
     private async Task<RunResult?> MeasureAsync(CommandContext context, SuiteLoad load, SuitePeer peer)
     {
-        using var meter = new BrokerMeter(peer.Process, context.Io.Clock);
+        using var meter = new BrokerMeter(peer.Processes, context.Io.Clock);
         var stage = new SuiteStage(peer.Admin, meter, context.Get(_scale), TimeSpan.FromSeconds(context.Get(_duration)), context.Io.Error, context.Cancellation);
         try
         {

@@ -14,7 +14,7 @@ public sealed class BenchSuiteTests(BrokerFixture broker) : IClassFixture<Broker
         var lines = (await RunAsync($"bench suite --peer a={broker.Bootstrap} --peer b={broker.Bootstrap} --runs 1 {Small}")).Ok().Lines;
 
         Assert.Matches("^LOAD +FIGURE +a +b$", lines[0]);
-        Assert.Equal(8, lines[1..].Count(line => line[0] != ' '));
+        Assert.Equal(12, lines[1..].Count(line => line[0] != ' '));
         Assert.All(lines[1..], line => Assert.DoesNotContain(" - ", line, StringComparison.Ordinal));
         Assert.Empty(await BenchTopicsAsync());
     }
@@ -51,6 +51,7 @@ public sealed class BenchSuiteTests(BrokerFixture broker) : IClassFixture<Broker
     [InlineData("--peer 127.0.0.1:9092", "--peer '127.0.0.1:9092' is not NAME=HOST:PORT")]
     [InlineData("--peer a=127.0.0.1:9092,x", "is not NAME=HOST:PORT")]
     [InlineData("--peer a=127.0.0.1:1 --peer a=127.0.0.1:2", "two are called 'a'")]
+    [InlineData("--peer a=127.0.0.1:1,+", "is not NAME=HOST:PORT")]
     [InlineData("--scale 0", "--scale 0 is not a number above 0")]
     public async Task What_cannot_be_measured_is_refused(string options, string message) =>
         Assert.Contains(message, (await RunAsync($"bench suite {options}")).FailedWith(2).Error, StringComparison.Ordinal);
