@@ -50,11 +50,11 @@ internal sealed class Election
     }
 
     /// <returns>Whether this replica is elected.</returns>
-    public bool Tick()
+    public bool Tick(bool mayStand)
     {
         _waited++;
         _sinceLeader++;
-        return _waited >= _timeout && StandNow();
+        return mayStand && _waited >= _timeout && StandNow();
     }
 
     /// <summary>Does not wait any longer.</summary>

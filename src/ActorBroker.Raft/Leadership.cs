@@ -97,10 +97,10 @@ internal sealed class Leadership
         }
     }
 
-    public void Tick()
+    public void Tick(bool mayStepDown)
     {
         _transfer.Tick();
-        if (_state.Now - Math.Max(HeardByMajority(), _awakeSince) >= _state.Options.ElectionTicksMin)
+        if (mayStepDown && _state.Now - Math.Max(HeardByMajority(), _awakeSince) >= _state.Options.ElectionTicksMin)
         {
             StepDown();
             return;

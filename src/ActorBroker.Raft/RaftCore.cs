@@ -56,6 +56,12 @@ public sealed class RaftCore
         set => _state.StoresControlInHardState = value;
     }
 
+    /// <summary>
+    /// While set, <see cref="Tick"/> starts no election, and a leader without a majority does not step down. Heartbeats continue and the
+    /// lease expires as usual. Set it while the peers are likely to be waiting for their disks.
+    /// </summary>
+    public bool DefersTimeouts { get; set; }
+
     /// <summary>Whether this replica is the leader and no leadership transfer is in progress.</summary>
     public bool TakesProposals => Role == RaftRole.Leader && Leadership.TakesProposals;
 
@@ -128,9 +134,9 @@ public sealed class RaftCore
         _state.Now++;
         if (Role == RaftRole.Leader)
         {
-            Leadership.Tick();
+            Leadership.Tick(mayStepDown: !DefersTimeouts);
         }
-        else if (_election.Tick())
+        else if (_election.Tick(mayStand: !DefersTimeouts))
         {
             Leadership.Begin();
         }

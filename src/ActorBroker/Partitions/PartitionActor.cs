@@ -23,7 +23,7 @@ internal sealed class PartitionActor : UntypedPersistentActor
 {
     public PartitionActor(PartitionIdentity identity)
     {
-        (Identity, Topic) = (identity, identity.Topic);
+        (Identity, Topic, Grace) = (identity, identity.Topic, new SlowDiskGrace(identity.Storage.Clock));
         State = new RecoveringState(this, stored: null);
     }
 
@@ -32,6 +32,8 @@ internal sealed class PartitionActor : UntypedPersistentActor
     public PartitionIdentity Identity { get; }
 
     public IActorContext ActorContext { get; } = Context;
+
+    public SlowDiskGrace Grace { get; }
 
     public ILoggingAdapter Logger => Log;
 
@@ -61,21 +63,26 @@ internal sealed class PartitionActor : UntypedPersistentActor
     public void TellHost(object message) => Context.Parent.Tell(message, Self);
 
     /// <summary>Makes hard state durable and then continues. Messages are stashed meanwhile.</summary>
-    public void PersistThen(IWholeState stored, Action next) => Persist(stored, _ =>
+    public void PersistThen(IWholeState stored, Action next)
     {
-        DurableTerm = Math.Max(DurableTerm, Decode(stored).Epoch);
-        try
+        var began = Grace.Now;
+        Persist(stored, _ =>
         {
-            if (State is not FailedState)
+            Grace.OnWaitEnded(began);
+            DurableTerm = Math.Max(DurableTerm, Decode(stored).Epoch);
+            try
             {
-                next();
+                if (State is not FailedState)
+                {
+                    next();
+                }
             }
-        }
-        catch (LogIOException cause)
-        {
-            Fail(cause);
-        }
-    });
+            catch (LogIOException cause)
+            {
+                Fail(cause);
+            }
+        });
+    }
 
     public void Fail(LogIOException cause) => Enter(FailedState.After(cause, this));
 

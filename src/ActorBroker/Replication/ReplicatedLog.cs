@@ -97,6 +97,13 @@ internal sealed class ReplicatedLog
     /// <summary>Everything before it counts for a majority as far as this replica is concerned.</summary>
     public long DurableEnd => _core.DurableEnd;
 
+    /// <inheritdoc cref="RaftCore.DefersTimeouts"/>
+    public bool DefersTimeouts
+    {
+        get => _core.DefersTimeouts;
+        set => _core.DefersTimeouts = value;
+    }
+
     public void Tick() => Act(core => core.Tick());
 
     /// <summary>Takes a message of another replica. One whose records are damaged is dropped: its sender repeats it.</summary>

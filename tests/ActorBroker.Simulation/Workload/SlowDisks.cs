@@ -6,9 +6,8 @@ namespace ActorBroker.Simulation.Workload;
 
 /// <summary>Every disk takes 2 s per fsync on average, while topics are created, written and deleted and the metadata takes snapshots.
 /// The metadata leader must stay, and no fsync may run on a dispatcher that carries heartbeats.</summary>
-/// <remarks>Partitions need an election timeout above the fsync of a vote. That of the metadata keeps its default.</remarks>
 internal sealed class SlowDisks(int seed, int nodeCount, Trace trace)
-    : ClusterScenario(seed, nodeCount, trace, "broker.cluster.records-per-snapshot = 10, broker.raft.election-timeout = 5s")
+    : ClusterScenario(seed, nodeCount, trace, "broker.cluster.records-per-snapshot = 10")
 {
     private const int Rounds = 6;
     private int _fsyncs;

@@ -74,6 +74,7 @@ internal sealed class Replica : IReplicatedLogHost
 
         if (suspended is not null)
         {
+            _actor.Grace.OnWaitEnded(began: TimeSpan.Zero);    // the peers have the same activation ahead of them
             Raft.Resume(core => suspended.Resume(core, _actor.Peers, isLeaderSilent: false));
             Raft.Announce();
         }
@@ -353,6 +354,7 @@ internal sealed class Replica : IReplicatedLogHost
             Drive(static raft => raft.Wake());
         }
 
+        Raft.DefersTimeouts = _actor.Grace.IsActive;
         Drive(static raft => raft.Tick());
         State.OnTick();
         if (!_isQuiesced && Raft.IsQuiet && !State.NeedsTicks)
