@@ -170,7 +170,7 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
         Command<NodeAccepted>(accepted => _registration.OnAccepted(accepted, Sender.Path.Address));
         Command<NodeRejected>(rejected => _registration.Fail(rejected.Reason));
         Command<AskElsewhere>(response => _registration.OnNotLeader(response, Sender.Path.Address));
-        Command<FindCluster>(probe => _isolation.OnProbe(probe, Sender));
+        Command<FindCluster>(probe => _isolation.OnProbe(probe, Sender, Context.System.EventStream));
         Command<ClusterFound>(found => _isolation.OnFound(found, Sender.Path.Address, Context.System));
         Command<LeaveCluster>(_ => (_shutdown ??= new ControlledShutdown(_context, _leader, _registration, Sender)).Advance());
         Command<LeaveNode>(request => _leader.Local?.Leave(request, Sender));

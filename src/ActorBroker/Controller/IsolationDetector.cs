@@ -43,10 +43,21 @@ internal sealed class IsolationDetector(ControllerContext context, MetadataRepli
     }
 
     /// <summary>Among isolated nodes, the one with the lowest address stays, and the others join it.</summary>
-    public void OnProbe(FindCluster probe, IActorRef sender)
+    public void OnProbe(FindCluster probe, IActorRef sender, EventStream events)
     {
+        if (probe.ClusterId != replica.ClusterId)
+        {
+            return;
+        }
+
+        if (!context.Peers.IsUp)
+        {
+            events.Publish(new PeerDiscovered(sender.Path.Address));    // this node has no cluster that the other could join
+            return;
+        }
+
         var isLower = string.CompareOrdinal(context.Peers.Self.ToString(), sender.Path.Address.ToString()) < 0;
-        if (probe.ClusterId == replica.ClusterId && (leader.IsKnown || (IsIsolated && isLower)))
+        if (leader.IsKnown || (IsIsolated && isLower))
         {
             sender.Tell(new ClusterFound(replica.ClusterId), context.Self);
         }

@@ -20,6 +20,7 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly Akka.Cluster.Cluster _cluster = Akka.Cluster.Cluster.Get(Context.System);
     private readonly HashSet<Address> _members = [];
+    private readonly HashSet<Address> _discovered = [];
     private readonly Dictionary<Address, Member> _unreachable = [];
     private readonly Action<MajorityReach> _tell;
     private readonly string _seeds;
@@ -39,6 +40,7 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
         Receive<ClusterEvent.IMemberEvent>(OnMember);
         Receive<QuarantinedEvent>(lost => _log.Error("Messages to the node at {0} were lost, and no more are sent. Restart it, or this node", Place(lost.Address)), lost => _members.Contains(lost.Address));
         Receive<ThisActorSystemQuarantinedEvent>(OnQuarantined);
+        Receive<PeerDiscovered>(OnDiscovered);
         Receive<SeedsTick>(OnSeedsTick);
         Receive<BeginTick>(_ => Begin());
         ReceiveAny(_ => { });
@@ -50,6 +52,7 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
     {
         _cluster.Subscribe(Self, ClusterEvent.SubscriptionInitialStateMode.InitialStateAsEvents, typeof(ClusterEvent.IMemberEvent), typeof(ClusterEvent.IReachabilityEvent));
         Context.System.EventStream.Subscribe(Self, typeof(QuarantinedEvent));
+        Context.System.EventStream.Subscribe(Self, typeof(PeerDiscovered));
         Context.System.EventStream.Subscribe(Self, typeof(ThisActorSystemQuarantinedEvent));
         if (_seeds.Length > 0)
         {
@@ -138,6 +141,16 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
         _isOut = true;
         _log.Warning("The node at {0} excluded this node, which was unreachable for too long; restarting to rejoin", Place(refused.RemoteAddress));
         _cluster.Down(_cluster.SelfAddress);
+    }
+
+    /// <summary>The seeds can lack a node, because a crash may come before the <see cref="PeersFile"/> is written.</summary>
+    private void OnDiscovered(PeerDiscovered peer)
+    {
+        var seeds = _cluster.Settings.SeedNodes;
+        if (_members.Count == 0 && !seeds.Contains(peer.Address) && _discovered.Add(peer.Address))
+        {
+            _cluster.JoinSeedNodes([.. seeds, .. _discovered]);
+        }
     }
 
     private void Begin()

@@ -1,5 +1,6 @@
 using ActorBroker.Cluster;
 using ActorBroker.Replication;
+using Akka.Actor;
 
 namespace ActorBroker.Membership;
 
@@ -34,6 +35,9 @@ internal sealed record LeaveProgress(int PartitionsAlone, bool MayGo) : IPeerMes
 
 /// <summary>Question of a node without a metadata leader, to a node that is no member of its Akka cluster. Answered by <see cref="ClusterFound"/>, or not at all.</summary>
 internal sealed record FindCluster(Guid ClusterId) : IPeerMessage;
+
+/// <summary>Event: a node of this cluster has probed this one, which has not joined an Akka cluster yet.</summary>
+internal sealed record PeerDiscovered(Address Address);
 
 /// <summary>Reply: this cluster has a leader here.</summary>
 internal sealed record ClusterFound(Guid ClusterId) : IPeerMessage;

@@ -11,7 +11,7 @@ namespace ActorBroker.Membership;
 /// The node itself is in it only when it knows that there are no others: then it needs nobody to admit it.</remarks>
 internal static class PeersFile
 {
-    private const string Name = "cluster.peers";
+    public const string Name = "cluster.peers";
 
     /// <returns>Empty when there is none; lines that cannot be read are left out: the file is only advice.</returns>
     public static IReadOnlyList<(NodeId Node, string Address)> Read(ILogFiles files, string dataFolder)

@@ -1,4 +1,5 @@
 using ActorBroker.Client;
+using ActorBroker.Membership;
 using ActorBroker.MultiNode.Support;
 using Xunit.Abstractions;
 
@@ -37,6 +38,7 @@ public sealed class SeedNodeSpec(ITestOutputHelper output)
         await cluster.StartAsync();
         await cluster.AwaitVotersAsync(1, 2, 3);
         await Task.WhenAll(cluster.Nodes.Select(node => cluster.Kill9Async(node.Id)));
+        File.Delete(Path.Combine(cluster[3].DataFolder, PeersFile.Name));    // as if the kill had come before it was written
 
         await cluster.StartAsync(2, 3);
         await cluster[3].CreateTopicAsync("afterwards");
