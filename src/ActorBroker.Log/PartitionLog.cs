@@ -271,7 +271,14 @@ public sealed class PartitionLog : IDisposable
     {
         get
         {
-            for (var i = 0; i < _epochs.Count; i++) yield return _epochs[i];
+            var before = FirstBatch + -1;    // opening keeps the epochs of the whole first segment
+            for (var i = 0; i < _epochs.Count; i++)
+            {
+                if (i == _epochs.Count - 1 || _epochs[i + 1].Start > before)
+                {
+                    yield return (_epochs[i].Epoch, Offset.Max(_epochs[i].Start, before));
+                }
+            }
         }
     }
 

@@ -58,6 +58,28 @@ public sealed class MetadataStoreTests
             Assert.Equal([new EpochStart(1, 0)], reopened.Epochs().ToArray());
         });
 
+    [Fact]
+    public void Records_after_a_snapshot_of_several_epochs_survive_a_crash() => CrashAtEveryStep(
+        disk =>
+        {
+            var store = Open(disk);
+            Append(store, 0, 5, epoch: 1);
+            Append(store, 5, 15, epoch: 2);
+            store.Log.Flush();
+            return store;
+        },
+        store =>
+        {
+            var snapshot = SnapshotAt(10, new EpochStart(1, 0), new EpochStart(2, 5));
+            store.WriteWithLogStart(snapshot);
+            store.Stored(snapshot);
+        },
+        (disk, _) =>
+        {
+            using var reopened = Open(disk);
+            Assert.Equal(Enumerable.Range(10, 10), TopicsIn(reopened, 10));
+        });
+
     /// <param name="oldEnd">Where the log ends that is given up: before the snapshot's end, there, or behind it.</param>
     [Theory]
     [InlineData(5)]
