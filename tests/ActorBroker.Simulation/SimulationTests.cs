@@ -70,6 +70,7 @@ public sealed class SimulationTests(ITestOutputHelper output)
             ("stale-markers", 2),
             ("share-groups --nodes 4", 2),
             ("growth --nodes 6", 1),
+            ("growth --nodes 12", 1),
             ("slow-opens", 5),
             ("idle-replicas", 6),
             ("admin-failover", 3),

@@ -195,7 +195,11 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
         foreach (var node in leadership.Tip.Image.Nodes.Values)
         {
             var isAlive = leadership.Peers.IsReachable(node.AkkaAddress) || node.Id == leadership.Settings.Node.Id;
-            if (!isAlive && node.IsOnline)
+            if (!isAlive && node is { IsOnline: true, IsLeaving: true, IsDrained: true })
+            {
+                Gone(node);    // its process can end before its last message is sent
+            }
+            else if (!isAlive && node.IsOnline)
             {
                 var (stopped, held) = StoppedWithout(node.Id);
                 leadership.Log.Warning(
