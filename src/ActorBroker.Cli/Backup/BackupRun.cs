@@ -149,8 +149,14 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
     {
         var copies = parts.Where(part => part.Source.ServesDelayed)
             .Select(part => (Batches: new DelayedBatches(folder, part.Topic, part.Number), part.End)).ToList();
-        HasDelayed = copies.Count == parts.Length;
         await Crowd.ForEachAsync(copies, (copy, end) => copy.Batches.CopyAsync(admin, copy.End, end), cancellationToken);
+        var isDenied = copies.Exists(copy => copy.Batches.IsDenied);
+        if (isDenied)
+        {
+            Tell("pending delayed records are not backed up: that needs DescribeConfigs on the cluster");
+        }
+
+        HasDelayed = copies.Count == parts.Length && !isDenied;
         return copies.ConvertAll(copy => copy.Batches);
     }
 

@@ -1,5 +1,6 @@
 using ActorBroker.Cli.Administration;
 using ActorBroker.Client;
+using ActorBroker.Kafka;
 using ActorBroker.Log;
 
 namespace ActorBroker.Cli.Backup;
@@ -16,6 +17,9 @@ internal sealed class DelayedBatches(BackupFolder folder, BackedUpTopic topic, i
     private BackedUpFile? _copy;
 
     public BackedUpTopic Topic => topic;
+
+    /// <summary>The user may not read pending delayed records.</summary>
+    public bool IsDenied { get; private set; }
 
     private BackedUpPartition Stored => new() { Files = topic.Delayed.TryGetValue(partition, out var file) ? [file] : [] };
 
@@ -73,6 +77,11 @@ internal sealed class DelayedBatches(BackupFolder folder, BackedUpTopic topic, i
 
             file?.Flush(flushToDisk: true);
             _copy = copy;
+        }
+        catch (BrokerException denied) when (denied.Reason == nameof(ErrorCode.ClusterAuthorizationFailed))
+        {
+            // An earlier backup's file must go: a restore would deliver again what was released since then.
+            (IsDenied, _copy) = (true, new BackedUpFile { From = copy.From });
         }
         catch (BrokerException refused) when (refused.Error is SessionError.NotAllowed or SessionError.UnknownTopicOrPartition)
         {

@@ -3,7 +3,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Cli.Backup;
 
-/// <summary>Counts the pending delayed records of a cluster that is too old to serve them to a backup.</summary>
+/// <summary>Counts the pending delayed records that a backup lacks, because the cluster is too old or denies them.</summary>
 /// <param name="ByTopic">Where there are any; null: not all leaders tell it.</param>
 /// <param name="Failure">Why a leader that was asked does not; null: all do, or brokers have no such figures.</param>
 internal sealed record WaitingRecords(IReadOnlyDictionary<string, long>? ByTopic, BrokerException? Failure = null)

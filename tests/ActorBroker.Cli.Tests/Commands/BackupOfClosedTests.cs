@@ -94,6 +94,25 @@ public sealed class BackupOfClosedTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task Pending_delayed_records_need_a_permission_on_the_cluster_and_a_backup_without_it_warns()
+    {
+        (await AsAdminAsync(_source, "produce orders --header deliver-after=1h", "embargoed\n")).Ok();
+        (await AsAdminAsync(_source, "acls allow night all --topic orders")).Ok();
+        var security = ClientConfigFile.Read(_folder["night.properties"]).Security;
+        using var night = new BrokerAdmin(new AdminOptions(_source.Bootstrap) { Security = security });
+
+        var refused = await Assert.ThrowsAnyAsync<BrokerException>(
+            () => new PartitionBatches(night, new("orders", 0)).FetchAsync(Log.Offset.Zero, 1000, delayedRecords: 1));
+        var without = (await AsNightAsync("backup FOLDER")).Ok();
+        (await AsAdminAsync(_source, "acls allow night describe-configs --cluster")).Ok();
+
+        Assert.Equal(SessionError.NotAllowed, refused.Error);
+        Assert.Contains("NOT in the backup", without.Error, StringComparison.Ordinal);
+        Assert.Contains("needs DescribeConfigs on the cluster", without.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("delayed", (await AsNightAsync("backup FOLDER")).Ok().Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Write_permission_alone_does_not_allow_copies()
     {
         (await AsAdminAsync(_source, "topics create linked --config link.source=seed")).Ok();

@@ -240,10 +240,7 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
                     IsCommittedOnly = body.IsolationLevel == CommittedOnly,
                     NeedsRecords = request.Header.Version <= LastVersionThatNeedsRecords,
                     Near = NearReplicaOf(part),
-                    DelayedRecords = body.DelayedRecords != 0
-                        && request.Login.Rights.Allows(AccessOperation.DescribeConfigs, ResourceKind.Topic, part.Name.Topic)
-                        ? body.DelayedRecords
-                        : default,
+                    DelayedRecords = body.DelayedRecords,
                 };
                 part.Sent = _standing?.Ask(part.Name, part.Route!, fetch, i);
                 if (part.Sent is null)

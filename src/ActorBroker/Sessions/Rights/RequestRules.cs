@@ -27,7 +27,10 @@ internal static class RequestRules
         new RequestRule<ProduceRequest>(ApiKey.Produce)
             .Whole(body => body.TransactionalId is { } id ? new Need(Write, TransactionalId, id) : null)
             .Each(body => body.TopicData, (_, _, topic) => On(Write, topic.Name)),
-        Free<FetchRequest>(ApiKey.Fetch),    // Read on each topic: FetchHandler sees to it, since a request need not name what it reads
+
+        // FetchHandler checks Read on each topic, since a request need not name what it reads. Pending delayed records are for backups
+        // and links: no permission on a topic reveals them.
+        new RequestRule<FetchRequest>(ApiKey.Fetch).Whole(body => body.DelayedRecords != 0 ? Need.OnCluster(DescribeConfigs) : null),
         new RequestRule<ListOffsetsRequest>(ApiKey.ListOffsets).Each(body => body.Topics, (_, _, topic) => On(Describe, topic.Name)),
         new RequestRule<OffsetForLeaderEpochRequest>(ApiKey.OffsetForLeaderEpoch).Each(body => body.Topics, (_, _, topic) => On(Describe, topic.Topic)),
         new RequestRule<DeleteRecordsRequest>(ApiKey.DeleteRecords).Each(body => body.Topics, (_, _, topic) => On(Delete, topic.Name)),
