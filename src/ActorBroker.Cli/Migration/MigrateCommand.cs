@@ -13,6 +13,7 @@ internal static class MigrateCommand
 {
     public const string Kind = "link";
     public const string SchemasTopic = "_schemas";
+    public const string NoSuchTopic = "the source has no such topic that is not excluded and that this user may describe";
 
     public static readonly Option<string> Name = new("--name")
     {
@@ -45,6 +46,26 @@ internal static class MigrateCommand
         Security = ClientConfigFile.Read(context.Get(SourceConfig) ?? "").Security,
         WaitsForBrokers = true,
     });
+
+    /// <summary>The link settings that correspond to <see cref="SourceConfig"/>.</summary>
+    public static Dictionary<string, string?> SourceSettings(CommandContext context)
+    {
+        var security = ClientConfigFile.Read(context.Get(SourceConfig) ?? "").Security;
+        return context.Get(SourceConfig) is null ? [] : new()
+        {
+            ["security.protocol"] = (security.Mechanism is null ? "" : "sasl_") + (security.UsesTls ? "ssl" : "plaintext"),
+            ["sasl.mechanism"] = security.Mechanism,
+            ["sasl.username"] = security.Mechanism is null ? null : security.User,
+            ["sasl.password"] = security.Mechanism is null ? null : security.Password,
+            ["ssl.ca.location"] = security.Authorities,
+            ["ssl.certificate.location"] = security.Certificate,
+            ["ssl.key.location"] = security.CertificateKey,
+        };
+    }
+
+    /// <summary>The names and patterns of <see cref="Topics"/> that select nothing, and so are probably misspelt.</summary>
+    public static IEnumerable<string> Unmatched(IEnumerable<string> patterns, IEnumerable<string> topics) =>
+        patterns.Where(pattern => pattern != "*" && !topics.Any(topic => LinkOptions.Matches([pattern], topic)));
 
     public static string[] ListOf(string? text, params string[] byDefault) =>
         text?.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries) is [_, ..] items ? items : byDefault;

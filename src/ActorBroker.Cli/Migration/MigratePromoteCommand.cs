@@ -30,10 +30,11 @@ internal static class MigratePromoteCommand
         var (name, ct) = (context.Get(MigrateCommand.Name), context.Cancellation);
         var desk = await ConnectorDesk.OpenAsync(context);
         var link = await MigrateCommand.FindAsync(context, desk);
+        await RequireSourceConfigAsync(context, link);
         var status = link is null ? [] : await desk.Catalog.ReadPositionsAsync(link, ct: ct);
         using var target = context.PatientAdmin();
         using var source = MigrateCommand.ConnectToSource(context, context.Get(From) ?? link?.Settings.GetValueOrDefault("from")
-            ?? throw new CliException($"there is no link {name}: give its --name, or --from if it was deleted"));
+            ?? throw new CliException($"there is no link '{name}': give its --name, or --from if it was deleted"));
         if (link is not null && !context.Get(Force))
         {
             await AwaitSchemasAsync(context, source, desk, link);
@@ -60,7 +61,18 @@ internal static class MigratePromoteCommand
         }
         else if (topics.Count == 0)
         {
-            throw new CliException($"link {name} has no such topic left to promote: see `actorbroker migrate status`");
+            throw new CliException($"link '{name}' has no such topic left to promote: see `actorbroker migrate status`");
+        }
+    }
+
+    /// <summary>Without credentials a healthy source would seem unreachable, which invites a needless forced promotion.</summary>
+    private static async Task RequireSourceConfigAsync(CommandContext context, ConnectorDescription? link)
+    {
+        if ((context.Get(MigrateCommand.SourceConfig) ?? context.Get(From)) is null
+            && link?.Settings.GetValueOrDefault("security.protocol")?.ToUpperInvariant() is { } protocol and not "PLAINTEXT")
+        {
+            var problem = $"the source uses {protocol}: give its client settings with --source-config FILE";
+            await context.Io.WarnAsync(context.Get(Force) ? problem : throw new UsageException(problem));
         }
     }
 
@@ -120,11 +132,11 @@ internal static class MigratePromoteCommand
         notes.ForEach(note => context.Io.Error.WriteLine(TextTable.Printable(note)));
         if (missing.Count > 0 && !isForced)
         {
-            throw new CliException($"link {link.Name} keeps running for {Words.Count(missing.Count, "topic")} that it has not copied");
+            throw new CliException($"link '{link.Name}' keeps running for {Words.Count(missing.Count, "topic")} that it has not copied");
         }
 
         await desk.DeleteAsync(link);
-        await context.Io.Error.WriteLineAsync($"link {link.Name} is finished and deleted");
+        await context.Io.Error.WriteLineAsync($"link '{link.Name}' is finished and deleted");
     }
 
     private static void Show(CommandContext context, IReadOnlyList<TopicPromotion> topics, IReadOnlyDictionary<string, string> status)

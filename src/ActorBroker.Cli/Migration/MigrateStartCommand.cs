@@ -19,7 +19,8 @@ internal static class MigrateStartCommand
 
     public static Command Create(CliIo io) => new Command("start", "Start a link, or replace its settings, and show its progress.")
     {
-        MigrateCommand.From, MigrateCommand.Topics, MigrateCommand.Exclude, Reverse, Discard, Detach, ConnectorDesk.Set,
+        MigrateCommand.From, MigrateCommand.Topics, MigrateCommand.Exclude, MigrateCommand.SourceConfig,
+        Reverse, Discard, Detach, ConnectorDesk.Set,
     }.Does(io, RunAsync);
 
     private static async Task RunAsync(CommandContext context)
@@ -29,7 +30,7 @@ internal static class MigrateStartCommand
             throw new UsageException($"{Discard.Name} needs {Reverse.Name}");
         }
 
-        Dictionary<string, string?> given = new()
+        Dictionary<string, string?> given = new(MigrateCommand.SourceSettings(context))
         {
             ["from"] = context.Get(MigrateCommand.From),
             ["topics"] = context.Get(MigrateCommand.Topics),
@@ -41,7 +42,13 @@ internal static class MigrateStartCommand
         await desk.CreateAsync(new(context.Get(MigrateCommand.Name), MigrateCommand.Kind, settings), mayReplace: true);
         if (!context.Get(Detach))
         {
-            MigrateStatusCommand.Show(context, await FollowAsync(context, desk).OrSay("the link keeps running: see `migrate status`"));
+            var report = await FollowAsync(context, desk).OrSay("the link keeps running: see `migrate status`");
+            MigrateStatusCommand.Show(context, report);
+            var patterns = report.Problem is null ? MigrateCommand.ListOf(given["topics"]) : [];
+            foreach (var pattern in MigrateCommand.Unmatched(patterns, TopicProgress.AllIn(report.Entries).Keys))
+            {
+                await context.Io.WarnAsync($"{pattern}: {MigrateCommand.NoSuchTopic}");
+            }
         }
     }
 

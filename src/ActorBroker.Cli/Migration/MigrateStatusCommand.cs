@@ -28,7 +28,7 @@ internal static class MigrateStatusCommand
     public static async Task<LinkReport> ReadAsync(CommandContext context, ConnectorDesk desk, bool waitsForTransactions = false)
     {
         var link = await MigrateCommand.FindAsync(context, desk)
-            ?? throw new CliException($"there is no link {context.Get(MigrateCommand.Name)}: `actorbroker migrate start` creates it");
+            ?? throw new CliException($"there is no link '{context.Get(MigrateCommand.Name)}': `actorbroker migrate start` creates it");
         var worker = (await desk.Catalog.ReadStatusesAsync(context.Cancellation)).GetValueOrDefault(link.Name);
         var entries = await desk.Catalog.ReadPositionsAsync(link, waitsForTransactions, context.Cancellation);
         return new LinkReport(worker?.Revision == link.Revision ? worker : null, entries);
@@ -37,6 +37,11 @@ internal static class MigrateStatusCommand
     public static void Show(CommandContext context, LinkReport report)
     {
         var (topics, updated) = (TopicProgress.AllIn(report.Entries), report.Entries.GetValueOrDefault("updated"));
+        foreach (var (name, last) in topics.Where(topic => report.Problem is not null && topic.Value.State < LinkState.Stopped).ToList())
+        {
+            topics[name] = last with { State = LinkState.Stopped, Detail = "the link is not running, so the lag may have grown" };
+        }
+
         var table = new TextTable("TOPIC", "STATE", "LAG", "DETAIL");
         foreach (var (name, topic) in topics)
         {

@@ -50,8 +50,8 @@ internal sealed class MigrationPlan(BrokerAdmin source, BrokerAdmin target, Link
         var ready = topics.FindAll(topic => topic.Problem is null);
         var size = sizes is { Count: > 0 } ? $", {Words.Size(ready.Sum(topic => topic.Bytes ?? 0))} before replication" : "";
         Notes.Add($"to copy: {Words.Count(ready.Count, "topic")}, {Words.Count(ready.Sum(topic => topic.Offsets), "offset")}{size}");
-        Notes.AddRange(options.Topics.Where(pattern => !topics.Any(topic => LinkOptions.Matches([pattern], topic.Name)))
-            .Select(pattern => $"the source has no topic {pattern} that this user may describe"));
+        topics.AddRange(MigrateCommand.Unmatched(options.Topics, there.Topics.Keys)
+            .Select(pattern => new PlannedTopic(pattern, 0, 0, null, MigrateCommand.NoSuchTopic, [])));
         await ReadRestAsync(ct);
         return topics;
     }
@@ -119,7 +119,7 @@ internal sealed class MigrationPlan(BrokerAdmin source, BrokerAdmin target, Link
         var names = (await source.ListTopicsAsync(withInternal: true, ct: ct)).Select(topic => topic.Name);
         Notes.Add(names.FirstOrDefault(name => name is OwnNames.Schemas or MigrateCommand.SchemasTopic) is { } schemas
             ? $"to copy: the schemas in {schemas}, with their ids"
-            : $"no schemas found: if a registry stores them in another topic than {MigrateCommand.SchemasTopic}, add --set schemas=TOPIC");
+            : $"no schemas found: if they are in another topic than {MigrateCommand.SchemasTopic}, give `start` --set schemas=TOPIC");
         Notes.AddRange(await OmissionsAsync(source, target, ct));
     }
 

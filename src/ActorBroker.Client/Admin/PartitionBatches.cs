@@ -51,6 +51,14 @@ public sealed class PartitionBatches(BrokerAdmin admin, TopicPartition partition
                 ],
             }, end, mayTakeLong: true).ConfigureAwait(false);
             Refusal.ThrowIf(response.ErrorCode, failure);
+            if (response.Responses.Count == 0)
+            {
+                // Brokers respond like this to a client that has exceeded its quota (KIP-219).
+                await Task.Delay(TimeSpan.FromMilliseconds(Math.Max(0, response.ThrottleTimeMs)), admin.Options.Clock, end)
+                    .ConfigureAwait(false);
+                throw new BrokerException(SessionError.Overloaded, $"{failure}: this client exceeds its quota (consumer_byte_rate)");
+            }
+
             var answer = response.Responses[0].Partitions[0];
             ThrowIf(answer.ErrorCode, failure);
             return answer;

@@ -7,6 +7,10 @@ internal sealed record ClusterSnapshot(ClusterDescription Cluster, IReadOnlyDict
 {
     private const int TopicsPerRequest = 500;
 
+    /// <summary>Stands in for settings that are unknown, so that no default retention deletes a copy.</summary>
+    private static readonly ConfigEntry[] Unlimited =
+        [new("retention.ms", "-1", ConfigSource.Topic), new("retention.bytes", "-1", ConfigSource.Topic)];
+
     public static async Task<ClusterSnapshot> ReadAsync(BrokerAdmin admin, Func<string, bool> selects, CancellationToken ct)
     {
         var cluster = await admin.DescribeClusterAsync(ct: ct);
@@ -14,11 +18,14 @@ internal sealed record ClusterSnapshot(ClusterDescription Cluster, IReadOnlyDict
         Dictionary<string, TopicSnapshot> topics = [];
         foreach (var some in all.Where(topic => topic.Partitions.Length > 0 && selects(topic.Name)).Chunk(TopicsPerRequest))
         {
-            var configs = await admin.DescribeConfigsAsync([.. some.Select(topic => topic.Name)], ct: ct);
+            var configs = await ConfigsAsync(admin, [.. some.Select(topic => topic.Name)], ct);
             foreach (var topic in some)
             {
-                var entries = configs.GetValueOrDefault(topic.Name) ?? [];
-                topics[topic.Name] = new TopicSnapshot(cluster.ClusterId, topic, entries.ToDictionary(entry => entry.Name));
+                var entries = configs is null ? Unlimited : configs.GetValueOrDefault(topic.Name) ?? [];
+                topics[topic.Name] = new TopicSnapshot(cluster.ClusterId, topic, entries.ToDictionary(entry => entry.Name))
+                {
+                    HasAssumedConfigs = configs is null,
+                };
             }
         }
 
@@ -28,12 +35,28 @@ internal sealed record ClusterSnapshot(ClusterDescription Cluster, IReadOnlyDict
     /// <returns>Null if the cluster has no such node.</returns>
     public string? AddressOf(NodeId id) =>
         Cluster.Nodes.FirstOrDefault(node => node.Id == id) is { } node ? new Wire.BrokerAddress(node.Host, node.Port).ToString() : null;
+
+    /// <returns>Null if the cluster does not serve DescribeConfigs.</returns>
+    private static async Task<IReadOnlyDictionary<string, IReadOnlyList<ConfigEntry>>?> ConfigsAsync(
+        BrokerAdmin admin, string[] topics, CancellationToken ct)
+    {
+        try
+        {
+            return await admin.DescribeConfigsAsync(topics, ct: ct);
+        }
+        catch (BrokerException missing) when (missing.Error == SessionError.UnsupportedVersion)
+        {
+            return null;
+        }
+    }
 }
 
 /// <param name="Configs">The effective settings; empty if they could not be read.</param>
 internal sealed record TopicSnapshot(string ClusterId, TopicDescription Description, IReadOnlyDictionary<string, ConfigEntry> Configs)
 {
     public string Name => Description.Name;
+
+    public bool HasAssumedConfigs { get; init; }
 
     public TopicPartition[] Partitions { get; } =
         [.. Description.Partitions.Select(each => new TopicPartition(Description.Name, each.Number))];

@@ -1,4 +1,5 @@
 using ActorBroker.Client.Wire;
+using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
 
 namespace ActorBroker.Client.Links;
@@ -14,6 +15,10 @@ internal sealed class CopyLane(AdminOptions source, AdminOptions target, CopyRou
     private readonly BrokerQuestions _source = new(source with { ContactPoints = [route.SourceLeader!] });
     private readonly BrokerQuestions _target = new(target with { ContactPoints = [route.TargetLeader!] });
     private readonly CancellationTokenSource _end = new();
+
+    /// <summary>One receives a fetch response while the batches in the other are being written.</summary>
+    private readonly byte[][] _buffers = [[], []];
+    private int _receiving;
     private volatile LinkedPartition[] _partitions = [];
     private volatile int _fetchBytes;
 
@@ -108,13 +113,24 @@ internal sealed class CopyLane(AdminOptions source, AdminOptions target, CopyRou
                 partition => partition.NextFetch(Math.Max(bytes / partitions.Length, bytes / 4)),
                 (topic, parts) => new FetchRequest.FetchTopic { Topic = topic, Partitions = parts }),
         };
-        return AskAsync<FetchResponse>(_source, request, ct);
+        _receiving ^= 1;
+        return AskAsync<FetchResponse>(_source, request, ct, BufferFor);
+    }
+
+    /// <summary>Reuses the buffers, which the garbage collector would otherwise copy. An oversized batch does not enlarge them.</summary>
+    private byte[] BufferFor(int length)
+    {
+        var limit = 2 * _fetchBytes;
+        return length > limit ? new byte[length]
+            : length <= _buffers[_receiving].Length ? _buffers[_receiving]
+            : _buffers[_receiving] = new byte[Math.Min(limit, length + (length / 4))];
     }
 
     /// <remarks>The partitions' next fetch offsets are set before the first await.</remarks>
     private async Task WriteAsync(LinkedPartition[] partitions, FetchResponse response, CancellationToken ct)
     {
-        Refusal.ThrowIf(response.ErrorCode, "Could not fetch from the source");
+        var isDenied = response.ErrorCode == (short)ErrorCode.ClusterAuthorizationFailed;
+        Refusal.ThrowIf(response.ErrorCode, "Could not fetch from the source", isDenied ? "allow DescribeConfigs on that cluster" : null);
         var fetched = response.Responses.ByPartition(topic => topic.Topic, topic => topic.Partitions, each => each.PartitionIndex);
         var copies = partitions.Where(partition => !partition.HasFailed && fetched.ContainsKey(partition.Name))
             .Select(partition => (Partition: partition, Data: partition.OnFetched(fetched[partition.Name])))
@@ -140,11 +156,13 @@ internal sealed class CopyLane(AdminOptions source, AdminOptions target, CopyRou
 
     private void FailAll(BrokerException cause) => Array.ForEach(_partitions, partition => partition.Fail(cause));
 
-    private static async Task<T> AskAsync<T>(BrokerQuestions broker, IRequest request, CancellationToken ct)
+    private static async Task<T> AskAsync<T>(BrokerQuestions broker, IRequest request, CancellationToken ct, Func<int, byte[]>? into = null)
         where T : IResponse
     {
         using var timeout = new CancellationTokenSource(broker.Options.RequestTimeout, broker.Options.Clock);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, ct);
-        return await broker.AskAsync<T>(await broker.ToAnyAsync(end.Token), request, end.Token, mayTakeLong: true);
+        var connection = await broker.ToAnyAsync(end.Token);
+        connection.ResponseBuffer = into;
+        return await broker.AskAsync<T>(connection, request, end.Token, mayTakeLong: true);
     }
 }

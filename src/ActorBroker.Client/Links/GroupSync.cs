@@ -35,11 +35,20 @@ internal sealed class GroupSync(BrokerAdmin source, BrokerAdmin target, LinkOpti
         return failures;
     }
 
-    public async Task<string[]> ListAsync(CancellationToken ct) => options.Groups.Count == 0 ? [] :
-    [
-        .. (await source.ListGroupsAsync(ct: ct)).Where(group => group.ProtocolType != "share").Select(group => group.GroupId)
-            .Where(group => !OwnNames.HasPrefix(group) && LinkOptions.Matches(options.Groups, group)),
-    ];
+    public async Task<string[]> ListAsync(CancellationToken ct)
+    {
+        try
+        {
+            var groups = !options.Groups.Any(LinkOptions.IsPattern) ? options.Groups.Distinct()
+                : (await source.ListGroupsAsync(ct: ct)).Where(group => group.ProtocolType != "share").Select(group => group.GroupId)
+                    .Where(group => LinkOptions.Matches(options.Groups, group));
+            return [.. groups.Where(group => !OwnNames.HasPrefix(group))];
+        }
+        catch (BrokerException missing) when (missing.Error == SessionError.UnsupportedVersion)
+        {
+            throw new LinkException("the source does not serve ListGroups: give `migrate start` --set groups=NAME,NAME or groups=off");
+        }
+    }
 
     private async Task<IReadOnlyDictionary<TopicPartition, CommittedOffset>> SyncAsync(
         string group, IReadOnlyDictionary<TopicPartition, long> ends, CancellationToken ct)

@@ -32,6 +32,8 @@ public sealed class LinkOptions(string name)
 
     internal string Name => name;
 
+    internal static bool IsPattern(string name) => name.AsSpan().ContainsAny('*', '?');
+
     internal static bool Matches(IReadOnlyList<string> patterns, string text) =>
         patterns.Any(pattern => FileSystemName.MatchesSimpleExpression(pattern, text, ignoreCase: false));
 

@@ -95,7 +95,8 @@ internal sealed class Promotion(BrokerAdmin source, BrokerAdmin target, LinkOpti
                 await Task.Delay(PollPause, Clock, ct);
             }
         });
-        Report("comparing end offsets and checksums");
+        Report(VerifiedOffsets == long.MaxValue ? "comparing end offsets and all checksums"
+            : $"comparing end offsets, and the checksums of each partition's last {VerifiedOffsets} offsets (--verify -1 compares all)");
         await ForEachAsync(topic => topic.VerifyAsync(VerifiedOffsets, ct));
     }
 

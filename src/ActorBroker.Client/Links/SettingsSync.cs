@@ -20,7 +20,8 @@ internal sealed class SettingsSync(BrokerAdmin target)
 
     /// <summary>Describes the source's explicit settings that have no meaning here.</summary>
     public static IEnumerable<string> LeftOut(TopicSnapshot original, IReadOnlyDictionary<string, ConfigEntry> current) =>
-        original.Configs.Values
+        original.HasAssumedConfigs ? ["the source does not serve DescribeConfigs: the copy has default settings and no retention limit"]
+        : original.Configs.Values
             .Where(
                 entry => !entry.IsDefault && !LinkNames.IsSetting(entry.Name) && (IsLocal(entry.Name) || !current.ContainsKey(entry.Name)))
             .Select(entry => $"{entry.Name}={entry.Value} is not copied: it does not apply to this cluster");

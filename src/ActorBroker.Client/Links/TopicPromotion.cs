@@ -99,6 +99,10 @@ internal sealed class TopicPromotion(BrokerAdmin source, BrokerAdmin target, Top
             }
         }
 
+        var lengths = SourceEnds!.Zip(await OffsetsAsync(source, Original, OffsetSpec.Earliest, ct), (end, start) => end - start).ToList();
+        var (compared, total) = (lengths.Sum(length => Math.Min(length, count)), lengths.Sum());
+        Notes.Add(compared == total ? "all checksums match"
+            : $"checksums compared for only the last {compared} of {total} offsets (--verify)");
         Notes.AddRange(await new SettingsSync(target).SyncAsync(Original, copy, ct));
     }
 

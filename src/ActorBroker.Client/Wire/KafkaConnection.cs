@@ -50,6 +50,10 @@ internal sealed class KafkaConnection : IDisposable
     /// <summary>What the broker speaks.</summary>
     public BrokerVersions Versions => Volatile.Read(ref _versions);
 
+    /// <summary>Supplies at least so many bytes for a response, which keeps slices of them. Null allocates them.</summary>
+    /// <remarks>Only for a connection with one user, who sets it while no request is in flight.</remarks>
+    public Func<int, byte[]>? ResponseBuffer { get; set; }
+
     /// <summary>Done when the connection has ended, with the reason.</summary>
     public Task<ConnectionLostException> Ended => _ended.Task;
 
@@ -232,13 +236,13 @@ internal sealed class KafkaConnection : IDisposable
 
                 var length = LengthAt(buffer.AsSpan(start));
                 start += FrameReader.LengthBytes;
-                var frame = GC.AllocateUninitializedArray<byte>(length);    // whoever gets the answer keeps slices of it
+                var frame = (ResponseBuffer?.Invoke(length) ?? GC.AllocateUninitializedArray<byte>(length)).AsMemory(0, length);
                 var there = Math.Min(end - start, length);
-                buffer.AsSpan(start, there).CopyTo(frame);
+                buffer.AsSpan(start, there).CopyTo(frame.Span);
                 start += there;
                 while (there < length)
                 {
-                    there += await ReceiveAsync(frame.AsMemory(there)).ConfigureAwait(false);
+                    there += await ReceiveAsync(frame[there..]).ConfigureAwait(false);
                 }
 
                 Answer(frame);
@@ -258,7 +262,7 @@ internal sealed class KafkaConnection : IDisposable
             : throw new InvalidAnswerException($"its response claims {length} bytes: is it a Kafka listener? A client without TLS (security.protocol) needs one without TLS");
     }
 
-    private void Answer(byte[] frame)
+    private void Answer(ReadOnlyMemory<byte> frame)
     {
         if (!_unanswered.TryDequeue(out var pending))
         {

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using ActorBroker.Client;
 using ActorBroker.Client.Links;
 using ActorBroker.Connect.Schemas;
@@ -10,9 +11,16 @@ namespace ActorBroker.Connect.Mirror;
 /// <remarks>The registry of an ActorBroker source needs no import: its topic is linked like any other.</remarks>
 internal sealed class SchemaImport(BrokerAdmin source, string topic, BrokerClient client)
 {
+    private static readonly string[] Unsupported =
+        ["ruleSet", "metadata", "alias", "compatibilityGroup", "defaultRuleSet", "overrideRuleSet", "defaultMetadata", "overrideMetadata"];
+
     private readonly SchemaRegistry _registry = new(client);
     private readonly PartitionBatches _log = new(source, new(topic, 0));
     private readonly Dictionary<(string Subject, int Version), Entry> _versions = [];
+
+    /// <summary>Status entries for what the registry here has no equivalent of.</summary>
+    private readonly Dictionary<string, string> _omitted = [];
+    private bool _hasUnreadable;
 
     // What the registry here does not reflect yet.
     private readonly HashSet<(string Subject, int Version)> _changed = [];
@@ -38,7 +46,7 @@ internal sealed class SchemaImport(BrokerAdmin source, string topic, BrokerClien
             status["schema *"] = $"{ClusterLink.NotCopied}{topic} at offset {_next}: {failure.Message}";
         }
 
-        return status;
+        return status.Concat(_omitted.ExceptBy(status.Keys, entry => entry.Key)).ToDictionary();
     }
 
     private static Entry? Parse(byte[]? json) =>
@@ -52,7 +60,19 @@ internal sealed class SchemaImport(BrokerAdmin source, string topic, BrokerClien
             foreach (var record in Partitions.RecordsOf(slice, _log.Partition))
             {
                 _next = record.Offset;
-                Take(Parse(record.Key), record.Value);
+                try
+                {
+                    Take(Parse(record.Key), record.Value);
+                }
+                catch (JsonException)
+                {
+                    if (!_hasUnreadable)
+                    {
+                        Omit($"record at offset {_next} of {topic}", "it is not a registry record; any further such ones are skipped too");
+                    }
+
+                    _hasUnreadable = true;
+                }
             }
 
             _next = slice.Next;
@@ -63,13 +83,20 @@ internal sealed class SchemaImport(BrokerAdmin source, string topic, BrokerClien
     {
         switch (key)
         {
+            case { Subject: [':', '.', ..] qualified }:
+                Omit($"context {qualified.Split(':')[1]}", "contexts are not supported, and their ids would collide");
+                break;
             case { KeyType: "SCHEMA", Subject: { } subject } when Parse(json) is { } version:
+                OmitUnsupported(subject, version);
                 _versions[(subject, key.Version)] = version with { Subject = subject, Version = key.Version };
                 _changed.Add((subject, key.Version));
                 break;
-            case { KeyType: "SCHEMA", Subject: { } subject } when _versions.Remove((subject, key.Version), out var erased):
-                _changed.Remove((subject, key.Version));
-                _erased.Add(erased);
+            case { KeyType: "SCHEMA", Subject: { } subject } when _versions.TryGetValue((subject, key.Version), out var erased):
+                Erase(erased);
+                break;
+            case { KeyType: "CLEAR_SUBJECT" } when json is not null:
+                // Precedes an import at the source, which may reuse the ids of soft-deleted versions.
+                _versions.Values.Where(each => each.Deleted && each.Subject == (key.Subject ?? each.Subject)).ToList().ForEach(Erase);
                 break;
             case { KeyType: "DELETE_SUBJECT" } when Parse(json) is { } last:
                 foreach (var name in _versions.Keys.Where(name => name.Subject == key.Subject && name.Version <= last.Version).ToList())
@@ -80,10 +107,32 @@ internal sealed class SchemaImport(BrokerAdmin source, string topic, BrokerClien
 
                 break;
             case { KeyType: "CONFIG" }:
-                _levels[key.Subject ?? ""] = Parse(json)?.CompatibilityLevel;
+                var config = Parse(json);
+                _levels[key.Subject ?? ""] = config?.CompatibilityLevel;
+                OmitUnsupported(key.Subject ?? "the registry", config);
                 break;
             default:
                 break;
+        }
+    }
+
+    private void Erase(Entry version)
+    {
+        _versions.Remove(version.Name);
+        _changed.Remove(version.Name);
+        _erased.Add(version);
+    }
+
+    private void Omit(string what, string reason) => _omitted[$"schema {what}"] = ClusterLink.NotCopied + reason;
+
+    private void OmitUnsupported(string subject, Entry? entry)
+    {
+        foreach (var (field, value) in entry?.Others ?? [])
+        {
+            if (Unsupported.Contains(field) && value.ValueKind != JsonValueKind.Null)
+            {
+                Omit($"{field} of {subject}", "the registry here does not support it");
+            }
         }
     }
 
@@ -175,6 +224,9 @@ internal sealed class SchemaImport(BrokerAdmin source, string topic, BrokerClien
         string? KeyType, string? Subject, int Version, int Id, string? Schema, string? SchemaType, SchemaReference[]? References,
         bool Deleted, string? CompatibilityLevel)
     {
+        [JsonExtensionData]
+        public Dictionary<string, JsonElement>? Others { get; set; }
+
         internal (string, int) Name => (Subject!, Version);
 
         internal string[] Path => ["subjects", Subject!, "versions", $"{Version}"];

@@ -31,6 +31,69 @@ public sealed class ClusterLinkTests(LinkBed bed) : IClassFixture<LinkBed>
     }
 
     [Fact]
+    public async Task Transaction_that_compaction_has_emptied_is_copied_and_is_not_open()
+    {
+        // Kafka keeps the headers of a producer's last batches, also that of a marker.
+        await SeedAsync(bed.Source, "emptied", "seed", Empty(0, false), Empty(1, true), Empty(2, true), Batch(3, "a"));
+        await bed.LinkAsync("emptied");
+
+        var promoted = Assert.Single(await bed.PromoteAsync("emptied"));
+
+        Assert.Equal((null, 0), (promoted.Failure, promoted.AbortedTransactions));
+        Assert.Equal(["3:a"], await ReadAsync(bed.SourceNode, "emptied"));
+        Assert.Equal(["3:a"], await ReadAsync(bed.TargetNode, "emptied"));
+
+        static byte[] Empty(long offset, bool isControl) => new BatchWriter
+        {
+            BaseOffset = new Offset(offset),
+            LastOffsetDelta = 0,
+            ProducerId = offset / 2,
+            ProducerEpoch = 0,
+            IsTransactional = true,
+            IsControl = isControl,
+        }.ToArray();
+    }
+
+    [Fact]
+    public async Task Promotion_says_if_it_has_compared_only_the_last_records()
+    {
+        await CreateAsync("tail.long", "a", "b", "c");
+        await CreateAsync("tail.short", "a", "b");
+        await bed.LinkAsync("tail.*");
+
+        var run = await CliRun.OfAsync(
+            "migrate", "promote", "--topics", "tail.*", "--verify", "2", "--quiet-period", "0",
+            "--from", bed.SourceNode.Bootstrap, "-b", bed.TargetNode.Bootstrap);
+
+        Assert.Matches(@"tail.long +promoted +checksums compared for only the last 2 of 3 offsets \(--verify\)", run.Ok().Output);
+        Assert.Matches("tail.short +promoted +all checksums match", run.Output);
+    }
+
+    [Fact]
+    public async Task Plan_fails_for_a_named_topic_that_the_source_lacks()
+    {
+        var run = await CliRun.OfAsync(
+            "migrate", "plan", "--topics", "misspelt", "--from", bed.SourceNode.Bootstrap, "-b", bed.TargetNode.Bootstrap);
+
+        Assert.Equal(1, run.ExitCode);
+        Assert.Matches("misspelt .* blocked", run.Output);
+    }
+
+    [Fact]
+    public async Task Records_of_many_fetches_arrive_intact()
+    {
+        await CreateAsync("bulk");
+        for (var letter = 'a'; letter < 'm'; letter++)
+        {
+            await AppendAsync(bed.Source, "bulk", new string(letter, 900_000), $"{letter}");
+        }
+
+        await bed.LinkAsync("bulk");
+
+        Assert.Null(Assert.Single(await bed.PromoteAsync("bulk")).Failure);
+    }
+
+    [Fact]
     public async Task Linked_topic_is_read_only_and_a_promoted_one_is_closed_to_the_link()
     {
         await CreateAsync("closed", "a");

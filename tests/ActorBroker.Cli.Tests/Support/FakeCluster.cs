@@ -20,6 +20,7 @@ internal sealed class FakeCluster : IAsyncDisposable
     private readonly Lock _state = new();
     private readonly Task _accepting;
     private int? _questions;
+    private int _fetches;
 
     public FakeCluster()
     {
@@ -73,6 +74,12 @@ internal sealed class FakeCluster : IAsyncDisposable
 
     /// <summary>APIs that this broker does not have.</summary>
     public HashSet<ApiKey> Missing { get; } = [];
+
+    /// <summary>APIs that this broker has only up to an older version.</summary>
+    public Dictionary<ApiKey, short> VersionsMax { get; } = [];
+
+    /// <summary>Two of three fetches get the empty response of an exceeded quota.</summary>
+    public bool IsThrottling { get; init; }
 
     /// <summary>What the next request to move or drain is refused with.</summary>
     public (ErrorCode Error, string Message)? Refusal { get; set; }
@@ -151,6 +158,7 @@ internal sealed class FakeCluster : IAsyncDisposable
                 UnregisterBrokerRequest m => Remove(m),
                 ElectLeadersRequest m => Elect(m),
                 ListOffsetsRequest m => Offsets(m),
+                FetchRequest when IsThrottling && ++_fetches % 3 != 0 => new FetchResponse { ThrottleTimeMs = 1 },
                 FetchRequest m => Fetch(m),
                 FindCoordinatorRequest => new FindCoordinatorResponse { NodeId = 1, Host = "127.0.0.1", Port = Port },
                 OffsetFetchRequest => FetchCommitted(),
@@ -183,7 +191,7 @@ internal sealed class FakeCluster : IAsyncDisposable
         {
             ApiKey = (short)api.Key,
             MinVersion = api.Value.Min,
-            MaxVersion = api.Value.Max,
+            MaxVersion = VersionsMax.GetValueOrDefault(api.Key, api.Value.Max),
         })],
     };
 

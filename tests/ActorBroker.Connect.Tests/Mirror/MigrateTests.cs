@@ -44,10 +44,32 @@ public sealed class MigrateTests
         Assert.Contains("string", await RegistryAsync(here, "schemas/ids/77"));
         Assert.Contains("long", await RegistryAsync(here, "schemas/ids/5"));
         Assert.Contains("\"id\":78", await RegistryAsync(here, "subjects/orders-value/versions", """{"schema":"\"boolean\""}"""));
+    }
 
-        static (string? Key, string? Value) Schema(string subject, int version, int id, string type) => (
-            $$"""{"keytype":"SCHEMA","subject":"{{subject}}","version":{{version}},"magic":1}""",
-            $$"""{"subject":"{{subject}}","version":{{version}},"id":{{id}},"schema":"\"{{type}}\"","deleted":false}""");
+    [Fact]
+    public async Task Schema_import_lists_what_it_leaves_out_and_gives_each_id_its_current_schema()
+    {
+        await using var there = await ConnectBed.StartAsync();
+        await using var here = await ConnectBed.StartAsync();
+        await there.ProduceAsync(
+            "_schemas",
+            Schema(":.staging:orders-value", 1, 1, "float"),
+            Schema("cleared-value", 1, 1, "long"),
+            ("""{"keytype":"DELETE_SUBJECT","subject":"cleared-value"}""", """{"subject":"cleared-value","version":1}"""),
+            ("""{"keytype":"CLEAR_SUBJECT","subject":null,"magic":0}""", "{}"),
+            ("written by mistake", "x"),
+            Schema("orders-value", 1, 1, "int", ""","ruleSet":{"domainRules":[{"name":"encrypt"}]}"""),
+            ("""{"keytype":"CONFIG","subject":"short"}""", """{"alias":"orders-value"}"""));
+
+        (await MigrateAsync(here, "start", "--from", there.Node.Bootstrap, "--set", "interval=100ms")).Ok();
+        var notes = (await MigrateAsync(here, "promote", "--quiet-period", "0")).Ok().Error;
+
+        Assert.Contains("int", await RegistryAsync(here, "schemas/ids/1"));
+        Assert.Equal("""["orders-value"]""", await RegistryAsync(here, "subjects"));
+        Assert.Contains("schema context .staging is not copied", notes);
+        Assert.Contains("schema record at offset 4 of _schemas is not copied", notes);
+        Assert.Contains("schema ruleSet of orders-value is not copied", notes);
+        Assert.Contains("schema alias of short is not copied", notes);
     }
 
     [Fact]
@@ -57,7 +79,6 @@ public sealed class MigrateTests
         var folder = Path.Combine(here.Folder, "secured");
         (await CliRun.OfAsync("security", "init", folder)).Ok();
         var client = Path.Combine(folder, "client.properties");
-        var login = File.ReadLines(client).Where(line => line.StartsWith('s'));
         var options = new BrokerNodeOptions
         {
             ConfigFile = Path.Combine(folder, "node-1", "node.hocon"),
@@ -71,13 +92,15 @@ public sealed class MigrateTests
             (await CliRun.OfAsync("topics", "create", "orders", "--partitions", "1", "-b", primary.Bootstrap, "-F", client)).Ok();
             (await CliRun.WithInputAsync("a\nb\n", "produce", "orders", "-b", primary.Bootstrap, "-F", client)).Ok();
             (await MigrateAsync(here, "plan", "--from", primary.Bootstrap, "--source-config", client)).Ok();
-            (await MigrateAsync(here, ["start", "--from", primary.Bootstrap, "--set", .. login])).Ok();
+            (await MigrateAsync(here, "start", "--from", primary.Bootstrap, "--source-config", client)).Ok();
+            Assert.Contains("--source-config", (await MigrateAsync(here, "promote")).FailedWith(2).Error);
         }
 
         // A new run gives up on the source sooner than the one that has been connected to it.
         var restarted = here.ErrorAsync(await here.Catalog.PutAsync((await here.Catalog.ListAsync())["link"]));
         var refused = await MigrateAsync(here, "promote", "--source-config", client);
         Assert.Contains("the source is unreachable", await restarted);
+        Assert.Matches("orders +stopped", (await MigrateAsync(here, "status")).Output);
         var forced = (await MigrateAsync(here, "promote", "--force", "--source-config", client)).Ok();
         await here.ProduceAsync("orders", (null, "c"));
 
@@ -85,6 +108,10 @@ public sealed class MigrateTests
         Assert.Contains("NOT copied: whatever the source has from orders-0@2 on; the lag was 0 at", forced.Output);
         Assert.Equal(["a", "b", "c"], (await here.ReadAsync("orders", 3)).Select(record => record.Value));
     }
+
+    private static (string? Key, string? Value) Schema(string subject, int version, int id, string type, string more = "") => (
+        $$"""{"keytype":"SCHEMA","subject":"{{subject}}","version":{{version}},"magic":1}""",
+        $$"""{"subject":"{{subject}}","version":{{version}},"id":{{id}},"schema":"\"{{type}}\""{{more}},"deleted":false}""");
 
     private static Task<CliRun> MigrateAsync(ConnectBed target, params string[] args) =>
         CliRun.OfAsync(["migrate", .. args, "-b", target.Node.Bootstrap]);
