@@ -15,7 +15,7 @@ internal sealed class ThreeNodes : IAsyncDisposable
     public NodeProcess this[int index] => _nodes[index];
 
     /// <param name="balanceDelay">After it partitions move to a node that is back.</param>
-    public static async Task<ThreeNodes> StartAsync(string balanceDelay = "1s")
+    public static async Task<ThreeNodes> StartAsync(string balanceDelay = "1s", string[]? settings = null)
     {
         var cluster = new ThreeNodes();
         try
@@ -37,7 +37,7 @@ internal sealed class ThreeNodes : IAsyncDisposable
             throw;
         }
 
-        string[] Settings(int node) => [$"broker.cluster.balance-delay={balanceDelay}", $"broker.rack=rack-{node}"];
+        string[] Settings(int node) => [$"broker.cluster.balance-delay={balanceDelay}", $"broker.rack=rack-{node}", .. settings ?? []];
     }
 
     public async ValueTask DisposeAsync()
