@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Numerics;
+using System.Runtime.CompilerServices;
 
 namespace ActorBroker.Log;
 
@@ -34,6 +35,8 @@ public static class Crc32C
         return ~crc;
     }
 
+    // The loop is too short for on-stack replacement, so it would run unoptimized for as long as other methods are being compiled.
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private static uint ThreeLanes(uint crc, ReadOnlySpan<byte> bytes)
     {
         var first = bytes[..LaneBytes];
@@ -50,6 +53,7 @@ public static class Crc32C
         return MoveOverLane(MoveOverLane(crc) ^ b) ^ c;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static uint MoveOverLane(uint crc)
     {
         var table = OverLane;
