@@ -1,5 +1,6 @@
 using ActorBroker.Cli.Administration;
 using ActorBroker.Client;
+using ActorBroker.Client.Wire;
 using ActorBroker.Kafka;
 using ActorBroker.Log;
 
@@ -78,7 +79,7 @@ internal sealed class DelayedBatches(BackupFolder folder, BackedUpTopic topic, i
             file?.Flush(flushToDisk: true);
             _copy = copy;
         }
-        catch (BrokerException denied) when (denied.Reason == nameof(ErrorCode.ClusterAuthorizationFailed))
+        catch (BrokerException denied) when (Refusal.Parse(denied.Reason)?.Code == ErrorCode.ClusterAuthorizationFailed)
         {
             // An earlier backup's file must go: a restore would deliver again what was released since then.
             (IsDenied, _copy) = (true, new BackedUpFile { From = copy.From });

@@ -61,9 +61,10 @@ internal sealed class MigrationPlan(BrokerAdmin source, BrokerAdmin target, Link
     {
         var starts = await source.OffsetsAsync(original.Partitions, OffsetSpec.Earliest, ct: ct);
         var ends = await source.OffsetsAsync(original.Partitions, OffsetSpec.Latest, ct: ct);
+        var mode = original.SupportsCopies ? LinkNames.WithDelayed : default;
         foreach (var (partition, start) in starts)
         {
-            var oldest = await new PartitionBatches(source, partition).FetchAsync(start.Offset, 1, ct: ct);
+            var oldest = await new PartitionBatches(source, partition).FetchAsync(start.Offset, 1, mode, ct: ct);
             _ = CopySlice.Of(oldest.Records.GetValueOrDefault(), start.Offset.Value);
         }
 

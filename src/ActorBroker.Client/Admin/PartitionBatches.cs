@@ -60,7 +60,7 @@ public sealed class PartitionBatches(BrokerAdmin admin, TopicPartition partition
             }
 
             var answer = response.Responses[0].Partitions[0];
-            ThrowIf(answer.ErrorCode, failure);
+            ThrowIf(answer.ErrorCode, failure, RemedyFor(answer));
             return answer;
         }, timeout, ct);
     }
@@ -145,6 +145,11 @@ public sealed class PartitionBatches(BrokerAdmin admin, TopicPartition partition
     /// <summary>The partition exists: a node that does not know it has only not heard of it yet.</summary>
     internal static void ThrowIf(short code, string failure, string? message = null) =>
         Refusal.ThrowIf(code == (short)ErrorCode.UnknownTopicOrPartition ? (short)ErrorCode.LeaderNotAvailable : code, failure, message);
+
+    /// <summary>A fetch response has no room for an error message.</summary>
+    internal static string? RemedyFor(FetchResponse.PartitionData answer) => answer.ErrorCode == (short)ErrorCode.ClusterAuthorizationFailed
+        ? "a copy includes pending delayed records, which needs DescribeConfigs on that cluster"
+        : null;
 
     private BatchSlice Visible(FetchResponse.PartitionData answer, Offset from)
     {

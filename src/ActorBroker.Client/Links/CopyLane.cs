@@ -1,5 +1,4 @@
 using ActorBroker.Client.Wire;
-using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
 
 namespace ActorBroker.Client.Links;
@@ -129,8 +128,7 @@ internal sealed class CopyLane(AdminOptions source, AdminOptions target, CopyRou
     /// <remarks>The partitions' next fetch offsets are set before the first await.</remarks>
     private async Task WriteAsync(LinkedPartition[] partitions, FetchResponse response, CancellationToken ct)
     {
-        var isDenied = response.ErrorCode == (short)ErrorCode.ClusterAuthorizationFailed;
-        Refusal.ThrowIf(response.ErrorCode, "Could not fetch from the source", isDenied ? "allow DescribeConfigs on that cluster" : null);
+        Refusal.ThrowIf(response.ErrorCode, "Could not fetch from the source");
         var fetched = response.Responses.ByPartition(topic => topic.Topic, topic => topic.Partitions, each => each.PartitionIndex);
         var copies = partitions.Where(partition => !partition.HasFailed && fetched.ContainsKey(partition.Name))
             .Select(partition => (Partition: partition, Data: partition.OnFetched(fetched[partition.Name])))

@@ -94,7 +94,7 @@ internal sealed class LinkedPartition(
     {
         try
         {
-            Refusal.ThrowIf(fetched.ErrorCode, "Could not fetch from the source");
+            Refusal.ThrowIf(fetched.ErrorCode, "Could not fetch from the source", PartitionBatches.RemedyFor(fetched));
             Volatile.Write(ref _sourceEnd, fetched.HighWatermark);
             var slice = CopySlice.Of(fetched.Records.GetValueOrDefault(), _next, fetched.HighWatermark <= _sourceStart ? _sourceStart : 0);
             var start = Math.Min(fetched.LogStartOffset, _next);

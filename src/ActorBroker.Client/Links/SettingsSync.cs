@@ -18,13 +18,27 @@ internal sealed class SettingsSync(BrokerAdmin target)
                 current.TryGetValue(entry.Name, out var here) && (here.Value != entry.Value || (here.IsDefault && !entry.IsDefault)))
             .ToDictionary(entry => entry.Name, entry => entry.Value!);
 
-    /// <summary>Describes the source's explicit settings that have no meaning here.</summary>
-    public static IEnumerable<string> LeftOut(TopicSnapshot original, IReadOnlyDictionary<string, ConfigEntry> current) =>
-        original.HasAssumedConfigs ? ["the source does not serve DescribeConfigs: the copy has default settings and no retention limit"]
-        : original.Configs.Values
-            .Where(
-                entry => !entry.IsDefault && !LinkNames.IsSetting(entry.Name) && (IsLocal(entry.Name) || !current.ContainsKey(entry.Name)))
-            .Select(entry => $"{entry.Name}={entry.Value} is not copied: it does not apply to this cluster");
+    /// <summary>Describes what the source does not serve, and its explicit settings that have no meaning here.</summary>
+    public static IEnumerable<string> LeftOut(TopicSnapshot original, IReadOnlyDictionary<string, ConfigEntry> current)
+    {
+        if (original.HasAssumedConfigs)
+        {
+            yield return "the source does not serve DescribeConfigs: the copy has default settings and no retention limit";
+        }
+
+        if (!original.SupportsCopies && original.ValueOf(DeliverySettingNames.DelayMax) is not ("" or "0"))
+        {
+            yield return "pending delayed records are not copied from ActorBroker 1.0.0: if there are any, upgrade the source first";
+        }
+
+        foreach (var entry in original.Configs.Values.Where(entry => !entry.IsDefault && !LinkNames.IsSetting(entry.Name)))
+        {
+            if (IsLocal(entry.Name) || !current.ContainsKey(entry.Name))
+            {
+                yield return $"{entry.Name}={entry.Value} is not copied: it does not apply to this cluster";
+            }
+        }
+    }
 
     /// <returns>What could not be copied.</returns>
     public async Task<IReadOnlyList<string>> SyncAsync(TopicSnapshot original, TopicSnapshot copy, CancellationToken ct)

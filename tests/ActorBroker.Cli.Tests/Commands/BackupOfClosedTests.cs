@@ -103,10 +103,14 @@ public sealed class BackupOfClosedTests : IAsyncLifetime, IDisposable
 
         var refused = await Assert.ThrowsAnyAsync<BrokerException>(
             () => new PartitionBatches(night, new("orders", 0)).FetchAsync(Log.Offset.Zero, 1000, delayedRecords: 1));
+        await using var target = await BrokerNode.StartAsync();
+        var plan = await CliRun.OfAsync(
+            "migrate", "plan", "--from", _source.Bootstrap, "--source-config", _folder["night.properties"], "-b", target.Bootstrap);
         var without = (await AsNightAsync("backup FOLDER")).Ok();
         (await AsAdminAsync(_source, "acls allow night describe-configs --cluster")).Ok();
 
         Assert.Equal(SessionError.NotAllowed, refused.Error);
+        Assert.Matches("orders .* blocked .*DescribeConfigs on that cluster", plan.Output);
         Assert.Contains("NOT in the backup", without.Error, StringComparison.Ordinal);
         Assert.Contains("needs DescribeConfigs on the cluster", without.Error, StringComparison.Ordinal);
         Assert.DoesNotContain("delayed", (await AsNightAsync("backup FOLDER")).Ok().Error, StringComparison.Ordinal);

@@ -44,6 +44,16 @@ public sealed class ForeignSourceTests(LinkBed bed) : IClassFixture<LinkBed>
         Assert.Contains(await bed.Target.DescribeConfigsAsync("bare"), entry => entry is { Name: "retention.ms", Value: "-1" });
     }
 
+    [Fact]
+    public async Task Source_that_delays_records_but_cannot_serve_them_is_reported()
+    {
+        await using var source = new FakeCluster { TopicSettings = { new() { Name = "delivery.delay.max.ms", Value = "604800000" } } };
+
+        var promoted = await MigrateAsync(source, "released");
+
+        Assert.Contains(promoted.Notes, note => note.Contains("delayed records are not copied", StringComparison.Ordinal));
+    }
+
     private async Task<TopicPromotion> MigrateAsync(FakeCluster cluster, string topic)
     {
         (cluster.Partitions[(topic, 0)], cluster.Committed[(topic, 0)]) = (1, 3);
