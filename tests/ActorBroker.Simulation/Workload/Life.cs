@@ -54,8 +54,10 @@ internal sealed class Life(int seed, int nodeCount, TimeSpan length, Lie lie, Tr
     /// <summary>No lie is about the history.</summary>
     private string Events => $"broker.events.enabled = {(lie == Lie.None ? "on" : "off")}";
 
-    /// <summary>On every third seed, a replica is passivated whenever a fault interrupts its traffic.</summary>
-    private string IdleTimeout => $"broker.partition.idle-timeout = {(seed % 3 == 2 && lie == Lie.None ? "200ms" : "60s")}";
+    /// <summary>On every third seed, a replica is passivated whenever a fault interrupts its traffic. On every fifth, the metadata takes
+    /// snapshots often.</summary>
+    private string Tuning => $"broker.partition.idle-timeout = {(seed % 3 == 2 && lie == Lie.None ? "200ms" : "60s")}"
+        + (seed % 5 == 0 && lie == Lie.None ? ", broker.cluster.records-per-snapshot = 10" : "");
 
     private async Task ServeAsync()
     {
@@ -69,7 +71,7 @@ internal sealed class Life(int seed, int nodeCount, TimeSpan length, Lie lie, Tr
         var policy = isFlushed ? "before-ack" : "os";
         var gossip = new Gossip(_world, network);
         var nodes = Enumerable.Range(1, nodeCount)
-            .Select(id => new Node(_world, network, gossip, new NodeId(id), $"broker.log {{ flush-policy = {policy}, segment-age = 10s, index-interval-bytes = 1k }}, broker.storage.retention-check-interval = 1s, {Events}, {IdleTimeout}, {Workers.Settings}", lie)).ToArray();
+            .Select(id => new Node(_world, network, gossip, new NodeId(id), $"broker.log {{ flush-policy = {policy}, segment-age = 10s, index-interval-bytes = 1k }}, broker.storage.retention-check-interval = 1s, {Events}, {Tuning}, {Workers.Settings}", lie)).ToArray();
         foreach (var node in nodes)
         {
             node.Start();
