@@ -551,6 +551,11 @@ public sealed class PartitionLog : IDisposable
 
     private void DeleteSegmentsBelowStart()
     {
+        if (Settings.DefersCheckpoints && _segments.Count > 1 && _segments.First.End <= Offsets.Start)
+        {
+            _epochs.Save();    // the segment may be the only record of the epoch before the start
+        }
+
         while (_segments.Count > 1 && _segments.First.End <= Offsets.Start) _segments.RemoveFirst();
         _reader.Forget();
     }

@@ -80,6 +80,26 @@ public sealed class MetadataStoreTests
             Assert.Equal(Enumerable.Range(10, 10), TopicsIn(reopened, 10));
         });
 
+    [Fact]
+    public void Records_after_a_snapshot_that_ends_with_its_segment_survive_a_crash()
+    {
+        var store = Open(_disk);
+        Append(store, 0, 5, epoch: 1);
+        store.Close();
+        store = Open(_disk);
+        Append(store, 5, 5, epoch: 2);
+        _time.RunUntil((long)TimeSpan.FromDays(8).TotalMilliseconds);
+        store.Append([Topic(10)], new LeaderEpoch(2));
+        store.Log.Flush();
+        var snapshot = SnapshotAt(10, new EpochStart(1, 0), new EpochStart(2, 5));
+        store.WriteWithLogStart(snapshot);
+        store.Stored(snapshot);
+        store.Dispose();
+
+        using var reopened = Open(_disk);
+        Assert.Equal([10], TopicsIn(reopened, 10));
+    }
+
     /// <param name="oldEnd">Where the log ends that is given up: before the snapshot's end, there, or behind it.</param>
     [Theory]
     [InlineData(5)]
