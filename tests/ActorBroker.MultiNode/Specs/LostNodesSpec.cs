@@ -20,7 +20,8 @@ public sealed class LostNodesSpec(ITestOutputHelper output)
         await cluster.AwaitVotersAsync(1, 2, 3);
         await cluster[1].CreateTopicAsync("orders", Partitions, replicas: 3);
         await cluster[1].CreateTopicAsync("alone", partitions: 3, replicas: 1);
-        await cluster.AwaitImagesAsync(image => image.Topics.Count == 2 && image.Topics.All(topic => topic.IsSettled), "all know the topics");
+        await cluster[1].CreateTopicAsync("unused", partitions: 1, replicas: 3);
+        await cluster.AwaitImagesAsync(image => image.Topics.Count == 3 && image.Topics.All(topic => topic.IsSettled), "all know the topics");
         await ProduceAsync(cluster, "before");
         await cluster.AwaitAllAsync(node => Task.FromResult(SizeOf(node) > 0 && SizeOf(node) == SizeOf(cluster[3])), "all have all records");
         await Task.WhenAll(cluster.Nodes.Select(node => cluster.Kill9Async(node.Id)));
@@ -49,6 +50,8 @@ public sealed class LostNodesSpec(ITestOutputHelper output)
         await cluster.StartAsync(1, 2);
         await cluster.AwaitVotersAsync(1, 2, 3);
         await cluster.AwaitImagesAsync(image => image.IsWhole(3) && image.Topic("orders") is { IsSettled: true } topic && topic.Partitions.All(partition => partition.Replicas.Count == 3), "three replicas again");
+        await cluster.AwaitImagesAsync(
+            image => image.Topic("unused") is { IsSettled: true, Partitions: [{ Replicas.Count: 3 }] }, "also without records");
         await cluster.Kill9Async(3);
         await cluster.AwaitImagesAsync(image => image.Topic("orders")!.Partitions.All(partition => partition.Leader is 1 or 2), "the new ones lead");
         Assert.All(await ConsumeAsync(cluster), values => Assert.Equal(["before", "afterwards"], values));

@@ -180,6 +180,11 @@ internal sealed class PartitionRegistry(
         }
 
         var log = known.Find(name, topicId, assigned);
+        if (log is { IsNew: true } && journal.HasState(name, topicId))
+        {
+            log = null;    // it lost its peers before its first record, and an actor must replace the membership in the journal
+        }
+
         if (log is null && !activator.Turns.HasRoom)
         {
             activator.Turns.Wait(topicId, name.Partition, isUrgent: TopicNames.IsInternal(name.Topic));

@@ -52,6 +52,9 @@ internal sealed class SummaryJournal(IActorContext host, NodeStorage storage)
         return isStored;
     }
 
+    /// <summary>Whether the replica has a state from before the node started, which has not been taken.</summary>
+    public bool HasState(TopicPartition name, Guid topicId) => _stored.ContainsKey(NodeStorage.PersistenceIdOf(name, topicId));
+
     /// <summary>Only an actor can recover this replica's stored state.</summary>
     public void RequireActor(TopicPartition name, Guid topicId) => _stored[NodeStorage.PersistenceIdOf(name, topicId)] = null;
 
