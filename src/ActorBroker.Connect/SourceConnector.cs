@@ -12,6 +12,9 @@ public abstract class SourceConnector : Connector
     /// <summary>Whether the source's offsets include its <see cref="SourceResources"/>.</summary>
     internal virtual bool CreatesResources => false;
 
+    /// <summary>Reads the offsets of a lineage from before a reset, while they exist. Null outside a worker.</summary>
+    internal Func<string, CancellationToken, Task<IReadOnlyDictionary<string, string>>>? ReadOffsetsOf { get; set; }
+
     /// <summary>Reads from the given source offsets until cancelled. A batch is committed before the next is requested.</summary>
     /// <remarks>The connector counts as running from its first batch, so emit an empty one once the source is validated.</remarks>
     /// <param name="positions">The committed source offsets; empty on the first run.</param>

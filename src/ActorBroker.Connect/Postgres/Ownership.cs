@@ -10,6 +10,9 @@ namespace ActorBroker.Connect.Postgres;
 /// <param name="IsOfEarlierRelease">Release 1.0.0 created the connector, whose plain JSON has domains as text.</param>
 internal sealed record Ownership(string DatabaseId, string Token, bool HasSlot, bool IsOfEarlierRelease)
 {
+    /// <summary>The lineage whose offsets say how far the connector has read the slot.</summary>
+    public string? Lineage { get; init; }
+
     /// <summary>Reads the entry without the database, so it may describe another one.</summary>
     public static Ownership Stored(ConnectorContext context, IReadOnlyDictionary<string, string> positions)
     {

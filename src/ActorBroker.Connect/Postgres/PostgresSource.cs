@@ -58,7 +58,8 @@ internal sealed class PostgresSource : SourceConnector
 
     public override async Task<ConnectorLag?> MeasureAsync(IReadOnlyDictionary<string, string> positions, CancellationToken ct)
     {
-        var lag = await _slot.MeasureAsync(ChangePosition.Read(positions), Ownership.Stored(_context, positions), ct);
+        var ownership = Ownership.Stored(_context, positions);
+        var lag = await _slot.MeasureAsync(ChangePosition.Read(positions), () => BeforeResetAsync(ownership, ct), ownership, ct);
         return lag is { Alarm: null } ? lag with { Alarm = positions.GetValueOrDefault(SourceCheck.Skipped) } : lag;
     }
 
@@ -66,7 +67,12 @@ internal sealed class PostgresSource : SourceConnector
     {
         var ownership = Ownership.Stored(_context, positions);
         if (!ownership.HasSlot) return;
-        if ((await ownership.VerifyAsync(_database, _settings, ct)).HasSlot) await _slot.RemoveAsync(ChangePosition.Read(positions), ct);
+        if ((await ownership.VerifyAsync(_database, _settings, ct)).HasSlot)
+        {
+            await _slot.CheckDroppableAsync(ChangePosition.Read(positions) ?? await BeforeResetAsync(ownership, ct), ct);
+            await _slot.DropOwnAsync(ct);
+        }
+
         await ownership.UpgradeAsync(_database, _settings, ct);
         await ownership.OwnPublication(_database, _settings).DropIfOwnAsync(ct);
     }
@@ -90,6 +96,12 @@ internal sealed class PostgresSource : SourceConnector
             await foreach (var batch in snapshot.ReadAsync(table, ct)) yield return batch;
         }
     }
+
+    /// <summary>How far the slot was read before a reset that has not replaced it yet; null if that is unknown.</summary>
+    private async Task<ChangePosition?> BeforeResetAsync(Ownership ownership, CancellationToken ct) =>
+        ownership.Lineage is { } lineage && lineage != _context.Lineage && ReadOffsetsOf is { } read
+            ? ChangePosition.Read(await read(lineage, ct))
+            : null;
 
     /// <summary>Another encoding gives a row other key bytes, and so another partition and no compaction of its earlier records.</summary>
     private void KeepEncoding(SourceProgress progress)
@@ -124,9 +136,10 @@ internal sealed class PostgresSource : SourceConnector
         var (progress, verified) = (capture.Progress, await stored.VerifyAsync(_database, _settings, ct));
         var isFirstStart = progress.Next is null;
         if (verified.HasSlot != stored.HasSlot) await _slot.CheckAsync(verified, isFirstStart, ct);
+        if (isFirstStart && verified.HasSlot) await _slot.CheckDroppableAsync(await BeforeResetAsync(stored, ct), ct);
         if (isFirstStart) progress[ServerHistory.Name] = await ServerHistory.FollowAsync(_settings.Address, null, null, ct);
         await plan.ScheduleAsync(ct);
-        var ownership = verified with { HasSlot = _settings.ExistingSlot is null };
+        var ownership = verified with { HasSlot = _settings.ExistingSlot is null, Lineage = _context.Lineage };
         if (ownership != stored) yield return ownership.ToBatch();
         progress.Batch.Positions[SourceResources.Name] = ownership.ToString();
 

@@ -88,7 +88,8 @@ internal sealed class Slot(ConnectorContext context, SourceSettings settings, Da
     }
 
     /// <summary>Drops the connector's own slot when it retains more than its limit, to protect the database.</summary>
-    public async Task<ConnectorLag?> MeasureAsync(ChangePosition? next, Ownership ownership, CancellationToken ct)
+    public async Task<ConnectorLag?> MeasureAsync(
+        ChangePosition? next, Func<Task<ChangePosition?>> beforeReset, Ownership ownership, CancellationToken ct)
     {
         if (await ReadAsync(ct) is not { } state) return next is null ? null : throw new ConnectorException(Lost);
         var lag = new ConnectorLag(Math.Max(0, (long)(state.End - (next?.Commit ?? state.End))), "bytes");
@@ -99,6 +100,13 @@ internal sealed class Slot(ConnectorContext context, SourceSettings settings, Da
             var fate = isOwn ? $"dropped at {Words.Size(_limitBytes)} (slot-limit)" : "never dropped, as this connector did not create it";
             var size = Words.Size(Math.Min(_alarmBytes, _limitBytes));
             return lag with { Alarm = $"the slot {Name} retains more than {size} of WAL (slot-alarm), and is {fate}" };
+        }
+
+        // Either another client has recreated or read the slot, or the connector has advanced since this measurement began.
+        if (state.Confirmed > (next ?? await beforeReset())?.Commit)
+        {
+            var excess = $"the slot {Name} retains more than {Words.Size(_limitBytes)} of WAL (slot-limit)";
+            return lag with { Alarm = $"{excess}, and is not dropped while it is ahead of the connector's offsets" };
         }
 
         await database.QueryAsync("SELECT pg_terminate_backend(active_pid, 5000) FROM pg_replication_slots WHERE slot_name = $1", ct, Name);
@@ -130,16 +138,14 @@ internal sealed class Slot(ConnectorContext context, SourceSettings settings, Da
         }
     }
 
-    /// <summary>Drops the connector's own slot, unless it is ahead of the connector, as in a cluster restored from a backup.</summary>
-    public async Task RemoveAsync(ChangePosition? next, CancellationToken ct)
+    /// <summary>Refuses a slot that is ahead of the connector: it was recreated, or the cluster was restored from a backup.</summary>
+    public async Task CheckDroppableAsync(ChangePosition? next, CancellationToken ct)
     {
         if (settings.ExistingSlot is null && (await ReadAsync(ct))?.Confirmed > next?.Commit)
         {
             throw new ConnectorException($"another client has read from the slot {Name}, or recreated it, so it is not dropped. "
                 + $"If nothing uses it, drop it (SELECT pg_drop_replication_slot('{Name}'))");
         }
-
-        await DropOwnAsync(ct);
     }
 
     public async Task DropOwnAsync(CancellationToken ct)

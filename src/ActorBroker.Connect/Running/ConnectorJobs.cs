@@ -46,15 +46,21 @@ internal sealed class ConnectorJobs(WorkerSite site, ConnectorDescription descri
     /// <param name="positions">Null: not known yet.</param>
     public async Task<Measured> MeasureAsync(ImmutableDictionary<string, string>? positions, CancellationToken ct)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        limit.CancelAfter(MeasureTimeout);
-        positions ??= await _resources.AddToAsync(await site.Catalog.ReadPositionsAsync(description, ct: limit.Token), limit.Token);
+        using var timeout = new CancellationTokenSource(MeasureTimeout, site.Options.Clock);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct, timeout.Token);
+
+        // No run will correct the offsets of a paused connector, so they must include its last transaction.
+        var isPaused = description.Goal == ConnectorGoal.Pause;
+        positions ??= await _resources.AddToAsync(await site.Catalog.ReadPositionsAsync(description, isPaused, limit.Token), limit.Token);
         Measured measured = null!;
         await WithConnectorAsync(async (connector, common) => measured = connector is SinkConnector sink
             ? new(await SinkRun.MeasureAsync(site.Client.Admin, common, task, positions, limit.Token), positions, sink.Batching.Linger)
             : new(await ((SourceConnector)connector).MeasureAsync(positions, limit.Token), positions));
         return measured;
     }
+
+    private async Task<IReadOnlyDictionary<string, string>> ReadOffsetsAsync(string lineage, CancellationToken ct) =>
+        await site.Catalog.ReadPositionsAsync(description with { Lineage = lineage }, waitsForTransactions: true, ct);
 
     private async Task WithConnectorAsync(Func<Connector, CommonSettings, Task> work)
     {
@@ -66,6 +72,7 @@ internal sealed class ConnectorJobs(WorkerSite site, ConnectorDescription descri
             var create = site.Options.Kinds.GetValueOrDefault(description.Kind)
                 ?? throw new ConnectorException($"there is no kind {description.Kind}: this worker has {string.Join(", ", site.Options.Kinds.Keys.Order())}");
             await using var connector = create(new ConnectorContext(description.Name, description.Lineage, settings, site.Client, site.Options.Clock));
+            if (connector is SourceConnector source) source.ReadOffsetsOf = ReadOffsetsAsync;
             var common = new CommonSettings(settings, description.Name, connector is SinkConnector);
             settings.RefuseUnknown();
             var placed = ConnectorTask.CountIn(description.Settings);

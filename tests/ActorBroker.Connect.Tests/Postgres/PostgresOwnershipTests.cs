@@ -62,6 +62,31 @@ public sealed class PostgresOwnershipTests(PostgresServer server, SharedBed shar
     }
 
     [SkippableFact]
+    public async Task A_recreated_slot_survives_a_reset_and_the_limit()
+    {
+        await using var capture = await CreateAsync(server, shared, $"{Items} CREATE PUBLICATION $own FOR TABLE items");
+        var connector = await capture.StartAsync("tables=items");
+        await capture.ExpectAsync("items", "r{id:1,body:a}");
+        await shared.Bed.PauseAsync(connector);
+        const string IsActive = "SELECT count(*) FROM pg_replication_slots WHERE slot_name = '$own' AND active";
+        await Eventually.TrueAsync(async () => await capture.RunAsync(IsActive) == "0", ConnectBed.Patience);
+        await capture.RunAsync("SELECT pg_drop_replication_slot('$own')");
+        var start = await capture.RunAsync("SELECT lsn FROM pg_create_logical_replication_slot('$own', 'pgoutput')");
+        await capture.RunAsync("SELECT pg_logical_emit_message(true, 'other', repeat('x', 2000000))");
+
+        var limited = ConnectBed.Settings($"from={capture.Database.Address}", "tables=items", "slot-limit=1MiB");
+        connector = await shared.Bed.Catalog.PutAsync(connector with { Settings = limited });
+        var measured = await shared.Bed.StatusAsync(connector, status => status.Lag?.Alarm is not null);
+        Assert.Contains("not dropped", measured.Lag!.Alarm, StringComparison.Ordinal);
+        Assert.Contains("not dropped", (await capture.ToolAsync("offsets", capture.Name, "--reset")).Error, StringComparison.Ordinal);
+
+        Assert.Equal(start, await capture.RunAsync("SELECT confirmed_flush_lsn FROM pg_replication_slots WHERE slot_name = '$own'"));
+        await capture.RunAsync("SELECT pg_drop_replication_slot('$own')");
+        (await capture.ToolAsync("offsets", capture.Name, "--reset", "--set", "slot-limit=1GiB")).Ok();
+        await capture.ExpectAsync("items", "r{id:1,body:a}", "r{id:1,body:a}");
+    }
+
+    [SkippableFact]
     public async Task A_connector_of_release_1_0_keeps_its_slot_its_publication_and_its_format()
     {
         await using var capture = await CreateAsync(server, shared, """
