@@ -71,6 +71,9 @@ internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
 
     private void OnProgressed(Progressed progressed)
     {
+        // A batch that stored nothing leaves the same instance of the offsets. Whether that is a stall depends on the lag.
+        var isEmpty = progressed is { Records: 0, DeadLetters: 0 } && ReferenceEquals(progressed.Positions, _positions);
+        if (isEmpty && _openedAt is not null) return;
         (_positions, _keptUpAt) = (progressed.Positions, Clock.GetTimestamp());
         _openedAt ??= _keptUpAt;
         _deadLettersInRow = progressed.Records > 0 ? 0 : _deadLettersInRow + progressed.DeadLetters;
@@ -140,7 +143,8 @@ internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
     private void OnStop()
     {
         Become(() => ReceiveAny(_ => { }));
-        Task.WhenAll(_end.CancelAsync(), _run).WaitAsync(Stop.Patience).PipeTo(Self, success: () => PoisonPill.Instance, failure: _ => PoisonPill.Instance);
+        Task.WhenAll(_end.CancelAsync(), _run).WaitAsync(Stop.Patience, Clock)
+            .PipeTo(Self, success: () => PoisonPill.Instance, failure: _ => PoisonPill.Instance);
     }
 
     private sealed record MeasureTick;
