@@ -15,7 +15,7 @@ internal sealed class MirrorSettings(ConnectorContext context)
 
     public AdminOptions Source { get; } = SourceOf(context, "mirror");
 
-    public Transforms Transforms { get; } = new(context.Settings);
+    public Transforms Transforms { get; } = TransformsOf(context.Settings);
 
     public Func<string, string> Route => Transforms.Route;
 
@@ -43,6 +43,12 @@ internal sealed class MirrorSettings(ConnectorContext context)
         [.. (await source.ListTopicsAsync(ct: ct)).Where(topic => Matches(_topics, topic.Name) && !Matches([.. _excluded, OwnNames.Prefix + "*", context.Name + OwnNames.DeadLettersSuffix], topic.Name))];
 
     public IEnumerable<string> Unmatched(TopicDescription[] topics) => _topics.Where(pattern => !topics.Any(topic => Matches([pattern], topic.Name)));
+
+    private static Transforms TransformsOf(ConnectorSettings settings) =>
+        new Transforms(settings) is { Filters: false, RoutesByField: false } transforms
+            ? transforms
+            : throw new ConnectorException("a mirror copies whole partitions with their groups' offsets, so it takes neither the setting "
+                + "filter nor a route with {field:NAME}: select with the settings topics and exclude, or filter in a sink");
 
     private static bool Matches(IEnumerable<string> patterns, string name) => patterns.Any(pattern => FileSystemName.MatchesSimpleExpression(pattern, name, ignoreCase: false));
 
