@@ -11,7 +11,7 @@ namespace ActorBroker.Connect.Http;
 
 /// <summary>Asks an address again and again, and makes records of the items that the answer before did not have.</summary>
 /// <remarks>Its positions: <c>cursor</c>; <c>etag</c>, of the answer for that cursor; <c>seen</c>, a hash of each item of the last answer;
-/// <c>largest</c>, the most items that an answer has had; <c>alarm</c>.</remarks>
+/// <c>largest</c>, the most items that an answer has had; <c>alarm</c>; <c>links</c>, which release 1.0 did not store.</remarks>
 internal sealed class PollSource(ConnectorContext context) : SourceConnector
 {
     /// <summary>Their hashes have to fit in one record.</summary>
@@ -27,9 +27,14 @@ internal sealed class PollSource(ConnectorContext context) : SourceConnector
     private readonly string _parameter = context.Settings.OptionalText("cursor-parameter") ?? "cursor";
     private readonly int _answerMax = (int)context.Settings.Bytes("answer-max", 8 * ByteSizes.MiB, 16, 128 * ByteSizes.MiB);
     private readonly int _pagesMax = context.Settings.Count("pages-max", 100, 1, 10_000);
+    private readonly bool _hasPagesMax = context.Settings.OptionalText("pages-max") is not null;
     private readonly TimeSpan _interval = context.Settings.Duration("interval", TimeSpan.FromSeconds(10), TimeSpan.FromMilliseconds(10), TimeSpan.FromDays(7));
 
     private PageLinks Links => field ??= new(_peer.Address);
+
+    private string OverLimit =>
+        $"{_peer} has more than {_pagesMax} pages (pages-max), {_answerMax} bytes (answer-max) or {ItemsMax} items, " +
+        $"and the rest is not read: raise the limit, or set cursor = {LinkCursor} to read each page once";
 
     public override async IAsyncEnumerable<SourceBatch> ReadAsync(IReadOnlyDictionary<string, string> positions, [EnumeratorCancellation] CancellationToken ct)
     {
@@ -39,10 +44,14 @@ internal sealed class PollSource(ConnectorContext context) : SourceConnector
             Largest = int.Parse(positions.GetValueOrDefault("largest", "0"), CultureInfo.InvariantCulture),
             Alarm = positions.GetValueOrDefault("alarm"),
         };
+
+        // An upgrade must not multiply a connector's requests, nor repeat the items that have since moved to later pages.
+        var followsLinks = _hasPagesMax || positions.Count == 0 || positions.ContainsKey("links");
         while (true)
         {
             var (before, batch) = (place, new SourceBatch());
-            if (await PollAsync(before, ct) is { } poll) place = Take(poll, before, batch);
+            batch.Positions["links"] = followsLinks ? "followed" : null;
+            if (await PollAsync(before, followsLinks, ct) is { } poll) place = Take(poll, before, batch);
             (batch.Positions["cursor"], batch.Positions["etag"], batch.Positions["seen"]) = place;
             (batch.Positions["largest"], batch.Positions["alarm"]) = (_itemCursor is null ? null : $"{place.Largest}", place.Alarm);
             yield return batch;
@@ -84,7 +93,7 @@ internal sealed class PollSource(ConnectorContext context) : SourceConnector
 
     /// <summary>Without the setting <c>cursor</c>, linked pages count as one response: new items may be on any of them.</summary>
     /// <returns>Null if nothing has changed.</returns>
-    private async Task<Poll?> PollAsync(Place place, CancellationToken ct)
+    private async Task<Poll?> PollAsync(Place place, bool followsLinks, CancellationToken ct)
     {
         var (address, bytes, items, visited) = (AddressOf(place.Cursor), 0L, new List<JsonElement>(), new HashSet<Uri>());
         while (visited.Add(address))
@@ -94,12 +103,13 @@ internal sealed class PollSource(ConnectorContext context) : SourceConnector
             if (answer.Status is 204 or 304) return isFirst ? null : new(items);
             var root = Parse(answer);
             var page = ItemsOf(root);
-            if ((bytes += answer.Body.Length) > _answerMax || items.Count + page.Length > ItemsMax) return new(items, IsCut: true);
+            if ((bytes += answer.Body.Length) > _answerMax || items.Count + page.Length > ItemsMax) return new(items, OverLimit);
             items.AddRange(page);
-            var next = _cursor == LinkCursor || (_cursor is null && _pagesMax > 1 && page.Length > 0) ? Links.Next(answer, address) : null;
+            var isLinked = _cursor == LinkCursor || (_cursor is null && _pagesMax > 1 && page.Length > 0);
+            var (next, unread) = isLinked ? NextPage(answer, address, followsLinks) : default;
             if (_cursor is not null || next is null)
             {
-                return new(items)
+                return new(items, unread)
                 {
                     Cursor = next is null ? CursorAt(root, _cursor) : Links.ToCursor(next),
                     LacksCursor = _cursor is not (null or LinkCursor)
@@ -108,11 +118,27 @@ internal sealed class PollSource(ConnectorContext context) : SourceConnector
                 };
             }
 
-            if (visited.Count == _pagesMax) return new(items, IsCut: true);
+            if (visited.Count == _pagesMax) return new(items, OverLimit);
             address = next;
         }
 
         return new(items);
+    }
+
+    /// <summary>A link that cannot be followed fails the connector only if links are its cursor.</summary>
+    private (Uri? Next, string? Unread) NextPage(HttpAnswer answer, Uri page, bool followsLinks)
+    {
+        try
+        {
+            var next = Links.Next(answer, page);
+            return next is null || followsLinks || _cursor == LinkCursor
+                ? (next, null)
+                : (null, $"{_peer} links to further pages, which are not read: set pages-max to follow them, or to 1 to ignore them");
+        }
+        catch (ConnectorException elsewhere) when (_cursor is null)
+        {
+            return (null, elsewhere.Message);
+        }
     }
 
     private JsonElement[] ItemsOf(JsonElement root) => Find(root, _items) switch
@@ -135,16 +161,14 @@ internal sealed class PollSource(ConnectorContext context) : SourceConnector
 
         // Pages have nothing in common, but "since this item" may mean "with it".
         Place after = cursor == before.Cursor
-            ? new(cursor, poll.ETag, seen) { Alarm = WhyStuck(poll, before) }
+            ? new(cursor, poll.ETag, seen) { Alarm = poll.Unread ?? WhyStuck(poll, before) }
             : new(cursor, null, _itemCursor is null ? null : seen);
         return after with { Largest = Math.Max(before.Largest, poll.Items.Count) };
     }
 
     /// <summary>Why items may be out of reach when the cursor has not moved. A page smaller than an earlier one is not full.</summary>
     private string? WhyStuck(Poll poll, Place before) =>
-        poll.IsCut ? $"{_peer} has more than {_pagesMax} pages (pages-max), {_answerMax} bytes (answer-max) or {ItemsMax} items, " +
-            $"and the rest is not read: raise the limit, or set cursor = {LinkCursor} to read each page once"
-        : poll is { LacksCursor: true, Items.Count: > 0 } && before.Cursor is null
+        poll is { LacksCursor: true, Items.Count: > 0 } && before.Cursor is null
             ? $"no response of {_peer} has had {_cursor}, so only the first page is read: check the setting cursor"
         : _itemCursor is not null && poll.Items.Count >= Math.Max(2, before.Largest)
             ? $"the cursor cannot advance: the page from {_itemCursor} = {before.Cursor} ends with that value too, and may be full. " +
@@ -194,8 +218,8 @@ internal sealed class PollSource(ConnectorContext context) : SourceConnector
         public string? Alarm { get; init; }
     }
 
-    /// <param name="IsCut">Whether linked pages were left out.</param>
-    private sealed record Poll(List<JsonElement> Items, bool IsCut = false)
+    /// <param name="Unread">Why linked pages were left out; null if none were.</param>
+    private sealed record Poll(List<JsonElement> Items, string? Unread = null)
     {
         public string? Cursor { get; init; }
 

@@ -67,7 +67,7 @@ internal sealed class PostgresSchema(Database database, ConnectorSettings settin
         var wider = TypeWidening.Wider(has, needed.Type)!;
         if (wider == has || !_retypes) return null;
         var isInferable = has.IsNumber() || has.Kind == DataKind.Boolean;
-        if (column.IsOwn)
+        if (column.IsOwn || (isUnmarked && await IsOfFirstReleaseAsync(table, name, column, ct)))
         {
             if (needed.IsDeclared) return wider;
             if (!isInferable || await HoldsAsync(has, needed.Values, isExact: true, ct)) return null;
@@ -84,6 +84,15 @@ internal sealed class PostgresSchema(Database database, ConnectorSettings settin
             + $"Alter the column, or let the sink do it with {CommentOn(table, name)} '{MarkOf(column.TypeName)}', "
             + "or set retype = off to make such records dead letters");
     }
+
+    /// <summary>Release 1.0 added <c>_origin</c> by a statement of its own, in the transaction that created the table or added the first
+    /// record's fields. The catalog row of <c>ctid</c> still has the transaction and statement that created the table.</summary>
+    private async Task<bool> IsOfFirstReleaseAsync(string table, string name, PostgresColumn column, CancellationToken ct) =>
+        column is { Comment: null, TypeName: "boolean" or "bigint" or "numeric" } && await database.QueryAsync($"""
+            SELECT FROM pg_attribute a JOIN pg_attribute origin USING (attrelid) JOIN pg_attribute created USING (attrelid)
+            WHERE attrelid = to_regclass($1) AND a.attname = $2 AND origin.attname = '{SqlTable.Origin}' AND created.attname = 'ctid'
+            AND NOT a.atthasdef AND CASE WHEN origin.xmin = created.xmin THEN NOT origin.cmin = created.cmin ELSE a.xmin = origin.xmin END
+            """, ct, Quote(table), name) is [_];
 
     /// <param name="isExact">Whether the values must also read back unchanged: <c>"007"</c> is not the number 7.</param>
     private async Task<bool> HoldsAsync(DataType type, IEnumerable<JsonNode?> values, bool isExact, CancellationToken ct)

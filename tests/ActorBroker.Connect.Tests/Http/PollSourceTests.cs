@@ -69,6 +69,30 @@ public sealed class PollSourceTests
         Assert.Equal([Three], await source.NextAsync());
     }
 
+    [Fact]
+    public async Task A_link_to_another_server_raises_an_alarm_and_keeps_the_first_page()
+    {
+        await using var other = await WebServer.StartAsync(_ => new(200, "[]"));
+        await using var server = await WebServer.StartAsync(_ => new(200, $"[{One}]", ("Link", $"<{other.Address}/>; rel=next")));
+        var source = Poll(server);
+        Assert.Equal([One], await source.NextAsync());
+        Assert.Contains("another server", (await source.LagAsync()).Alarm);
+        Assert.Empty(other.Requests);
+    }
+
+    [Fact]
+    public async Task A_connector_of_release_1_0_follows_links_only_on_request()
+    {
+        await using var server = await WebServer.StartAsync(asked =>
+            asked.Target == "/?size=2" ? new(200, $"[{One}]", ("Link", "</?page=2>; rel=\"next\"")) : new(200, $"[{Two}]"));
+        var (unchanged, paging) = (Poll(server), Poll(server, "pages-max=5"));
+        unchanged.Positions["seen"] = paging.Positions["seen"] = "";
+        Assert.Equal([One], await unchanged.NextAsync());
+        Assert.Empty(await unchanged.NextAsync());
+        Assert.Contains("pages-max", (await unchanged.LagAsync()).Alarm);
+        Assert.Equal([One, Two], await paging.NextAsync());
+    }
+
     [Theory]
     [InlineData("""[{"at":5,"n":1},{"at":5,"n":2}]""", "item-cursor=at", "cannot advance")]
     [InlineData("""{"next":"b"}""", "cursor=nxet", "has had nxet")]

@@ -48,7 +48,32 @@ public sealed class PostgresColumnTests(PostgresServer server)
     }
 
     [SkippableFact]
-    public async Task Table_of_release_1_0_is_widened_once_its_column_is_handed_over()
+    public async Task Table_that_release_1_0_created_is_still_widened()
+    {
+        var (database, sink) = await StartAsync("""
+            CREATE TABLE items (id bigint, PRIMARY KEY (id)); ALTER TABLE items ADD v bigint; ALTER TABLE items ADD _origin text
+            """);
+        await database.RunAsync("ALTER TABLE items ADD later boolean");
+
+        await sink.WriteAsync(Row(1, """{"v":0.5}"""));
+        await sink.WriteAsync(Row(1, """{"later":"maybe"}"""));
+
+        Assert.Equal("0.5|maybe", await database.RunAsync("SELECT v, later FROM items"));
+    }
+
+    [SkippableFact]
+    public async Task In_a_users_table_only_the_columns_that_release_1_0_added_are_widened()
+    {
+        var (database, sink) = await StartAsync("CREATE TABLE items (id bigint PRIMARY KEY, mine bigint)");
+        await database.RunAsync("ALTER TABLE items ADD v bigint; ALTER TABLE items ADD _origin text");
+
+        await sink.WriteAsync(Row(1, """{"v":0.5}"""));
+
+        Assert.Contains("column mine", await sink.FailureAsync(Row(1, """{"mine":0.5}""")));
+    }
+
+    [SkippableFact]
+    public async Task Restored_table_of_release_1_0_is_widened_once_its_column_is_handed_over()
     {
         var (database, sink) = await StartAsync("CREATE TABLE items (id bigint PRIMARY KEY, v bigint, _origin text)");
         const string Remedy = """COMMENT ON COLUMN "items"."v" IS 'actorbroker: bigint'""";
