@@ -48,6 +48,17 @@ public sealed class FormatTests
     [InlineData("{'dependencies':{'a':{'maxProperties':1}}}", "{'dependencies':{'a':{'maxProperties':2}}}", true, false)]
     [InlineData("{'patternProperties':{'^s':{'type':'string'}}}", "{'properties':{'s1':{'type':'string'}}}", true, false)]
     [InlineData("{'patternProperties':{'^s':{'type':'string'}}}", "{'properties':{'t1':{'type':'string'}}}", false, false)]
+    [InlineData("{'patternProperties':{'^n':{'maximum':1}}}",
+        "{'properties':{'n1':{'maximum':2}},'patternProperties':{'^n':{'maximum':1}}}", true, true)]
+    [InlineData("{'unevaluatedProperties':{'maximum':1}}",
+        "{'properties':{'a':{'maximum':2}},'unevaluatedProperties':{'maximum':1}}", true, false)]
+    [InlineData("{'properties':{'n1':{'maximum':1}},'additionalProperties':false}",
+        "{'patternProperties':{'^n':{'maximum':2},'^x':{'minimum':9}},'additionalProperties':false}", true, false)]
+    [InlineData("{'properties':{'a':{'maximum':1}},'additionalProperties':false}", "{'additionalProperties':{'maximum':2}}", true, false)]
+    [InlineData("{'unevaluatedItems':{'maximum':1}}", "{'prefixItems':[{'maximum':2}],'unevaluatedItems':{'maximum':1}}", true, false)]
+    [InlineData("{'oneOf':[{'type':'boolean'}]}", "{'allOf':[{'type':'boolean'}]}", true, true)]
+    [InlineData("{'dependentSchemas':{'a':{'required':['b']}}}", "{'dependentSchemas':{}}", true, false)]
+    [InlineData("{'required':['a']}", "{'required':['b']}", false, false)]
     public void A_json_schema_reads_what_is_a_part_of_it(string old, string next, bool isBackward, bool isForward) => Check("JSON", old, next, isBackward, isForward);
 
     [Theory]
