@@ -38,6 +38,7 @@ internal static class Program
         ["idle-replicas"] = (seed, nodes, trace) => new IdleReplicas(seed, nodes, trace),
         ["slow-opens"] = (seed, nodes, trace) => new SlowOpens(seed, nodes, trace),
         ["delete-records"] = (seed, nodes, trace) => new RecordDeletions(seed, nodes, trace),
+        ["sink-tasks"] = (seed, nodes, trace) => new SinkTasks(seed, nodes, trace),
         ["share-groups"] = (seed, nodes, trace) => new ShareGroups(seed, nodes, trace),
         ["linked-clusters"] = (seed, nodes, trace) => new LinkedClusters(seed, nodes, trace),
         ["stale-markers"] = (seed, nodes, trace) => new StaleMarkers(seed, nodes, trace),

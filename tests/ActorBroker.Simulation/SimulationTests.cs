@@ -89,6 +89,15 @@ public sealed class SimulationTests(ITestOutputHelper output)
 
     [Fact]
     [Trait(Tier.Name, Tier.Integration)]
+    public async Task Sink_tasks_keep_order_and_offsets_while_workers_fail_and_their_count_changes()
+    {
+        var (exitCode, lines) = await RunAsync(["--scenario sink-tasks --lives 2"]);
+
+        Assert.Equal((0, 2), (exitCode, lines.Count(IsWithoutProblems)));
+    }
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Integration)]
     public async Task Linked_cluster_matches_its_source_after_a_planned_and_a_forced_promotion()
     {
         var (exitCode, lines) = await RunAsync(["--scenario linked-clusters --lives 2"]);

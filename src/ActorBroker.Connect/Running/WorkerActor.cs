@@ -177,7 +177,8 @@ internal sealed class WorkerActor : ReceiveActor, IWithTimers, IDisposable
         if (_isStopping && _running.Count == 0 && !_end.IsCancellationRequested)
         {
             _end.Cancel();
-            _membership.WaitAsync(Stop.Patience).PipeTo(Self, success: () => PoisonPill.Instance, failure: _ => PoisonPill.Instance);
+            _membership.WaitAsync(Stop.Patience, _site.Options.Clock)
+                .PipeTo(Self, success: () => PoisonPill.Instance, failure: _ => PoisonPill.Instance);
         }
     }
 
