@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Threading.Channels;
 using ActorBroker.Client.Connectors;
 
 namespace ActorBroker.Connect.Tests.Running;
@@ -10,8 +11,9 @@ public sealed class StallTests
     public async Task A_source_with_only_empty_batches_is_stalled_until_its_lag_is_gone()
     {
         var (clock, caughtUp) = (new BatchClock(), new TaskCompletionSource());
+        var measured = Channel.CreateUnbounded<bool>();
         await using var bed = await ConnectBed.StartAsync(
-            options => options.WithKind("empty", _ => new EmptySource(clock, caughtUp.Task)) with { Clock = clock });
+            options => options.WithKind("empty", _ => new EmptySource(clock, measured, caughtUp.Task)) with { Clock = clock });
 
         var connector = await bed.CreateAsync("stuck", "empty");
 
@@ -20,32 +22,35 @@ public sealed class StallTests
         await bed.StatusAsync(connector, status => status.State == ConnectorState.Running);
     }
 
-    /// <summary>Elapsed time is a second for each batch. Timers stay real.</summary>
+    /// <summary>Elapsed time is 20 seconds for each batch. Timers stay real.</summary>
     private sealed class BatchClock : TimeProvider
     {
         private long _batches;
 
         public override long TimestampFrequency => 1;
 
-        public override long GetTimestamp() => Interlocked.Read(ref _batches);
+        public override long GetTimestamp() => 20 * Interlocked.Read(ref _batches);
 
         public void Advance() => Interlocked.Increment(ref _batches);
     }
 
-    private sealed class EmptySource(BatchClock clock, Task caughtUp) : SourceConnector
+    /// <summary>Emits an empty batch for each measurement.</summary>
+    private sealed class EmptySource(BatchClock clock, Channel<bool> measured, Task caughtUp) : SourceConnector
     {
         public override async IAsyncEnumerable<SourceBatch> ReadAsync(
             IReadOnlyDictionary<string, string> positions, [EnumeratorCancellation] CancellationToken ct)
         {
-            using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(5));
-            while (await pace.WaitForNextTickAsync(ct))
+            while (await measured.Reader.ReadAsync(ct))
             {
                 clock.Advance();
                 yield return new SourceBatch { Positions = { ["next"] = "0" } };
             }
         }
 
-        public override Task<ConnectorLag?> MeasureAsync(IReadOnlyDictionary<string, string> positions, CancellationToken ct) =>
-            Task.FromResult<ConnectorLag?>(new(caughtUp.IsCompleted ? 0 : 1, "records"));
+        public override async Task<ConnectorLag?> MeasureAsync(IReadOnlyDictionary<string, string> positions, CancellationToken ct)
+        {
+            await measured.Writer.WriteAsync(true, ct);
+            return new(caughtUp.IsCompleted ? 0 : 1, "records");
+        }
     }
 }
