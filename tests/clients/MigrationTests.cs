@@ -19,17 +19,22 @@ public sealed class MigrationTests
     [Fact]
     public async Task Librdkafka_continues_at_its_stored_offset_after_a_migration_during_which_nodes_of_both_clusters_were_killed()
     {
-        string[] settings = ["broker.storage.retention-check-interval=1s", "broker.groups.consumer.session-timeout=12s"];
+        string[] settings =
+        [
+            "broker.storage.retention-check-interval=1s", "broker.groups.consumer.session-timeout=12s",
+            "broker.groups.offsets-partitions=2", "broker.transactions.state-partitions=2",
+        ];
         await using var source = await ThreeNodes.StartAsync(balanceDelay: "1h", settings);
         await using var target = await ThreeNodes.StartAsync(balanceDelay: "1h", settings);
         using var admin = new BrokerAdmin(new AdminOptions(source.Brokers.Split(',')) { RequestTimeout = Patience });
         await admin.CreateTopicAsync(new NewTopic(Orders.Topic, 2, 3));
         Dictionary<string, string> compacted = new() { ["cleanup.policy"] = "compact", ["segment.bytes"] = "2000" };
         await admin.CreateTopicAsync(new NewTopic(Stock.Topic, 1, 3, compacted));
+        var started = await MigrateAsync(target.Brokers, "start", "--from", source.Brokers);
         var load = Task.Factory.StartNew(() => Produce(source.Brokers), TaskCreationOptions.LongRunning);
         try
         {
-            var started = await MigrateAsync(target.Brokers, "start", "--from", source.Brokers);
+            await Eventually.TrueAsync(() => _committed > 10 || load.IsCompleted, Patience);
             var worker = target[int.Parse(Regex.Match(started, @"on node (\d)").Groups[1].Value) - 1];
             var topic = await Eventually.GetAsync(() => admin.FindTopicAsync(Orders.Topic), found => found?.Partitions[0].Leader.Value > 0);
             var leader = source[topic!.Partitions[0].Leader.Value - 1];
@@ -41,6 +46,7 @@ public sealed class MigrationTests
                 await admin.DeleteRecordsAsync(new(Trimmed.Topic, 1), new Log.Offset(_committed));
             }
 
+            _isLoaded = false;
             await Task.WhenAll(leader.StartAgainAsync(), worker.StartAgainAsync());
         }
         finally
