@@ -36,6 +36,7 @@ internal static class Program
         ["growth"] = (seed, nodes, trace) => new ClusterGrowth(seed, nodes, trace),
         ["slow-disks"] = (seed, nodes, trace) => new SlowDisks(seed, nodes, trace),
         ["idle-replicas"] = (seed, nodes, trace) => new IdleReplicas(seed, nodes, trace),
+        ["missed-changes"] = (seed, nodes, trace) => new MissedChanges(seed, nodes, trace),
         ["slow-opens"] = (seed, nodes, trace) => new SlowOpens(seed, nodes, trace),
         ["delete-records"] = (seed, nodes, trace) => new RecordDeletions(seed, nodes, trace),
         ["sink-tasks"] = (seed, nodes, trace) => new SinkTasks(seed, nodes, trace),

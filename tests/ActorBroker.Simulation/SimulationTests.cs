@@ -73,6 +73,7 @@ public sealed class SimulationTests(ITestOutputHelper output)
             ("growth --nodes 12", 1),
             ("slow-opens", 5),
             ("idle-replicas", 6),
+            ("missed-changes", 2),
             ("admin-failover", 3),
             ("delete-records", 3),
             ("long-timeouts", 1),

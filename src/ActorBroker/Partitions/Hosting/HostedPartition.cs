@@ -60,9 +60,10 @@ internal sealed class HostedPartition(TopicPartition name, Guid topicId, TopicSe
         ? IsQuiesced && Route.IsOpen && Assigned is { Move: null, IsLeftAlone: false }
         : IsServing && !Assigned.IsGroup);
 
-    /// <summary>Only an actor can change the group's membership.</summary>
-    public bool NeedsActor =>
-        Assigned.Move is not null || (Replica is not null && !ReplicaSummary.Decode(Replica.Summary).IsSettled(Assigned));
+    /// <summary>Only an actor can change the group's membership, or compact the log.</summary>
+    public bool NeedsActor => Assigned.Move is not null
+        || (Replica is not null && ReplicaSummary.Decode(Replica.Summary) is var summary
+            && (!summary.IsSettled(Assigned) || summary.MissedCompaction(Settings)));
 
     /// <summary>It is here because of this move.</summary>
     public bool Comes(PartitionMove move) => Assigned.Move == move;

@@ -180,9 +180,9 @@ internal sealed class PartitionRegistry(
         }
 
         var log = known.Find(name, topicId, assigned);
-        if (log is { IsNew: true } && journal.HasState(name, topicId))
+        if (log is { IsNew: true } && (assigned.IsLeftAlone || journal.HasState(name, topicId)))
         {
-            log = null;    // it lost its peers before its first record, and an actor must replace the membership in the journal
+            log = null;    // it has lost its peers, and an actor must replace any membership that is still in the journal
         }
 
         if (log is null && !activator.Turns.HasRoom)
@@ -217,7 +217,7 @@ internal sealed class PartitionRegistry(
 
         var summary = stored is null ? ReplicaSummary.OfNew(assigned) : ReplicaSummary.Decode(stored);
         if (node.Settings.IdleTimeout is null || TopicNames.IsInternal(name.Topic) || !summary.IsSettled(assigned)
-            || !(summary.IsEmpty || known.HadFolder(name)))
+            || summary.MissedCompaction(settings) || !(summary.IsEmpty || known.HadFolder(name)))
         {
             if (!isNew)
             {

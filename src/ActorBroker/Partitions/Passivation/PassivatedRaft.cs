@@ -262,7 +262,7 @@ internal sealed class PassivatedRaft(
             _outbox.Add(new ReplicaMail(partition.TopicId, partition.Name.Partition, summary.Log.Start.Value, message, Records: null)
             {
                 Session = Peers.SessionWith(message.To.Node),
-                CleanedTo = message is AppendRequest ? summary.TombstonesMax : summary.CleanedTo,
+                CleanedTo = message is AppendRequest ? summary.TombstonesMax : Math.Max(summary.CleanedTo, 0),
                 IsBulk = true,
             });
             if (_outbox.Count == 1)

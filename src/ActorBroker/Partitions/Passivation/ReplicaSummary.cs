@@ -3,6 +3,7 @@ using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Partitions.Hosting;
 using ActorBroker.Raft;
+using ActorBroker.Topics;
 
 namespace ActorBroker.Partitions.Passivation;
 
@@ -20,11 +21,14 @@ namespace ActorBroker.Partitions.Passivation;
 /// </code>
 /// Each number is stored plus one, as an unsigned LEB128.
 /// </summary>
-/// <param name="CleanedTo">How far this replica has compacted its log.</param>
+/// <param name="CleanedTo">How far this replica has compacted its log, or <see cref="NotCompacted"/>.</param>
 /// <param name="TombstonesMax">How far all replicas have.</param>
 internal sealed record ReplicaSummary(
     int Incarnation, HardState Hard, LogState RaftLog, PassivatedLog Log, long CleanedTo, long TombstonesMax)
 {
+    /// <summary>The topic was not compacted when the replica was passivated.</summary>
+    public const long NotCompacted = -1;
+
     /// <summary>The log has never had a record, and needs no folder.</summary>
     public bool IsEmpty => RaftLog.End == 0;
 
@@ -43,6 +47,8 @@ internal sealed record ReplicaSummary(
         Hard is { StartingOver: null, Power.MayLackTail: false } && Hard.CommitHint == EndIndex && assigned.Move is null
         && Hard.Memberships[^1].Membership is { Learners.IsEmpty: true, Voters: var voters } && voters.Length == assigned.Replicas.Length
         && voters.All(voter => assigned.Replicas.Contains(new NodeId(voter.Node)));
+
+    public bool MissedCompaction(TopicSettings topic) => topic.IsCompacted && CleanedTo == NotCompacted && Log.Bytes > 0;
 
     public byte[] Encode()
     {

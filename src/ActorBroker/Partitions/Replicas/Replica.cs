@@ -383,7 +383,8 @@ internal sealed class Replica : IReplicatedLogHost
         }
 
         var closed = PassivatedLog.Of(Log, Raft.IsLeader ? new LeaderEpoch(Raft.Epoch) : LeaderEpoch.None);
-        var (cleanedTo, tombstonesMax) = _actor.Topic.IsCompacted ? (Log.CleanedTo.Value, Upkeep.TombstonesMax.Value) : (0, 0);
+        var (cleanedTo, tombstonesMax) =
+            _actor.Topic.IsCompacted ? (Log.CleanedTo.Value, Upkeep.TombstonesMax.Value) : (ReplicaSummary.NotCompacted, 0);
         var summary = new ReplicaSummary(Raft.Self.Incarnation, Raft.HardState, Raft.LogState, closed, cleanedTo, tombstonesMax);
         if (!summary.IsSettled(Assignment))
         {
