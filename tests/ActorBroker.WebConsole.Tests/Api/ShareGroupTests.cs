@@ -2,7 +2,6 @@ using ActorBroker.Client;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Messages.Delivery;
-using ActorBroker.WebConsole.Tests.Support;
 
 namespace ActorBroker.WebConsole.Tests.Api;
 
