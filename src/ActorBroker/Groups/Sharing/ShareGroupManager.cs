@@ -57,9 +57,9 @@ internal sealed class ShareGroupManager(
 
         var (partition, image) = (new GroupPartition(command.Key.TopicId, command.Key.Partition), metadata.Current);
         var before = group.Offsets.GetValueOrDefault(partition);
-        var isFenced = command.State is null
-            ? before?.LeaderEpoch > command.LeaderEpoch
-            : before is null || before.Owner != command.Owner || before.Sequence > command.Sequence;
+        var isFenced = before?.Owner == command.Owner
+            ? before.Sequence > command.Sequence
+            : command.State is not null || before?.LeaderEpoch > command.LeaderEpoch;
         var state = command.State is null ? before?.State ?? ShareState.None : ShareState.Read(command.State);
         if (isFenced || state is null || image.Topic(partition.TopicId) is null)
         {
