@@ -16,12 +16,15 @@ internal sealed class RecordAcquirer(LockWindow window, BatchCache cache)
 
     public bool HasRecords() => Next(window.Start) is not null;
 
+    /// <param name="fetchers">The members that share the window. Each gets room for two fetches, one in work and one prefetched; otherwise
+    /// a few members would lock the whole window and leave the rest idle.</param>
     /// <returns>Null if nothing was acquired.</returns>
-    public (BatchLease Batches, List<AcquiredRange> Ranges)? Acquire(string member, AcquireBudget budget, long now)
+    public (BatchLease Batches, List<AcquiredRange> Ranges)? Acquire(string member, AcquireBudget budget, long now, int fetchers = 1)
     {
         List<AcquiredRange> ranges = [];
         (_buffer, _length) = ([], 0);
-        for (var from = window.Start; budget.RecordsLeft > 0 && Next(from) is var (first, batch); from = batch.End)
+        var room = fetchers > 1 ? Math.Max(1, window.Config.LocksMax / (2 * fetchers)) : int.MaxValue;
+        for (var from = window.Start; room > 0 && budget.RecordsLeft > 0 && Next(from) is var (first, batch); from = batch.End)
         {
             var isSuspect = IsSuspect(first);
             if (isSuspect && ranges.Count > 0)
@@ -29,7 +32,7 @@ internal sealed class RecordAcquirer(LockWindow window, BatchCache cache)
                 break;
             }
 
-            var offsets = Choose(first, batch, budget);
+            var offsets = Choose(first, batch, budget, room);
             offsets = offsets[..budget.Take(offsets.Length, batch.SizeOf(offsets))];
             if (offsets.IsEmpty)
             {
@@ -38,6 +41,7 @@ internal sealed class RecordAcquirer(LockWindow window, BatchCache cache)
 
             batch.CopyTo(Reserve(batch.SizeOf(offsets)), offsets);
             Lock(offsets, member, now, ranges, budget.BatchSize);
+            room -= offsets.Length;
             if (isSuspect)
             {
                 budget.Close();
@@ -98,10 +102,10 @@ internal sealed class RecordAcquirer(LockWindow window, BatchCache cache)
     /// <summary>
     /// A record that fails repeatedly may be crashing its consumer. It gets fewer companions each time, and none on its last delivery.
     /// </summary>
-    private ReadOnlySpan<long> Choose(long first, CachedBatch batch, AcquireBudget budget)
+    private ReadOnlySpan<long> Choose(long first, CachedBatch batch, AcquireBudget budget, int room)
     {
         var (isSuspect, deliveries) = (IsSuspect(first), window.DeliveriesOf(first));
-        var countMax = budget.IsStrict || isSuspect ? Math.Max(1, budget.RecordsLeft) : int.MaxValue;
+        var countMax = budget.IsStrict || isSuspect ? Math.Clamp(budget.RecordsLeft, 1, room) : room;
         _offsets.Clear();
         for (var offset = first; offset >= 0; offset = _offsets.Count < countMax ? window.NextAvailable(offset + 1, batch.End) : -1)
         {

@@ -42,7 +42,8 @@ internal sealed record AdvanceShareSession(
 internal sealed record ShareSessionAdvanced(RequestId Id, ShareError? Error, ImmutableArray<ShareRoute> Routes) : IReply;
 
 /// <param name="Actor">Null if this node does not lead the partition.</param>
-internal readonly record struct ShareRoute(GroupPartition Partition, IActorRef? Actor, bool IsFetched);
+/// <param name="Fetchers">How many sessions fetch the partition.</param>
+internal readonly record struct ShareRoute(GroupPartition Partition, IActorRef? Actor, bool IsFetched, int Fetchers = 1);
 
 /// <summary>Event: the session has a newer request, whose response must not wait behind this fetch.</summary>
 internal sealed record ShareFetchSuperseded(RequestId Id) : IReply;
@@ -51,7 +52,11 @@ internal sealed record ShareFetchSuperseded(RequestId Id) : IReply;
 /// <param name="Budget">Null acquires nothing. Otherwise the request waits for records or <see cref="StopAcquiring"/>.</param>
 /// <param name="ReleasesRest">The session ends: the member's other records are released.</param>
 internal sealed record ServeShare(
-    RequestId Id, string Member, ImmutableArray<AcknowledgedRange> Acknowledged, AcquireBudget? Budget, bool ReleasesRest = false);
+    RequestId Id, string Member, ImmutableArray<AcknowledgedRange> Acknowledged, AcquireBudget? Budget, bool ReleasesRest = false)
+{
+    /// <summary>How many sessions share the lock window.</summary>
+    public int Fetchers { get; init; }
+}
 
 /// <summary>Command: the <see cref="ServeShare"/> waits for records no longer.</summary>
 internal sealed record StopAcquiring(RequestId Id);

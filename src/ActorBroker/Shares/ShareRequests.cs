@@ -83,8 +83,8 @@ internal sealed class ShareRequests(IActorRef self)
         var hasRecords = acquirer.HasRecords();
         _acquiring.RemoveAll(request =>
         {
-            var isDone = hasRecords || request.IsOverdue;
-            if (hasRecords && acquirer.Acquire(request.Command.Member, request.Command.Budget!, now) is var (batches, ranges))
+            var (command, isDone) = (request.Command, hasRecords || request.IsOverdue);
+            if (hasRecords && acquirer.Acquire(command.Member, command.Budget!, now, command.Fetchers) is var (batches, ranges))
             {
                 request.Reply = request.Reply with { Batches = batches, Acquired = ranges };
                 AwaitWrite(request);

@@ -60,13 +60,13 @@ internal sealed class SharesActor : ReceiveActor, IWithTimers
         if (command.Epoch == AdvanceShareSession.Open)
         {
             session.Connection = Context.Watch(Sender);
-            session.Fetched.Clear();
+            Forget(command.Group, session, [.. session.Fetched]);
         }
 
         if (command.Forgotten is { } forgotten)
         {
             session.Fetched.UnionWith(command.Named);
-            session.Fetched.ExceptWith(forgotten);
+            Forget(command.Group, session, forgotten);
         }
 
         var isClosing = command.Epoch == AdvanceShareSession.Close;
@@ -116,7 +116,22 @@ internal sealed class SharesActor : ReceiveActor, IWithTimers
         }
 
         child?.Sessions.Add(session);
-        return new ShareRoute(partition, child?.Actor, session.Fetched.Contains(partition));
+        var isFetched = session.Fetched.Contains(partition);
+        if (isFetched)
+        {
+            child?.Fetchers.Add(session);
+        }
+
+        return new ShareRoute(partition, child?.Actor, isFetched, child?.Fetchers.Count ?? 0);
+    }
+
+    private void Forget(string group, Session session, ImmutableArray<GroupPartition> partitions)
+    {
+        foreach (var partition in partitions)
+        {
+            session.Fetched.Remove(partition);
+            _partitions.GetValueOrDefault(new ShareKey(group, partition.TopicId, partition.Number))?.Fetchers.Remove(session);
+        }
     }
 
     private IActorRef Start(ShareKey key, TopicPartition name, PartitionRoute route)
@@ -166,6 +181,7 @@ internal sealed class SharesActor : ReceiveActor, IWithTimers
         foreach (var child in used)
         {
             child.Sessions.Remove(session);
+            child.Fetchers.Remove(session);
             child.IdleSweeps = 0;
         }
 
@@ -205,6 +221,9 @@ internal sealed class SharesActor : ReceiveActor, IWithTimers
     private sealed record Child(IActorRef Actor, PartitionRoute Route)
     {
         public HashSet<Session> Sessions { get; } = [];
+
+        /// <summary>The sessions that have not forgotten the partition.</summary>
+        public HashSet<Session> Fetchers { get; } = [];
 
         public int IdleSweeps { get; set; }
     }

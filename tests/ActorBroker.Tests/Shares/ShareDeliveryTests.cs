@@ -101,6 +101,23 @@ public sealed class ShareDeliveryTests(ShareNode node) : IClassFixture<ShareNode
         Assert.Equal("y1", ShareSession.TextOf(await member.SendAsync(request)));
     }
 
+    [Fact]
+    public async Task A_fetch_leaves_room_in_the_window_for_the_other_members_of_its_partition()
+    {
+        await node.CreateAsync("fair", [.. Enumerable.Repeat("x", 200)], (ShareSettingNames.LocksMax, "100"));
+        using ShareSession other = await node.ConnectAsync("fair", "other"), greedy = await node.ConnectAsync("fair");
+        await other.FetchAsync(1);
+
+        Assert.Equal(25, (await greedy.FetchAsync(500)).Split(' ').Length);
+        var batchOptimized = await greedy.Client.AskAsync<ShareFetchResponse>(greedy.Request(1), 1);
+        Assert.Equal(25, ShareSession.TextOf(batchOptimized).Split(' ').Length);
+
+        var forget = other.Request();
+        (forget.ForgottenTopicsData, forget.Topics) = ([new() { TopicId = forget.Topics[0].TopicId, Partitions = [0] }], []);
+        await other.SendAsync(forget);
+        Assert.Equal(49, (await greedy.FetchAsync(500)).Split(' ').Length);
+    }
+
     [Theory]
     [InlineData(CompressionCodec.None)]
     [InlineData(CompressionCodec.Zstd)]

@@ -160,7 +160,7 @@ internal sealed class ShareCall(
             {
                 (part.Actor, _awaited) = (route.Actor, _awaited + 1);
                 var id = request.Part(_parts.IndexOf(route.Partition));
-                route.Actor.Tell(new ServeShare(id, member!, ranges, budget, isClosing), request.Session);
+                route.Actor.Tell(new ServeShare(id, member!, ranges, budget, isClosing) { Fetchers = route.Fetchers }, request.Session);
             }
         }
 
