@@ -123,7 +123,8 @@ internal sealed class CommitQueue(ClusterAccess cluster, ConsumerSettings settin
         {
             if (reply.Outcomes[i] is var error && error != SessionError.None)
             {
-                return new GroupException(error, $"Group {request.GroupId} rejected offset {request.Offsets[i].Offset} of {request.Offsets[i].Partition}: {error}.");
+                return new GroupException(error, $"Group {request.GroupId} rejected offset {request.Offsets[i].Offset} "
+                    + $"of {request.Offsets[i].Partition}: {SessionErrors.ForConsumer(error)}.");
             }
         }
 

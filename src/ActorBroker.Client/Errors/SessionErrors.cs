@@ -34,5 +34,9 @@ public static class SessionErrors
         _ => new BrokerException(error, message),
     };
 
+    /// <summary>Why a consumer could not join or commit. Both create a missing group, so "not found" alone would mislead.</summary>
+    internal static string ForConsumer(SessionError error) =>
+        error == SessionError.GroupNotFound ? $"{error}. If the name belongs to a share group, use another group id" : $"{error}";
+
     private static bool IsOfGroups(SessionError error) => error is >= SessionError.CoordinatorLoading and <= SessionError.UnreleasedInstance;
 }

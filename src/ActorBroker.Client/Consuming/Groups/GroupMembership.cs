@@ -233,6 +233,6 @@ internal sealed class GroupMembership(ConsumerSettings settings, ImmutableArray<
     private GroupEffect.Fail Fail(SessionError error, string what)
     {
         State = GroupState.Failed;
-        return new GroupEffect.Fail(new GroupException(error, $"Group {settings.GroupId} {what}: {error}."));
+        return new GroupEffect.Fail(new GroupException(error, $"Group {settings.GroupId} {what}: {SessionErrors.ForConsumer(error)}."));
     }
 }
