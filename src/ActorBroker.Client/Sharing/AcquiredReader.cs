@@ -15,12 +15,12 @@ internal sealed class AcquiredReader<TKey, TValue>(
     private readonly IDeserializer<TKey> _keys = options.KeyDeserializer ?? Deserializers.Default<TKey>();
     private readonly IDeserializer<TValue> _values = options.ValueDeserializer ?? Deserializers.Default<TValue>();
 
-    /// <returns>The number of locks.</returns>
+    /// <returns>The number of locks, and of records that the application will get.</returns>
     /// <exception cref="BrokerException">The response is damaged.</exception>
-    public int Read(TopicPartition name, ShareFetchResponse.PartitionData data, Acquisition acquisition)
+    public (int Locks, int Records) Read(TopicPartition name, ShareFetchResponse.PartitionData data, Acquisition acquisition)
     {
         var acquired = Lock(name, data, acquisition);
-        var (at, warnings) = (0, 0);
+        var (at, passed, warnings) = (0, 0, 0);
         var batches = new BatchSequence(data.Records.Span, int.MaxValue);
         while (batches.MoveNext())
         {
@@ -39,6 +39,10 @@ internal sealed class AcquiredReader<TKey, TValue>(
                     {
                         held.Settle(AcknowledgeType.Release);
                     }
+                    else
+                    {
+                        passed++;
+                    }
                 }
             }
 
@@ -47,7 +51,7 @@ internal sealed class AcquiredReader<TKey, TValue>(
 
         ThrowIf(name, batches.Error);
         acquired[at..].ForEach(each => each.Held.Settle(AcknowledgeType.Gap));
-        return acquired.Count;
+        return (acquired.Count, passed);
     }
 
     private static List<(RecordLock Held, short Deliveries)> Lock(

@@ -25,6 +25,9 @@ internal sealed class Acquisition(ShareLink link, SharePartition partition, Sett
     public SettledLocks Settled => settled;
 
     public TimeSpan At => at;
+
+    /// <summary>One of the records has reached <see cref="Prefetch.SuspectDelivery"/>.</summary>
+    public bool IsSuspect { get; init; }
 }
 
 /// <summary>

@@ -14,6 +14,7 @@ namespace ActorBroker.Client;
 public sealed class ShareConsumer<TKey, TValue> : IAsyncEnumerable<ShareRecord<TKey, TValue>>, IAsyncDisposable
 {
     private readonly ChannelReader<ShareRecord<TKey, TValue>> _records;
+    private readonly Prefetch _prefetch = new();
     private readonly IActorRef _engine;
     private readonly Task _ended;
     private readonly ILoggingAdapter _log;
@@ -25,7 +26,7 @@ public sealed class ShareConsumer<TKey, TValue> : IAsyncEnumerable<ShareRecord<T
         options.Validate();
         var records = Channel.CreateUnbounded<ShareRecord<TKey, TValue>>();    // MaxUnacked bounds it
         var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        _engine = client.System.ActorOf(Props.Create(() => new ShareEngineActor<TKey, TValue>(client, options, records, ended)));
+        _engine = client.System.ActorOf(Props.Create(() => new ShareEngineActor<TKey, TValue>(client, options, records, _prefetch, ended)));
         (_records, _ended, _unackedMax) = (records.Reader, ended.Task, options.MaxUnacked);
         _log = Logging.GetLogger(client.System, $"share group {options.GroupId}");
     }
@@ -34,14 +35,14 @@ public sealed class ShareConsumer<TKey, TValue> : IAsyncEnumerable<ShareRecord<T
     /// <returns>Null once the consumer is drained or disposed.</returns>
     public async ValueTask<ShareRecord<TKey, TValue>?> ReceiveAsync(CancellationToken ct = default)
     {
-        while (await _records.WaitToReadAsync(ct).ConfigureAwait(false))
+        while (await TakeAsync(ct).ConfigureAwait(false) is { } record)
         {
-            if (_records.TryRead(out var record) && !record.IsLockLost)
+            if (!record.IsLockLost)
             {
                 return record;
             }
 
-            record?.Release();
+            record.Release();
         }
 
         return null;
@@ -110,6 +111,29 @@ public sealed class ShareConsumer<TKey, TValue> : IAsyncEnumerable<ShareRecord<T
     }
 
     internal void Close() => _engine.Tell(new CloseShare(), ActorRefs.NoSender);
+
+    private async ValueTask<ShareRecord<TKey, TValue>?> TakeAsync(CancellationToken ct)
+    {
+        ct.ThrowIfCancellationRequested();
+        _prefetch.OnReading(_engine);
+        try
+        {
+            do
+            {
+                if (_records.TryRead(out var record))
+                {
+                    return record;
+                }
+            }
+            while (await _records.WaitToReadAsync(ct).ConfigureAwait(false));
+            return null;
+        }
+        catch (OperationCanceledException)
+        {
+            _prefetch.OnReadAbandoned();
+            throw;
+        }
+    }
 
     private async Task WorkAsync(Func<ShareRecord<TKey, TValue>, CancellationToken, Task> handler, CancellationToken ct)
     {

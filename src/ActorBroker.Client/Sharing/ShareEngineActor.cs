@@ -19,6 +19,7 @@ internal sealed class ShareEngineActor<TKey, TValue> : ReceiveActor, IWithTimers
     private readonly BrokerClient _client;
     private readonly ShareConsumerOptions<TKey, TValue> _options;
     private readonly Channel<ShareRecord<TKey, TValue>> _records;
+    private readonly Prefetch _prefetch;
     private readonly TaskCompletionSource _ended;
     private readonly TaskCompletionSource _leave = new();
     private readonly ClientSetup _setup = ClientSetup.Of(Context.System);
@@ -41,11 +42,13 @@ internal sealed class ShareEngineActor<TKey, TValue> : ReceiveActor, IWithTimers
 
     public ShareEngineActor(
         BrokerClient client, ShareConsumerOptions<TKey, TValue> options, Channel<ShareRecord<TKey, TValue>> records,
-        TaskCompletionSource end)
+        Prefetch prefetch, TaskCompletionSource end)
     {
         (_client, _options, _records, _ended, _member) = (client, options, records, end, _setup.NewId().ToString());
+        _prefetch = prefetch;
         _reader = new AcquiredReader<TKey, TValue>(options, records.Writer, Context.GetLogger());
         Receive<SettledLocks>(_ => { });
+        Receive<Prefetch>(_ => { });
         Receive<LinkResponded>(OnResponded);
         Receive<LinkChanged>(OnLinkChanged);
         Receive<ShareAssigned>(OnAssigned);
@@ -100,6 +103,7 @@ internal sealed class ShareEngineActor<TKey, TValue> : ReceiveActor, IWithTimers
         foreach (var held in _settled.TakeAll())
         {
             _unsettled--;
+            _prefetch.OnSettled(held);
             held.Acquisition.Link.LocksOf(held.Acquisition.Partition).Queue(held);
         }
     }
@@ -113,9 +117,10 @@ internal sealed class ShareEngineActor<TKey, TValue> : ReceiveActor, IWithTimers
             commit.Done.TrySetResult(_failures == commit.FailuresBefore);
         }
 
+        var room = _isFetching && _prefetch.WantsRecords ? _options.MaxUnacked - _unsettled : 0;
         foreach (var link in _links.Values)
         {
-            link.Send(_isFetching ? _options.MaxUnacked - _unsettled : 0, _commits.Count > 0, _closeBy is not null, Now);
+            link.Send(room, _isFetching && _prefetch.MayLinger, _commits.Count > 0, _closeBy is not null, Now);
         }
 
         if (_unsettled == 0)
@@ -241,12 +246,17 @@ internal sealed class ShareEngineActor<TKey, TValue> : ReceiveActor, IWithTimers
             .SelectMany(topic => topic.Partitions, (topic, data) => (Id: new SharePartition(topic.TopicId, data.PartitionIndex), data));
         link.OnResponse(response.AcquisitionLockTimeoutMs, parts.Select(part => (part.Id, part.data.AcknowledgeErrorCode)));
         link.PausedUntil = Now + TimeSpan.FromMilliseconds(Math.Max(0, response.ThrottleTimeMs));
+        var (records, suspects) = (0, 0);
         foreach (var (partition, data) in parts)
         {
             var name = new TopicPartition(_topicNames[partition.TopicId], partition.Number);
             if (data.ErrorCode == 0)
             {
-                _unsettled += _reader.Read(name, data, new Acquisition(link, partition, _settled, Now));
+                var isSuspect = data.AcquiredRecords.Exists(range => range.DeliveryCount >= Prefetch.SuspectDelivery);
+                var (locks, passed) = _reader.Read(name, data, new Acquisition(link, partition, _settled, Now) { IsSuspect = isSuspect });
+                _unsettled += locks;
+                records += passed;
+                suspects += isSuspect ? locks : 0;
                 continue;
             }
 
@@ -260,6 +270,8 @@ internal sealed class ShareEngineActor<TKey, TValue> : ReceiveActor, IWithTimers
             link.Partitions = [.. link.Partitions.Where(other => other != partition)];
             _isViewStale = true;
         }
+
+        _prefetch.OnFetched(records, suspects);
     }
 
     private void ThrowIfFatal(short code, string what, string? message)
@@ -274,7 +286,7 @@ internal sealed class ShareEngineActor<TKey, TValue> : ReceiveActor, IWithTimers
     {
         foreach (var link in _links.Values.ToArray())
         {
-            link.QueueRenewals(Now, _options.RenewFor);
+            link.OnTick(Now, _options.RenewFor);
             _isViewStale |= Now - link.WaitingSince >= _client.Settings.ConnectTimeout;
             if (Now - link.WaitingSince >= _client.Settings.RequestTimeout)
             {

@@ -22,6 +22,7 @@ internal sealed class ShareLink(string group, string member, IActorRef engine, A
     private HashSet<SharePartition> _inSession = [];
     private TimeSpan _lockDuration = TimeSpan.MaxValue;
     private int _epoch;
+    private bool _isFlushDue;
 
     public KafkaConnection? Connection { get; set; }
 
@@ -42,18 +43,21 @@ internal sealed class ShareLink(string group, string member, IActorRef engine, A
     public HeldLocks LocksOf(SharePartition partition) =>
         _locks.TryGetValue(partition, out var locks) ? locks : _locks[partition] = new HeldLocks(onFailed);
 
-    public void QueueRenewals(TimeSpan now, TimeSpan renewFor)
+    /// <summary>Queues the renewals that are due, and ends the wait of lingering acknowledgements.</summary>
+    public void OnTick(TimeSpan now, TimeSpan renewFor)
     {
         var canRenew = Connection?.Versions.Choose(ApiKey.ShareAcknowledge) >= 2;
         foreach (var locks in _locks.Values)
         {
             locks.QueueRenewals(now, _lockDuration, canRenew ? renewFor : TimeSpan.Zero);
+            _isFlushDue |= locks.HasUnsent;
         }
     }
 
     /// <param name="room">How many records may be fetched.</param>
+    /// <param name="mayLinger">Acknowledgements may wait for the next fetch or tick.</param>
     /// <param name="isAwaited">A commit waits, so the outcome of acknowledgements must not wait for a fetch.</param>
-    public void Send(int room, bool isAwaited, bool isClosing, TimeSpan now)
+    public void Send(int room, bool mayLinger, bool isAwaited, bool isClosing, TimeSpan now)
     {
         if (Connection is null || IsEnded || _epoch == CloseEpoch)
         {
@@ -62,7 +66,7 @@ internal sealed class ShareLink(string group, string member, IActorRef engine, A
 
         var fetch = _inFlight.FirstOrDefault(sent => sent.IsFetch);
         var fetches = fetch is null && room > 0 && Partitions.Count > 0 && now >= PausedUntil;
-        if (_epoch != 0 && _inFlight.All(sent => sent.IsFetch))
+        if (_epoch != 0 && (!mayLinger || isAwaited || _isFlushDue) && _inFlight.All(sent => sent.IsFetch))
         {
             if (Take(renewals: true) is { Count: > 0 } renewals)
             {
@@ -83,6 +87,8 @@ internal sealed class ShareLink(string group, string member, IActorRef engine, A
         {
             Fetch(new Sent(true, false, Take(renewals: false), now), room);
         }
+
+        _isFlushDue = _isFlushDue && _locks.Values.Any(locks => locks.HasUnsent);
     }
 
     /// <summary>Applies the outcomes of the oldest request's acknowledgements.</summary>

@@ -4,8 +4,8 @@ using Akka.Actor;
 namespace ActorBroker.Client;
 
 /// <summary>A record that this consumer has acquired. The first call of Accept, Release or Reject counts.</summary>
-/// <remarks>Thread-safe. Acknowledgements are sent in the background; <see cref="ShareConsumer{TKey, TValue}.CommitAsync"/> waits for them.
-/// </remarks>
+/// <remarks>Thread-safe. Acknowledgements are sent in the background, within about 200 ms;
+/// <see cref="ShareConsumer{TKey, TValue}.CommitAsync"/> sends them at once and waits for them.</remarks>
 public sealed class ShareRecord<TKey, TValue> : INoSerializationVerificationNeeded
 {
     internal ShareRecord(ConsumeResult<TKey, TValue> record, int deliveryCount, RecordLock held) =>

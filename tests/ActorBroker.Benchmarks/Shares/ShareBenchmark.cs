@@ -35,8 +35,9 @@ internal static class ShareBenchmark
                 + $"client {(Environment.CpuUsage.TotalTime - ownTime).TotalMicroseconds / Records:0.00} µs");
         }
 
-        await WorkAsync(client, members: 1);
-        await WorkAsync(client, members: Workers);
+        await WorkAsync(client, members: 1, room: 4 * Workers);
+        await WorkAsync(client, members: Workers, room: 100);    // the default
+        await WorkAsync(client, members: Workers, room: 4);
         await system.Terminate();
         await Peer.StopAsync(node);
         return 0;
@@ -76,19 +77,17 @@ internal static class ShareBenchmark
         return isDone ? Records / watch.Elapsed.TotalSeconds : throw new InvalidOperationException("Not all records were acknowledged.");
     }
 
-    /// <summary>
-    /// Workers are threads, because the runtime's timers are too coarse for 10 ms. Each has three more records prefetched.
-    /// </summary>
-    private static async Task WorkAsync(BrokerClient client, int members)
+    /// <summary>Workers are threads, because the runtime's timers are too coarse for 10 ms.</summary>
+    private static async Task WorkAsync(BrokerClient client, int members, int room)
     {
-        var options = await OptionsAsync(client, $"work-{members}", "none", 4 * Workers / members);
+        var options = await OptionsAsync(client, $"work-{members}-{room}", "none", room);
         var consumers = Enumerable.Range(0, members).Select(_ => client.CreateShareConsumer(options)).ToArray();
         var (watch, done) = (Stopwatch.StartNew(), 0);
         await Task.WhenAll(Enumerable.Range(0, Workers).Select(worker => Task.Factory.StartNew(
             () => Run(consumers[worker % members]), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)));
         await Task.WhenAll(consumers.Select(consumer => consumer.DisposeAsync().AsTask()));
-        Console.WriteLine($"{Workers} workers with 10 ms of work, members {members}: {done / Duration.TotalSeconds:N0} records/s, "
-            + $"{done * Work / (Workers * Duration):P0} of the ideal rate");
+        Console.WriteLine($"{Workers} workers with 10 ms of work, members {members}, MaxUnacked {room}: "
+            + $"{done / Duration.TotalSeconds:N0} records/s, {done * Work / (Workers * Duration):P0} of the ideal rate");
 
         void Run(ShareConsumer<int, byte[]> consumer)
         {

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Text;
 using ActorBroker.Client.Tests.Retrying;
 using ActorBroker.Kafka;
 using ActorBroker.Log;
@@ -130,6 +131,53 @@ public sealed class ShareConsumerTests(RetryNode node) : IClassFixture<RetryNode
         Assert.Contains("consumer group", (await Assert.ThrowsAsync<GroupException>(() => NextAsync(consumer))).Message);
     }
 
+    [Fact]
+    public async Task A_consumer_is_told_that_its_group_may_be_a_share_group()
+    {
+        await CreateAsync("queue", ["a"]);
+        await Admin.AlterShareGroupOffsetsAsync("queue", new Dictionary<TopicPartition, Offset> { [new("queue", 0)] = Offset.Zero });
+        await using var consumer = node.Client.CreateConsumer<string, string>(new() { GroupId = "queue" });
+        consumer.Subscribe("queue");
+
+        var refused = await Assert.ThrowsAsync<GroupException>(() => consumer.FirstAsync().AsTask().WaitAsync(RetryNode.Patience));
+
+        Assert.Contains("share group", refused.Message);
+    }
+
+    [Fact]
+    public async Task A_record_that_ends_its_consumer_does_not_use_up_the_deliveries_of_prefetched_ones()
+    {
+        var options = await CreateWithOneBatchAsync("poison", ["poison", "a", "b", "c", "d", "e"]);
+        for (var delivery = 1; delivery <= 5; delivery++)
+        {
+            await using var consumer = node.Client.CreateShareConsumer(options);
+            var job = await NextAsync(consumer);
+            Assert.Equal(("poison", delivery), (job.Value, job.DeliveryCount));
+
+            // These round trips also give a prefetch the time to happen.
+            Assert.Single((await Admin.DescribeGroupAsync("poison")).Members);
+            Assert.Equal(6, (await Admin.ShareGroupOffsetsAsync("poison"))[new("poison", 0)].Lag);
+        }
+
+        Assert.Equal((new Offset(1), 5), (await Admin.ShareGroupOffsetsAsync("poison"))[new("poison", 0)]);
+        await using var survivor = node.Client.CreateShareConsumer(options);
+        var rest = survivor.Take(5).Select(job => job.Value).ToArrayAsync();
+        Assert.Equal(["a", "b", "c", "d", "e"], await rest.AsTask().WaitAsync(RetryNode.Patience));
+    }
+
+    [Fact]
+    public async Task A_consumer_with_enough_prefetched_records_acknowledges_without_fetching()
+    {
+        var options = await CreateWithOneBatchAsync("ample", [.. Enumerable.Repeat("x", 110)]);
+        await using var first = node.Client.CreateShareConsumer(options);
+        (await NextAsync(first)).Accept();
+        await Eventually.TrueAsync(async () => (await Admin.ShareGroupOffsetsAsync("ample")).Values.Any(offset => offset.Lag == 109));
+
+        await using var second = node.Client.CreateShareConsumer(options);
+
+        Assert.Equal(options.MaxUnacked, (await NextAsync(second)).Record.Offset.Value);
+    }
+
     private static async Task<ShareRecord<string, string>> NextAsync(ShareConsumer<string, string> consumer) =>
         (await consumer.ReceiveAsync().AsTask().WaitAsync(RetryNode.Patience))!;
 
@@ -141,6 +189,19 @@ public sealed class ShareConsumerTests(RetryNode node) : IClassFixture<RetryNode
         await node.WriteAsync(name, values);
         await Admin.AlterGroupConfigsAsync(name, settings.Append((ShareSettingNames.OffsetReset, "earliest")).ToDictionary());
         return new ShareConsumerOptions<string, string> { GroupId = name, Topics = [name] };
+    }
+
+    private async Task<ShareConsumerOptions<string, string>> CreateWithOneBatchAsync(string name, string[] values)
+    {
+        var options = await CreateAsync(name, [], (ShareSettingNames.AssignmentInterval, "0"));
+        var batch = new BatchWriter();
+        foreach (var value in values)
+        {
+            batch.Add(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), NullableBytes.Null, Encoding.UTF8.GetBytes(value));
+        }
+
+        await new PartitionBatches(Admin, new(name, 0)).AppendAsync([batch.ToArray()]);
+        return options;
     }
 
     private sealed class Worker : ReceiveActor
