@@ -19,6 +19,11 @@ internal sealed record StartChecks(string Folder, IReadOnlyList<string> Warnings
         Config config, BrokerSettings settings, string? temporaryFolder, ILogFiles files, CancellationToken cancellationToken)
     {
         List<string> warnings = [.. RemovedSettings.Warnings(config)];
+        if (OpenFileLimit.Allowed is { } allowed && OpenFileLimit.WarningFor(settings.OpenFilesMax, allowed) is { } tooFew)
+        {
+            warnings.Add(tooFew);
+        }
+
         if (temporaryFolder is not null)
         {
             return new StartChecks(temporaryFolder, warnings);

@@ -11,15 +11,24 @@ internal static class OpenFileLimit
     /// <summary>Where the system does not tell its limit.</summary>
     private const int Usual = 4000;
 
+    /// <summary>The runtime keeps two descriptors per assembly, so an idle node has about 210.</summary>
+    private const int Reserved = 256;
+
     /// <summary>Of Linux, proc(5): name, soft limit, hard limit, unit.</summary>
     private const string LimitsFile = "/proc/self/limits";
 
     private const string LimitName = "Max open files";
 
     /// <summary>Half of what this process may open: the rest is for connections.</summary>
-    public static int Sensible => Math.Max(Least, Allowed / 2);
+    public static int Sensible => Math.Max(Least, (Allowed / 2) ?? Usual);
 
-    private static int Allowed
+    /// <returns>Null if the process limit leaves room for that many partition files.</returns>
+    public static string? WarningFor(int filesMax, int allowed) => allowed - filesMax >= Reserved ? null
+        : $"This process may open {allowed} files, but needs {filesMax} for partitions (broker.storage.open-files-max), {Reserved} for "
+            + "itself and one per connection. It can fail when it runs out: raise `ulimit -n`, or lower the setting";
+
+    /// <summary>The process limit; null where the system does not report one.</summary>
+    public static int? Allowed
     {
         get
         {
@@ -27,7 +36,7 @@ internal static class OpenFileLimit
             var line = File.Exists(LimitsFile) ? File.ReadLines(LimitsFile).FirstOrDefault(line => line.StartsWith(LimitName, StringComparison.Ordinal)) : null;
 #pragma warning restore RS0030
             var words = line?[LimitName.Length..].Split(' ', StringSplitOptions.RemoveEmptyEntries);
-            return words is [var soft, ..] && int.TryParse(soft, NumberStyles.None, CultureInfo.InvariantCulture, out var allowed) ? allowed : 2 * Usual;
+            return words is [var soft, ..] && int.TryParse(soft, NumberStyles.None, CultureInfo.InvariantCulture, out var allowed) ? allowed : null;
         }
     }
 }
