@@ -52,6 +52,7 @@ internal sealed record PassivatedLog(
         FindOffset question when Epoch == LeaderEpoch.None => new FetchRefused(question.Id, FetchError.NotLeader, Offset.None, Offset.None),
         FindOffset { ConfirmsLeader: true, Question: OffsetQuestion.Latest } when HasPeers => null,
         FindOffset question => Answer(question),
+        ListProducers question when End == Offset.Zero && Epoch != LeaderEpoch.None => new ProducersListed(question.Id, []),
         MeasureLog question => new LogMeasured(question.Id, Bytes),
         _ => null,
     };
@@ -61,5 +62,6 @@ internal sealed record PassivatedLog(
         : question is { Question: OffsetQuestion.Latest, IsCommittedOnly: true } && !HasPeers && !IsNew ? null    // open transactions
         : question.Question == OffsetQuestion.Latest ? new OffsetFound(question.Id, End, -1, Epoch)
         : question.Question == OffsetQuestion.Earliest ? new OffsetFound(question.Id, Start, -1, StartEpoch)
+        : Start == End ? new OffsetFound(question.Id, Offset.None, -1, LeaderEpoch.None)
         : null;
 }
