@@ -12,14 +12,25 @@ internal sealed class MissedChanges(int seed, int nodeCount, Trace trace)
     private static readonly TimeSpan Idle = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan StepMax = TimeSpan.FromMinutes(1);
 
-    protected override string Summary => "a missed cleanup policy and a returning partition";
+    protected override string Summary => "an expired log, a missed cleanup policy and a returning partition";
 
     private ClusterImage Image => Nodes[0].Metadata.Current;
 
     protected override async Task RunAsync()
     {
+        await ExpireIdleLogAsync();
         await EnableCompactionWhileStoppedAsync(Nodes[^1]);
         await ReturnLostPartitionsAsync(Nodes[^1]);
+    }
+
+    private async Task ExpireIdleLogAsync()
+    {
+        var name = new TopicPartition("brief", 0);
+        await Client.Admin.CreateTopicAsync(new(name.Topic, 1, Nodes.Length, new Dictionary<string, string> { ["retention.ms"] = "9000" }));
+        await using var producer = Client.CreateProducer<string, string>();
+        await producer.SendAsync(new ProducerRecord<string, string>(name.Topic, null, "value"));
+        await World.Pause(Idle);
+        await ExpectAsync("no replica keeps the expired record", () => Nodes.All(node => node.LogOf(name).Length == 0));
     }
 
     private async Task EnableCompactionWhileStoppedAsync(Node node)

@@ -334,6 +334,10 @@ internal sealed class Replica : IReplicatedLogHost
         if (!Raft.IsBusy && Raft.IsOfLeader(received.Message) && leaderStart > Log.Offsets.Start)
         {
             Raft.DeleteBefore(leaderStart);
+            if (leaderStart == Log.Offsets.End)
+            {
+                Log.ApplyRetention(age: null, bytes: null, leaderStart);    // rolls the active segment, so that it can be deleted
+            }
         }
 
         Settle();
