@@ -551,12 +551,9 @@ public sealed class PartitionLog : IDisposable
 
     private void DeleteSegmentsBelowStart()
     {
-        if (Settings.DefersCheckpoints && _segments.Count > 1 && _segments.First.End <= Offsets.Start)
-        {
-            _epochs.Save();    // the segment may be the only record of the epoch before the start
-        }
-
-        while (_segments.Count > 1 && _segments.First.End <= Offsets.Start) _segments.RemoveFirst();
+        // Without checkpoints, recovery reads the epoch before the start from its batch.
+        var firstKept = Settings.DefersCheckpoints ? Offsets.Start + -1 : Offsets.Start;
+        while (_segments.Count > 1 && _segments.First.End <= firstKept) _segments.RemoveFirst();
         _reader.Forget();
     }
 
