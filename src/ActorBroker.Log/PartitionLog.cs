@@ -357,6 +357,7 @@ public sealed class PartitionLog : IDisposable
             {
                 _segments.Roll(Settings);
                 OnRolled();
+                _snapshots.WriteDurably(_producers, Offsets.End);    // no batch will be left to rebuild the producers from
             }
 
             var newStart = _segments[expired].BaseOffset;
