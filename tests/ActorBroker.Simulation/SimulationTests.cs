@@ -73,6 +73,8 @@ public sealed class SimulationTests(ITestOutputHelper output)
             ("growth --nodes 12", 1),
             ("slow-opens", 5),
             ("idle-replicas", 6),
+            ("idle-replicas --seed 800004", 1),
+            ("idle-replicas --seed 800042", 1),
             ("missed-changes", 2),
             ("admin-failover", 3),
             ("delete-records", 3),

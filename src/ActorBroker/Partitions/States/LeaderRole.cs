@@ -21,7 +21,7 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
     private readonly PendingAcks _written = new();
     private readonly PendingAcks _committed = new();
     private readonly Queue<(IActorRef Client, FindOffset Request, long Mark)> _unconfirmedOffsets = [];
-    private readonly UnknownProducers _unknown = new(log);
+    private readonly UnknownProducers _unknown = new(log, identity.Storage.Clock);
     private readonly PartitionSettings _settings = identity.Settings;
     private TransactionStarts? _starts;
     private TopicSettings _topic = topic;
@@ -44,7 +44,7 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
     public bool HasPendingDeletions => _deletions is { Count: > 0 };
 
     /// <summary>Nobody waits for anything, and no disk is at work.</summary>
-    public bool IsIdle => !_isStopped && !replica.IsFlushing && _collected.Count == 0 && AcksCount == 0
+    public bool IsIdle => !_isStopped && !replica.IsFlushing && _collected.Count == 0 && AcksCount == 0 && !_unknown.AwaitsRetry
         && (_readers?.Count ?? 0) + _unconfirmedOffsets.Count == 0 && log.FirstOpenTransaction == Offset.None && log.Waiting is null;
 
     /// <summary>What it is given now will be written.</summary>
