@@ -6,7 +6,7 @@ namespace ActorBroker.Client.Links;
 internal sealed class SettingsSync(BrokerAdmin target)
 {
     /// <summary>Prefixes of settings that describe a cluster's nodes or storage rather than the topic.</summary>
-    private static readonly string[] Local = ["link.", "leader.", "follower.", "remote.", "local.", "unclean."];
+    private static readonly string[] Local = ["link.", "leader.", "follower.", "remote.", "local.", "table.", "unclean."];
 
     private readonly Dictionary<(string Topic, string Name), (string Value, string Reason)> _refused = [];
 

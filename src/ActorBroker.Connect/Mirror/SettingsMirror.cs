@@ -15,7 +15,8 @@ internal sealed class SettingsMirror(BrokerAdmin here, MirrorPositions positions
     private static readonly string[] Keeping = ["cleanup.policy", "retention.ms", "retention.bytes"];
 
     /// <summary>Beginnings of names that are about a cluster's machines, or would change or refuse the records' times.</summary>
-    private static readonly string[] Local = ["min.insync.", "unclean.", "leader.", "follower.", "remote.", "local.", "link.", "message.timestamp."];
+    private static readonly string[] Local =
+        ["min.insync.", "unclean.", "leader.", "follower.", "remote.", "local.", "link.", "table.", "message.timestamp."];
 
     /// <param name="isFollowed">False for a copy that has records already, which another retention might delete.</param>
     public void Begin(string topic, bool isFollowed) => positions[NameOf(topic)] = isFollowed ? "{}" : null;

@@ -33,7 +33,7 @@ public sealed record TopicSetting(
 
     /// <summary>All settings by name.</summary>
     public static readonly FrozenDictionary<string, TopicSetting> All = Sizes().Concat(Flushing()).Concat(Define())
-        .Concat(IdleTopicSettings.All()).Concat(DeliverySettings.All()).Concat(LinkSettings.All())
+        .Concat(IdleTopicSettings.All()).Concat(DeliverySettings.All()).Concat(LinkSettings.All()).Concat(TableSettings.All())
         .ToFrozenDictionary(setting => setting.Name, StringComparer.Ordinal);
 
     /// <summary>It has no effect, whatever its value: see <see cref="IdleTopicSettings"/>.</summary>
@@ -56,6 +56,7 @@ public sealed record TopicSetting(
         "min.cleanable.dirty.ratio" => "log.cleaner.min.cleanable.ratio",
         "min.insync.replicas" or "unclean.leader.election.enable" => Name,
         _ when DeliverySettingNames.MakesWait(Name) || Name == DeliverySettingNames.DelayMax || LinkNames.IsSetting(Name) => null,
+        _ when TableNames.IsSetting(Name) => null,
         _ when Name.StartsWith("compression.", StringComparison.Ordinal) => Name,
         _ when Name.StartsWith("remote.", StringComparison.Ordinal) || Name.EndsWith(".throttled.replicas", StringComparison.Ordinal) => null,
         _ => $"log.{Name}",

@@ -102,6 +102,8 @@ public sealed record TopicSettings(
 
     internal LinkSettings Link { get; init; } = LinkSettings.None;
 
+    internal TableSettings Table { get; init; } = TableSettings.None;
+
     /// <summary>A segment.bytes below the smallest <see cref="SegmentBytes"/>, which also limits the broker's own batches.</summary>
     internal int RollBytes { get; init; } = int.MaxValue;
 

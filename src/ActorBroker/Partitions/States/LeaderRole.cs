@@ -347,7 +347,7 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
     {
         WriteCollected();
         if (!_isStopped && !_topic.Link.IsLinked && (_topic.AgeMax is not null || _topic.BytesMax is not null)
-            && log.ApplyRetention(_topic.AgeMax, _topic.BytesMax, log.Offsets.HighWatermark) > 0)
+            && log.ApplyRetention(_topic.AgeMax, _topic.BytesMax, _topic.Table.KeptFrom(identity.TopicId, identity.Name.Partition)) > 0)
         {
             replica.StartMoved();
             _readers?.Wake();

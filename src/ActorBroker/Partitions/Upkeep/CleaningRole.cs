@@ -84,8 +84,10 @@ internal sealed class CleaningRole(PartitionLog log, PartitionIdentity identity,
         End();
     }
 
-    private static CleaningRules RulesOf(TopicSettings topic, Offset tombstonesMax) =>
-        new(topic.DirtyRatioMin, topic.CompactionLagMin, topic.CompactionLagMax, topic.TombstoneRetention, tombstonesMax);
+    /// <summary>A table that missed a tombstone would keep the deleted row.</summary>
+    private CleaningRules RulesOf(TopicSettings topic, Offset tombstonesMax) => new(
+        topic.DirtyRatioMin, topic.CompactionLagMin, topic.CompactionLagMax, topic.TombstoneRetention,
+        Offset.Min(tombstonesMax, topic.Table.KeptFrom(identity.TopicId, identity.Name.Partition)));
 
     /// <summary>A lag or a tombstone retention can end long before the node's next retention check.</summary>
     private void ScheduleRecheck(TopicSettings topic)

@@ -1,0 +1,74 @@
+using System.Collections.Immutable;
+using ActorBroker.Log;
+
+namespace ActorBroker.Topics;
+
+/// <summary>Whether a topic is written to an Iceberg table, and how far. The broker only holds back retention for it.</summary>
+/// <param name="Offsets">See <see cref="TableNames.Offsets"/>.</param>
+internal sealed record TableSettings(bool IsEnabled, string Offsets)
+{
+    /// <summary>The first metadata version whose nodes keep records for a table.</summary>
+    public const int Since = 9;
+
+    public static readonly TableSettings None = new(false, "");
+
+    private const long DayMs = 24 * 3600 * 1000;
+
+    public static IEnumerable<TopicSetting> All() => Define().Select(setting => setting with { Since = Since });
+
+    public static bool IsEnabledIn(ImmutableDictionary<string, string> configs) =>
+        bool.TryParse(configs.GetValueOrDefault(TableNames.Enable), out var isEnabled) && isEnabled;
+
+    /// <summary>The first offset that the table may still need. Offsets that were cloned from another topic release nothing.</summary>
+    public Offset KeptFrom(Guid topicId, int partition)
+    {
+        if (!IsEnabled)
+        {
+            return new Offset(long.MaxValue);
+        }
+
+        var offsets = Offsets.Split('/') is [var id, var list] && id == $"{topicId:N}" ? TableNames.ParseOffsets(list) : [];
+        return new Offset(offsets.ElementAtOrDefault(partition));
+    }
+
+    private static IEnumerable<TopicSetting> Define()
+    {
+        yield return new TopicSetting(
+            TableNames.Enable, TopicSettingType.Boolean, "it must be true or false",
+            "Writes the topic to an Iceberg table. Retention keeps the records that are not in the table yet.",
+            (s, v) => bool.TryParse(v, out var isEnabled) ? s with { Table = s.Table with { IsEnabled = isEnabled } } : null,
+            s => s.Table.IsEnabled ? "true" : "false");
+        yield return new TopicSetting(
+            TableNames.Offsets, TopicSettingType.Text, "it must be the value that the table's writer has set",
+            "Set by the table's writer: the offsets up to which retention may delete. Do not change it.",
+            (s, v) => v.Length == 0 || AreOffsets(v) ? s with { Table = s.Table with { Offsets = v } } : null, s => s.Table.Offsets);
+        yield return Choice(
+            TableNames.Mode, "append: a row for each record. upsert: a row for each key. auto: upsert for compacted and CDC topics.",
+            "auto", "append", "upsert");
+        yield return Choice(TableNames.Partitioning, "Partitions the table by the day or hour of the record timestamp.", "day", "hour");
+        yield return Choice(
+            TableNames.Format, "columns: a column for each field of the value. bytes: the value as one binary column.", "columns", "bytes");
+        yield return new TopicSetting(
+            TableNames.Columns, TopicSettingType.Text,
+            $"it must be NAME:TYPE;NAME:TYPE in at most 4000 characters. The types are {string.Join(", ", TableNames.ColumnTypes)} "
+            + $"and decimal(P,S) with P up to {TableNames.PrecisionMax}",
+            "Types of columns that the table does not have yet, as in amount:decimal(12,2);paid:timestamptz.",
+            (s, v) => TableNames.ParseColumns(v) is null ? null : s, _ => "");
+        yield return Duration(TableNames.CommitInterval, 60_000, 100, DayMs, "Longest time between two commits of new records.");
+        yield return Duration(
+            TableNames.SnapshotRetention, DayMs, 0, 3650 * DayMs, "Older table snapshots expire. At most 100 are kept, and at least one.");
+        yield return Duration(
+            TableNames.CleanupDelay, DayMs / 24, 100, 30 * DayMs, "How long running queries can still read files that left the table.");
+    }
+
+    private static bool AreOffsets(string text) => text.Length <= short.MaxValue
+        && text.Split('/') is [var id, var list] && Guid.TryParse(id, out _) && !TableNames.ParseOffsets(list).Contains(-1);
+
+    /// <summary>Only the writer uses the value, which it reads with DescribeConfigs. The first one is the default.</summary>
+    private static TopicSetting Choice(string name, string documentation, params string[] values) => new(
+        name, TopicSettingType.Text, $"it must be one of {string.Join(", ", values)}", documentation,
+        (settings, text) => values.Contains(text) ? settings : null, _ => values[0]);
+
+    private static TopicSetting Duration(string name, long byDefault, long min, long max, string documentation) =>
+        TopicSetting.Number(name, TopicSettingType.Long, min, max, documentation, (settings, _) => settings, _ => byDefault);
+}
