@@ -53,15 +53,6 @@ internal sealed record ClusterState(ClusterDescription Cluster, IReadOnlyList<To
             where T : class => isPartEnough ? answer.OrNothingAsync() : answer.IfServedAsync();
     }
 
-    /// <summary>For who shows this: without a metadata leader nobody notes that nodes go.</summary>
-    public async Task WarnIfPastAsync(CliIo io)
-    {
-        if (Cluster.Controller == NodeId.None)
-        {
-            await io.WarnAsync("no metadata leader (it needs a majority of the nodes): this is the last known state, and nodes shown as online may be down");
-        }
-    }
-
     /// <summary>online, draining or offline (known, but not reachable).</summary>
     public string StatusOf(NodeDescription node) => node.IsFenced ? "offline" : Draining.Contains(node.Id) ? "draining" : "online";
 

@@ -50,31 +50,12 @@ internal static class Questions
         }
     }
 
-    /// <summary>The answer; null where the broker does not know the question.</summary>
-    public static async Task<T?> IfServedAsync<T>(this Task<T> answer)
-        where T : class
+    /// <summary>For who shows this: without a metadata leader nobody notes that nodes go.</summary>
+    public static async Task WarnIfPastAsync(this ClusterState state, CliIo io)
     {
-        try
+        if (state.Cluster.Controller == NodeId.None)
         {
-            return await answer;
-        }
-        catch (BrokerException missing) when (missing.Error == SessionError.UnsupportedVersion)
-        {
-            return null;
-        }
-    }
-
-    /// <summary>The answer; null where there is none, for who shows what can be known.</summary>
-    public static async Task<T?> OrNothingAsync<T>(this Task<T> answer)
-        where T : class?
-    {
-        try
-        {
-            return await answer;
-        }
-        catch (BrokerException)
-        {
-            return default;
+            await io.WarnAsync("no metadata leader (it needs a majority of the nodes): this is the last known state, and nodes shown as online may be down");
         }
     }
 

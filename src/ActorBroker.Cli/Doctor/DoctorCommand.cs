@@ -2,7 +2,6 @@ using System.CommandLine;
 using ActorBroker.Cli.Administration;
 using ActorBroker.Cli.Commands;
 using ActorBroker.Cli.Output;
-using ActorBroker.Client;
 
 namespace ActorBroker.Cli.Doctor;
 
@@ -11,7 +10,6 @@ internal static class DoctorCommand
 {
     /// <summary>Findings of one kind that a person is shown: a node that is away makes one for each topic.</summary>
     private const int OfAKindMax = 3;
-    private const string NotChecked = "not-checked";
     private const string Indent = "         ";
 
     public static Command Create(CliIo io)
@@ -25,45 +23,13 @@ internal static class DoctorCommand
         }.Does(io, async context =>
         {
             var load = await ClusterLoad.ReadAsync(context.Admin, context.Cancellation);
-            Finding[] findings = [.. (await FindAsync(context, load)).OrderBy(finding => finding.Severity)];
+            var found = await Diagnosis.FindAsync(context.Admin, load, context.Cancellation);
+            Finding[] findings = [.. found.OrderBy(finding => finding.Severity)];
             if (context.IsJson) WriteJson(context, findings);
             else WriteText(context, load, findings, context.Get(all) ? int.MaxValue : OfAKindMax);
             var worst = context.Get(strict) ? Severity.Warning : Severity.Problem;
             context.ExitCode = findings.Any(finding => finding.Severity <= worst) ? CommandLine.Failed : CommandLine.Ok;
         });
-    }
-
-    private static async Task<IEnumerable<Finding>> FindAsync(CommandContext context, ClusterLoad load)
-    {
-        var (admin, ct) = (context.Admin, context.Cancellation);
-        var groups = new GroupChecks(admin, load, ct);
-        IReadOnlyDictionary<string, IReadOnlyList<ConfigEntry>> configs = new Dictionary<string, IReadOnlyList<ConfigEntry>>();
-        var found = await Task.WhenAll(
-            CheckAsync("settings of topics", async () =>
-            {
-                if (load.State.Topics.Count > 0) configs = await admin.DescribeConfigsAsync([.. load.State.Topics.Select(topic => topic.Name)], ct: ct);
-                return [];
-            }),
-            CheckAsync("disks", () => load.Figures.Count > 0 ? Task.FromResult<IEnumerable<Finding>>([]) : throw new CliException("no node reports metrics to this client")),
-            CheckAsync("committed offsets", groups.OfPositionsAsync),
-            CheckAsync("members of groups", () => load.Silent.Count == 0 ? groups.OfMembersAsync() : throw new CliException("a node does not answer")),
-            CheckAsync("transactions", () => load.Silent.Count == 0 ? groups.OfTransactionsAsync() : throw new CliException("a node does not answer")),
-            CheckAsync("share groups", new ShareChecks(admin, load, ct).FindAsync),
-            CheckAsync("dead letters", groups.OfDeadLettersAsync));
-        return [.. NodeChecks.Of(load, admin.Options.Security), .. TopicChecks.Of(load, configs), .. found.SelectMany(each => each)];
-    }
-
-    /// <summary>A check that cannot be made stops no other one, and does not pass for one that found nothing.</summary>
-    private static async Task<IEnumerable<Finding>> CheckAsync(string what, Func<Task<IEnumerable<Finding>>> check)
-    {
-        try
-        {
-            return await check();
-        }
-        catch (Exception failure) when (failure is BrokerException or CliException)
-        {
-            return [new Finding(Severity.Advice, NotChecked, what, $"{what} are not checked: {failure.Message.TrimEnd('.')}", "fix that, then check again", "doctor")];
-        }
     }
 
     /// <summary>Those of this call that say which cluster is meant.</summary>
@@ -107,7 +73,7 @@ internal static class DoctorCommand
 
         var (problems, warnings) = (findings.Count(finding => finding.Severity == Severity.Problem), findings.Count(finding => finding.Severity == Severity.Warning));
         var verdict = findings.Length == 0 ? "nothing to change" : $"{Words.Count(problems, "problem")}, {Words.Count(warnings, "warning")}";
-        if (findings.Count(finding => finding.Check == NotChecked) is > 0 and var open) verdict += $", {Words.Count(open, "check")} not made";
+        if (findings.Count(finding => finding.Check == Diagnosis.NotChecked) is > 0 and var open) verdict += $", {Words.Count(open, "check")} not made";
         var groups = load.Groups.Select(group => group.GroupId).Union(load.Positions.Select(position => position.GroupId)).Count();
         output.WriteLine($"{Words.Count(load.State.Cluster.Nodes.Length, "node")}, {Words.Count(load.State.Topics.Count(topic => !topic.IsInternal), "topic")}, "
             + $"{(load.Silent.Count > 0 ? "not all groups known" : Words.Count(groups, "group"))}: {palette.Paint(verdict, problems > 0 ? Tone.Bad : warnings > 0 ? Tone.Warning : Tone.Good)}");

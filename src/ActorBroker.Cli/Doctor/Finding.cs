@@ -22,7 +22,7 @@ internal sealed record Finding(Severity Severity, string Check, string Subject, 
 {
     /// <summary>To be pasted into a shell. Names are what clients have sent: none of them is to be obeyed.</summary>
     /// <param name="options">That lead to the same cluster.</param>
-    public string CommandLine(IEnumerable<string> options) => string.Join(' ', Command.Concat(options).Select(Quoted).Prepend(Cli.CommandLine.Name));
+    public string CommandLine(IEnumerable<string> options) => string.Join(' ', Command.Concat(options).Select(Quoted).Prepend("actorbroker"));
 
     private static string Quoted(string word) => word.Length > 0 && word.All(letter => char.IsAsciiLetterOrDigit(letter) || "-_.,:=/@".Contains(letter))
         ? word

@@ -95,7 +95,7 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterLoad load, Cancellat
     {
         var reachable = load.Reachable();
         var isWhole = load.State.Topics.Where(topic => DeadLetterAdmin.IsDeadLetterTopic(topic.Name))
-            .All(topic => topic.Numbers().All(number => reachable.Contains(new TopicPartition(topic.Name, number))));
+            .All(topic => topic.Partitions.All(each => reachable.Contains(new TopicPartition(topic.Name, each.Number))));
         return (isWhole ? await admin.ListDeadLetterTopicsAsync(ct) : throw new CliException("not all of their partitions can be reached"))
             .Where(topic => topic.Count > 0).Select(topic => new Finding(
                 Warning, "dead-letters", topic.Name, $"{topic.Name} has {(topic.HasMore ? "more than " : "")}{Words.Count(topic.Count, "letter")} not yet replayed",

@@ -29,6 +29,9 @@ public sealed record DeadLetterFilter
     /// <summary>Just those that are counted under this <see cref="DeadLetterReason.Reason"/>.</summary>
     public string? CountedAs { get; init; }
 
+    /// <summary>Only those whose <see cref="DeadLetterReason.Reason"/> passes this test.</summary>
+    public Func<string, bool>? ReasonMatches { get; init; }
+
     public byte[]? Key { get; init; }
 
     /// <summary>Only records that failed at or after this time.</summary>
@@ -43,6 +46,7 @@ public sealed record DeadLetterFilter
     internal bool Fits(DeadLetter letter) => (WithReplayed || !letter.IsReplayed)
         && (Reason is null || (letter.Reason ?? "").Contains(Reason, StringComparison.OrdinalIgnoreCase))
         && (CountedAs is null || CountedAs == DeadLetterAdmin.CountedReasonOf(letter))
+        && (ReasonMatches is null || ReasonMatches(DeadLetterAdmin.CountedReasonOf(letter)))
         && (Key is null || (letter.Key is not null && letter.Key.AsSpan().SequenceEqual(Key)))
         && (Since is null || letter.Time >= Since);
 }

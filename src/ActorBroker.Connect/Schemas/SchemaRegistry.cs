@@ -63,6 +63,8 @@ public sealed class SchemaRegistry
         }
     }
 
+    internal Task<RegistryState> ReadAsync(CancellationToken ct) => _store.ReadAsync(ct);
+
     private static RegistryAnswer Refusal(RegistryError error, string message) =>
         RegistryJson.Answer(new { error_code = (int)error, message }, (int)error < 1000 ? (int)error : (int)error / 100);
 

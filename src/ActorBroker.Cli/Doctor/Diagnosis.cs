@@ -1,0 +1,42 @@
+using ActorBroker.Cli.Administration;
+using ActorBroker.Client;
+
+namespace ActorBroker.Cli.Doctor;
+
+/// <summary>Runs all checks. The web console compiles them too, so they use only the client's public API.</summary>
+internal static class Diagnosis
+{
+    public const string NotChecked = "not-checked";
+
+    public static async Task<IEnumerable<Finding>> FindAsync(BrokerAdmin admin, ClusterLoad load, CancellationToken ct)
+    {
+        var groups = new GroupChecks(admin, load, ct);
+        IReadOnlyDictionary<string, IReadOnlyList<ConfigEntry>> configs = new Dictionary<string, IReadOnlyList<ConfigEntry>>();
+        var found = await Task.WhenAll(
+            CheckAsync("settings of topics", async () =>
+            {
+                if (load.State.Topics.Count > 0) configs = await admin.DescribeConfigsAsync([.. load.State.Topics.Select(topic => topic.Name)], ct: ct);
+                return [];
+            }),
+            CheckAsync("disks", () => load.Figures.Count > 0 ? Task.FromResult<IEnumerable<Finding>>([]) : throw new CliException("no node reports metrics to this client")),
+            CheckAsync("committed offsets", groups.OfPositionsAsync),
+            CheckAsync("members of groups", () => load.Silent.Count == 0 ? groups.OfMembersAsync() : throw new CliException("a node does not answer")),
+            CheckAsync("transactions", () => load.Silent.Count == 0 ? groups.OfTransactionsAsync() : throw new CliException("a node does not answer")),
+            CheckAsync("share groups", new ShareChecks(admin, load, ct).FindAsync),
+            CheckAsync("dead letters", groups.OfDeadLettersAsync));
+        return [.. NodeChecks.Of(load, admin.Options.Security), .. TopicChecks.Of(load, configs), .. found.SelectMany(each => each)];
+    }
+
+    /// <summary>A check that cannot be made stops no other one, and does not pass for one that found nothing.</summary>
+    private static async Task<IEnumerable<Finding>> CheckAsync(string what, Func<Task<IEnumerable<Finding>>> check)
+    {
+        try
+        {
+            return await check();
+        }
+        catch (Exception failure) when (failure is BrokerException or CliException)
+        {
+            return [new Finding(Severity.Advice, NotChecked, what, $"{what} are not checked: {failure.Message.TrimEnd('.')}", "fix that, then check again", "doctor")];
+        }
+    }
+}
