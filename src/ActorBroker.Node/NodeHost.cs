@@ -31,7 +31,7 @@ internal static class NodeHost
     /// <returns>Whether it is to be started again.</returns>
     private static async Task<bool> RunOnceAsync(BrokerNodeOptions options, StrongBox<CausalEvent?> outage, TextWriter output, EndSignal end)
     {
-        HealthEndpoint? health = null;
+        NodeHttpServer? health = null;
         try
         {
             ConnectSettings? connect = null;
@@ -69,10 +69,10 @@ internal static class NodeHost
     }
 
     /// <summary>The broker and its HTTP port, or neither. Side by side, since each keeps a core busy with compiling.</summary>
-    private static async Task<(BrokerNode Node, HealthEndpoint? Health)> StartAsync(BrokerNodeOptions options, CancellationToken end)
+    private static async Task<(BrokerNode Node, NodeHttpServer? Health)> StartAsync(BrokerNodeOptions options, CancellationToken end)
     {
         using var giveUp = CancellationTokenSource.CreateLinkedTokenSource(end);
-        var listening = Task.FromResult<HealthEndpoint?>(null);
+        var listening = Task.FromResult<NodeHttpServer?>(null);
         BrokerNode? node = null;
         try
         {
@@ -103,11 +103,11 @@ internal static class NodeHost
             return Task.CompletedTask;
         }
 
-        async Task<HealthEndpoint?> ListenAsync(BrokerSettings settings)
+        async Task<NodeHttpServer?> ListenAsync(BrokerSettings settings)
         {
             try
             {
-                return await HealthEndpoint.StartAsync(settings).ConfigureAwait(false);
+                return await NodeHttpServer.StartAsync(settings).ConfigureAwait(false);
             }
             catch
             {

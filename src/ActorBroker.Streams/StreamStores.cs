@@ -1,7 +1,9 @@
+using System.Net;
 using System.Runtime.CompilerServices;
 using ActorBroker.Client;
 using ActorBroker.Streams.Queries;
 using ActorBroker.Streams.Tasks;
+using Akka.Event;
 
 namespace ActorBroker.Streams;
 
@@ -23,7 +25,7 @@ public sealed class StreamStores
     private volatile Run? _run;
     private volatile StoreReader? _reader;
 
-    /// <param name="listen">Bind address as host:port; port 0 takes the first free one from 9700. There is no authentication.</param>
+    /// <param name="listen">Bind address as host:port; port 0 takes the first free one from 9700. See <see cref="Credential"/>.</param>
     /// <param name="advertise">host:port by which the others reach it; null: the same. Another name than that of <paramref name="listen"/> needs 0.0.0.0 there.</param>
     /// <param name="timeout">Time that a query waits during a rebalance. Default: 10 s.</param>
     public StreamStores(string listen = "127.0.0.1:0", string? advertise = null, TimeSpan? timeout = null)
@@ -35,6 +37,17 @@ public sealed class StreamStores
         }
 
         (_host, _port, _advertised, _patience) = (listen![..at], port, advertise, timeout ?? TimeSpan.FromSeconds(10));
+    }
+
+    /// <summary>The user and password that HTTP clients must send (Basic authentication), the same on all instances. Default: none,
+    /// and any client that reaches the port can read the tables.</summary>
+    /// <exception cref="ArgumentException">The password is empty, or the user name has a colon.</exception>
+    public NetworkCredential? Credential
+    {
+        get;
+        init => field = value is null || (value.Password.Length > 0 && !value.UserName.Contains(':', StringComparison.Ordinal))
+            ? value
+            : throw new ArgumentException("The credential needs a password, and a user name without a colon.", nameof(value));
     }
 
     /// <summary>The advertised host:port; null while the topology is not running.</summary>
@@ -71,14 +84,21 @@ public sealed class StreamStores
     /// <summary>Listens, and finds the other members, until it is disposed.</summary>
     /// <param name="topics">Of its stores.</param>
     /// <exception cref="InvalidOperationException">It is used by another run, or cannot listen.</exception>
-    internal IAsyncDisposable Open(Topology topology, IReadOnlyDictionary<string, TopicDescription> topics, BrokerClient client, TimeProvider clock)
+    internal async Task<IAsyncDisposable> OpenAsync(
+        Topology topology, IReadOnlyDictionary<string, TopicDescription> topics, BrokerClient client, TimeProvider clock, ILoggingAdapter log)
     {
         if (_run is not null)
         {
             throw new InvalidOperationException($"Its {nameof(StreamStores)} belong to another run of a topology: each needs its own.");
         }
 
-        var endpoint = StoreEndpoint.Open(this, topology, _host, _port > 0 ? _port : FirstPort, triesMax: _port > 0 ? 1 : 1000);
+        var endpoint = await StoreEndpoint.OpenAsync(this, topology, _host, _port > 0 ? _port : FirstPort, triesMax: _port > 0 ? 1 : 1000)
+            .ConfigureAwait(false);
+        if (Credential is null && !endpoint.IsLoopback)
+        {
+            log.Warning("Topology {0} serves its tables on {1} unauthenticated. Set StreamStores.Credential.", topology.Name, endpoint.Address);
+        }
+
         var router = new StoreRouter(this, topology, _advertised ?? endpoint.Address, endpoint, new MemberDirectory(topology, client), _patience, clock);
         _run = new Run(topology, topics, router.Address, router.AskAsync);
         return router;

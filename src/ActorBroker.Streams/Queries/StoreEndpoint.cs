@@ -1,125 +1,154 @@
 using System.Globalization;
 using System.Net;
+using System.Net.Sockets;
+using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using ActorBroker.Client;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using Response = (System.Net.HttpStatusCode Status, string Type, byte[] Body);
 
 namespace ActorBroker.Streams.Queries;
 
-/// <summary>Answers questions for the tables of a topology by HTTP: of people and other programs (/stores), and of the other members (/partitions, see <see cref="StoreWire"/>).</summary>
+/// <summary>The HTTP port for interactive queries: /stores for clients, and /partitions (<see cref="StoreWire"/>) for instances.</summary>
 internal sealed class StoreEndpoint : IAsyncDisposable
 {
-    /// <summary>Questions of people that are answered at once. Those of members, by which these are answered, are not counted.</summary>
+    /// <summary>Concurrent client queries. The requests between instances that answer them are not counted.</summary>
     private const int AtOnceMax = 100;
 
     private const int LimitDefault = 100;
+
+    /// <summary>Keys are in the URL, between instances twice and in hexadecimal.</summary>
+    private const int RequestLineBytesMax = 64 * 1024;
+
     private readonly StreamStores _stores;
     private readonly Topology _topology;
-    private readonly HttpListener _listener;
-    private readonly CancellationTokenSource _closing = new();
-    private readonly Task _accepting;
+    private readonly WebApplication _web;
+    private readonly RequestDelegate _router;
     private int _asked;
 
-    private StoreEndpoint(StreamStores stores, Topology topology, HttpListener listener, string address)
+    private StoreEndpoint(StreamStores stores, Topology topology, string host, IPEndPoint local)
     {
-        (_stores, _topology, _listener, Address) = (stores, topology, listener, address);
-        _accepting = AcceptAsync();
+        (_stores, _topology, Address) = (stores, topology, string.Create(CultureInfo.InvariantCulture, $"{host}:{local.Port}"));
+        IsLoopback = IPAddress.IsLoopback(local.Address);
+        _web = HttpServer.Create(server =>
+        {
+            server.Limits.MaxRequestLineSize = RequestLineBytesMax;
+            server.Listen(local);
+        });
+        _router = HttpServer.Router(_web.Services, Map);
+        _web.Run(ServeAsync);
     }
 
-    /// <summary>host:port that is listened on.</summary>
+    /// <summary>The host:port that it listens on.</summary>
     public string Address { get; }
 
-    /// <param name="triesMax">Ports that are tried, one after the other.</param>
+    public bool IsLoopback { get; }
+
+    /// <param name="triesMax">The number of consecutive ports to try.</param>
     /// <exception cref="InvalidOperationException">None can be used.</exception>
-    public static StoreEndpoint Open(StreamStores stores, Topology topology, string host, int port, int triesMax)
+    public static async Task<StoreEndpoint> OpenAsync(StreamStores stores, Topology topology, string host, int port, int triesMax)
     {
         for (var tried = 1; ; tried++, port++)
         {
-            var address = string.Create(CultureInfo.InvariantCulture, $"{host}:{port}");
-#pragma warning disable RS0030 // serves other programs; tests use TopologyDriver
-            var listener = new HttpListener();
-#pragma warning restore RS0030
+            StoreEndpoint? endpoint = null;
             try
             {
-                listener.Prefixes.Add($"http://{(host == "0.0.0.0" ? "*" : host)}:{port}/");
-                listener.Start();
-                return new StoreEndpoint(stores, topology, listener, address);
+                endpoint = new StoreEndpoint(stores, topology, host, new IPEndPoint(await ResolveAsync(host).ConfigureAwait(false), port));
+                await endpoint._web.StartAsync().ConfigureAwait(false);
+                return endpoint;
             }
-            catch (Exception taken) when (taken is HttpListenerException or System.Net.Sockets.SocketException)
+            catch (Exception failed) when (failed is IOException or SocketException)
             {
-                listener.Close();
-                if (tried >= triesMax)
+                if (endpoint is not null) await endpoint._web.DisposeAsync().ConfigureAwait(false);
+
+                // Kestrel reports a port in use as an IOException. Another port cures nothing else.
+                if (tried >= triesMax || failed is SocketException)
                 {
-                    throw new InvalidOperationException($"Topology {topology.Name} cannot serve queries for its tables on {address}: {taken.Message}", taken);
+                    throw new InvalidOperationException(
+                        $"Topology {topology.Name} cannot serve queries for its tables on {host}:{port}: {failed.Message}", failed);
                 }
             }
         }
     }
 
+    /// <summary>Aborts the requests in progress.</summary>
     public async ValueTask DisposeAsync()
     {
-        // The loop ends first: HttpListener never completes an accept that begins while it is closing.
-        await _closing.CancelAsync().ConfigureAwait(false);
-        await _accepting.ConfigureAwait(false);
-        _listener.Close();
-        _closing.Dispose();
+        await _web.StopAsync(new CancellationToken(canceled: true)).ConfigureAwait(false);
+        await _web.DisposeAsync().ConfigureAwait(false);
     }
 
-    private async Task AcceptAsync()
+    /// <summary>Given a host name, Kestrel would listen on all interfaces.</summary>
+    private static async Task<IPAddress> ResolveAsync(string host) => host is "*" or "+" ? IPAddress.Any
+        : IPAddress.TryParse(host, out var address) ? address
+        : (await Dns.GetHostAddressesAsync(host).ConfigureAwait(false))[0];
+
+    private static Task SendAsync(HttpContext context, Response answer)
     {
-        while (_listener.IsListening)
-        {
-            try
-            {
-                _ = AnswerAsync(await _listener.GetContextAsync().WaitAsync(_closing.Token).ConfigureAwait(false));
-            }
-            catch (OperationCanceledException)
-            {
-                return;
-            }
-            catch (Exception gone) when (gone is HttpListenerException or ObjectDisposedException or InvalidOperationException)
-            {
-                // Who has asked, or the listener.
-            }
-        }
+        var response = context.Response;
+        (response.StatusCode, response.ContentType, response.ContentLength) = ((int)answer.Status, answer.Type, answer.Body.Length);
+        response.Headers.XContentTypeOptions = "nosniff";
+        return response.Body.WriteAsync(answer.Body, context.RequestAborted).AsTask();
     }
 
-    private async Task AnswerAsync(HttpListenerContext context)
+    private static RequestDelegate Sending(Func<HttpContext, Task<Response>> answer) =>
+        async context => await SendAsync(context, await answer(context).ConfigureAwait(false)).ConfigureAwait(false);
+
+    private static string? Query(HttpRequest request, string name) => request.Query[name];
+
+    private void Map(IEndpointRouteBuilder routes)
     {
-        try
-        {
-            var (status, type, body) = await AnswerAsync(context.Request).ConfigureAwait(false);
-            using var response = context.Response;
-            (response.StatusCode, response.ContentType, response.ContentLength64) = ((int)status, type, body.Length);
-            await response.OutputStream.WriteAsync(body).ConfigureAwait(false);
-        }
-        catch (Exception gone) when (gone is HttpListenerException or ObjectDisposedException or InvalidOperationException or IOException)
-        {
-            // Who has asked, or the listener.
-        }
+        routes.MapGet("/stores", context => SendAsync(context, Json(to => JsonSerializer.Serialize(to, _topology.Tables.Keys))));
+        routes.MapGet("/stores/{name}", Sending(context => TellInTurnAsync(context.Parameter("name"), context.Request)));
+        routes.MapGet(
+            $"/{StoreWire.Path}/{{name}}/{{partition}}",
+            Sending(context => ReadAsync(context.Parameter("name"), context.Parameter("partition"), context.Request)));
+        routes.Map("/{**rest}", context => SendAsync(context, HttpMethods.IsGet(context.Request.Method)
+            ? Say(HttpStatusCode.NotFound, "There are /stores, /stores/NAME?key=KEY and /stores/NAME?from=KEY&to=KEY&limit=100.")
+            : Say(HttpStatusCode.MethodNotAllowed, "Tables are read-only: use GET. Only the events of their topics change them.")));
     }
 
-    private async Task<(HttpStatusCode Status, string Type, byte[] Body)> AnswerAsync(HttpListenerRequest request)
+    private async Task ServeAsync(HttpContext context)
     {
         try
         {
-            return request.HttpMethod != "GET" ? Say(HttpStatusCode.MethodNotAllowed, "Tables are read-only: use GET. Only the events of their topics change them.")
-                : request.Url?.AbsolutePath.Split('/', StringSplitOptions.RemoveEmptyEntries).Select(Uri.UnescapeDataString).ToArray() switch
-                {
-                    ["stores"] => Json(to => JsonSerializer.Serialize(to, _topology.Tables.Keys)),
-                    ["stores", var name] => await TellInTurnAsync(name, request).ConfigureAwait(false),
-                    [StoreWire.Path, var name, var partition] => await ReadAsync(name, partition, request).ConfigureAwait(false),
-                    _ => Say(HttpStatusCode.NotFound, "There are /stores, /stores/NAME?key=KEY and /stores/NAME?from=KEY&to=KEY&limit=100."),
-                };
+            var isOwnName = Address.Equals(context.Request.Headers.Host.ToString(), StringComparison.OrdinalIgnoreCase);
+            if (HttpServer.IsCrossSite(context.Request, IsLoopback && !isOwnName))
+            {
+                await SendAsync(context, Say(HttpStatusCode.Forbidden, HttpServer.CrossSiteMessage)).ConfigureAwait(false);
+            }
+            else if (!IsAuthenticated(context.Request))
+            {
+                context.Response.Headers.WWWAuthenticate = HttpServer.BasicChallenge;
+                await Task.Delay(HttpServer.ChallengeDelay, TimeProvider.System, context.RequestAborted).ConfigureAwait(false);
+                await SendAsync(context, Say(HttpStatusCode.Unauthorized, "Wrong or missing user or password.")).ConfigureAwait(false);
+            }
+            else
+            {
+                await _router(context).ConfigureAwait(false);
+            }
         }
-        catch (Exception failed)
+        catch (Exception failed) when (!context.Response.HasStarted)
         {
-            // Nobody has the partition now; or a record that cannot be read, or has no JSON.
-            return Say(failed is BrokerTimeoutException ? HttpStatusCode.ServiceUnavailable : HttpStatusCode.InternalServerError, failed.Message);
+            // The partition has no owner now, or a record cannot be read or written as JSON.
+            var status = failed is BrokerTimeoutException ? HttpStatusCode.ServiceUnavailable : HttpStatusCode.InternalServerError;
+            await SendAsync(context, Say(status, failed.Message)).ConfigureAwait(false);
         }
     }
 
-    private async Task<(HttpStatusCode, string, byte[])> TellInTurnAsync(string name, HttpListenerRequest request)
+    private bool IsAuthenticated(HttpRequest request)
+    {
+        var (user, password) = BasicLogin.Read(request.Headers.Authorization);
+        return _stores.Credential is not { } expected
+            || (user == expected.UserName & CryptographicOperations.FixedTimeEquals(Hash(password), Hash(expected.Password)));
+
+        static byte[] Hash(string text) => SHA256.HashData(Encoding.UTF8.GetBytes(text));
+    }
+
+    private async Task<Response> TellInTurnAsync(string name, HttpRequest request)
     {
         try
         {
@@ -132,14 +161,14 @@ internal sealed class StoreEndpoint : IAsyncDisposable
         }
     }
 
-    private async Task<(HttpStatusCode, string, byte[])> TellAsync(string name, HttpListenerRequest request)
+    private async Task<Response> TellAsync(string name, HttpRequest request)
     {
         if (!_topology.Tables.TryGetValue(name, out var table))
         {
             return Say(HttpStatusCode.NotFound, $"Topology {_topology.Name} has no table '{name}', but {string.Join(", ", _topology.Tables.Keys)}.");
         }
 
-        var (key, from, to, limitText) = (request.QueryString["key"], request.QueryString["from"], request.QueryString["to"], request.QueryString["limit"]);
+        var (key, from, to, limitText) = (Query(request, "key"), Query(request, "from"), Query(request, "to"), Query(request, "limit"));
         var limit = LimitDefault;
         if (limitText is not null && (!int.TryParse(limitText, CultureInfo.InvariantCulture, out limit) || limit is < 1 or > StreamStores.PageMax))
         {
@@ -151,7 +180,7 @@ internal sealed class StoreEndpoint : IAsyncDisposable
             return Say(HttpStatusCode.BadRequest, $"'{wrong}' is not a key of table '{name}'.");
         }
 
-        if (request.QueryString.AllKeys.FirstOrDefault(name => name is not ("key" or "from" or "to" or "limit")) is { } unknown)
+        if (request.Query.Keys.FirstOrDefault(name => name is not ("key" or "from" or "to" or "limit")) is { } unknown)
         {
             return Say(HttpStatusCode.BadRequest, $"'{unknown}' is unknown: there are key, from, to and limit.");
         }
@@ -164,13 +193,13 @@ internal sealed class StoreEndpoint : IAsyncDisposable
         if (key is not null)
         {
             var bytes = table.KeyOf(key)!;
-            return await _stores.GetAsync(table.Store, bytes, CancellationToken.None).ConfigureAwait(false) is { } value
+            return await _stores.GetAsync(table.Store, bytes, request.HttpContext.RequestAborted).ConfigureAwait(false) is { } value
                 ? Json(to => table.Write(to, null, value))
                 : Say(HttpStatusCode.NotFound, $"Table '{name}' does not have '{key}'.");
         }
 
         var found = new List<KeyValuePair<byte[], byte[]>>();
-        await foreach (var entry in _stores.ReadAsync(table.Store, from is null ? [] : table.KeyOf(from)!, to is null ? null : StreamStores.After(table.KeyOf(to)!), CancellationToken.None).ConfigureAwait(false))
+        await foreach (var entry in _stores.ReadAsync(table.Store, from is null ? [] : table.KeyOf(from)!, to is null ? null : StreamStores.After(table.KeyOf(to)!), request.HttpContext.RequestAborted).ConfigureAwait(false))
         {
             found.Add(entry);
             if (found.Count == limit)
@@ -187,15 +216,15 @@ internal sealed class StoreEndpoint : IAsyncDisposable
         });
     }
 
-    private async Task<(HttpStatusCode, string, byte[])> ReadAsync(string name, string partition, HttpListenerRequest request) =>
-        StoreWire.Read(name, partition, request.QueryString["from"], request.QueryString["end"], request.QueryString["limit"]) is not { } query
+    private async Task<Response> ReadAsync(string name, string partition, HttpRequest request) =>
+        StoreWire.Read(name, partition, Query(request, "from"), Query(request, "end"), Query(request, "limit")) is not { } query
             ? Say(HttpStatusCode.BadRequest, "This route is for members of the topology. Use /stores/NAME?key=KEY.")
             : await _stores.ReadHereAsync(query).ConfigureAwait(false) is { } found ? (HttpStatusCode.OK, "application/octet-stream", StoreWire.Write(found))
             : Say(StoreWire.Elsewhere, $"Partition {partition} of '{name}' is not here.");
 
-    private static (HttpStatusCode Status, string Type, byte[] Body) Say(HttpStatusCode status, string text) => (status, "text/plain; charset=utf-8", Encoding.UTF8.GetBytes(text + "\n"));
+    private static Response Say(HttpStatusCode status, string text) => (status, "text/plain; charset=utf-8", Encoding.UTF8.GetBytes(text + "\n"));
 
-    private static (HttpStatusCode Status, string Type, byte[] Body) Json(Action<Utf8JsonWriter> write)
+    private static Response Json(Action<Utf8JsonWriter> write)
     {
         using var bytes = new MemoryStream();
         using (var writer = new Utf8JsonWriter(bytes))

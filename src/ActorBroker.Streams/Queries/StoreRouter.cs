@@ -28,7 +28,9 @@ internal sealed class StoreRouter(StreamStores stores, Topology topology, string
             {
                 try
                 {
-                    using var answer = await _http.GetAsync(StoreWire.UriOf(owner, query), ct).ConfigureAwait(false);
+                    using var request = new HttpRequestMessage(HttpMethod.Get, StoreWire.UriOf(owner, query));
+                    if (stores.Credential is { } own) request.Headers.Add("Authorization", BasicLogin.Write(own.UserName, own.Password));
+                    using var answer = await _http.SendAsync(request, ct).ConfigureAwait(false);
                     if (answer.IsSuccessStatusCode)
                     {
                         return StoreWire.Read(await answer.Content.ReadAsByteArrayAsync(ct).ConfigureAwait(false));

@@ -21,7 +21,9 @@ internal static class StreamRunner
                 await StoreForms.CheckAsync(topology, client, topics, log, ct).ConfigureAwait(false);
             }
 
-            await using var stores = options.Stores?.Open(topology, topics, client, options.Clock);
+            await using var stores = options.Stores is null
+                ? null
+                : await options.Stores.OpenAsync(topology, topics, client, options.Clock, log).ConfigureAwait(false);
             await (options.InstanceId is { } id ? new InstanceClaim(topology, id, client, options.Clock).HoldAsync(Work, ct) : Work(ct)).ConfigureAwait(false);
 
             Task Work(CancellationToken end) => WorkAsync(() => new StreamWorker(topology, topics, system, options, log, end), topology.Name, options.Clock, log, end);

@@ -1,125 +1,98 @@
-using System.ComponentModel;
 using System.Reflection;
 using System.Text.Json.Nodes;
-using System.Text.Json.Schema;
 using ActorBroker.WebConsole.Http;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.OpenApi;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.OpenApi;
 
 namespace ActorBroker.WebConsole.Api;
 
-/// <summary>The routes as OpenAPI 3.1 describes them, made of their table and of the types that they take and give.</summary>
+/// <summary>The body of an error response.</summary>
+internal sealed record Problem(int Status, string Message);
+
+/// <summary>Turns the routes into endpoint metadata, from which ASP.NET Core generates the OpenAPI 3.1 document.</summary>
 internal static class OpenApi
 {
-    private const string Json = "application/json";
-    private static readonly JsonSchemaExporterOptions Exporting = new() { TreatNullObliviousAsNonNullable = true, TransformSchemaNode = Described };
+    private const string Json = "application/json", Document = "v1", Scheme = "user";
 
-    public static string Version { get; } = typeof(OpenApi).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion.Split('+')[0];
+    public static string Version { get; } =
+        typeof(OpenApi).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion.Split('+')[0];
 
-    public static JsonObject Describe(IEnumerable<Route> routes)
+    /// <summary>Uses an application that is never started, so that the node's own server need not load the generator.</summary>
+    public static async Task<JsonObject> DescribeAsync(IEnumerable<Route> routes)
     {
-        var (paths, schemas) = (new JsonObject(), new JsonObject());
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        builder.WebHost.UseKestrelCore();
+        builder.Services.AddRoutingCore().ConfigureHttpJsonOptions(json => ApiJson.Configure(json.SerializerOptions))
+            .AddOpenApi(Document, options => options.AddDocumentTransformer(AddHeader).AddSchemaTransformer(MakeNullableOptional));
+        await using var app = builder.Build();
         foreach (var route in routes)
         {
-            (paths[$"/{route.Path}"] ??= new JsonObject())[route.Method.ToLowerInvariant()] = Operation(route, schemas);
+            Describe(app.MapMethods(route.Path, [route.Method], () => { }), route);
         }
 
-        return new JsonObject
-        {
-            ["openapi"] = "3.1.0",
-            ["info"] = new JsonObject
-            {
-                ["title"] = "ActorBroker",
-                ["version"] = Version,
-                ["description"] = "The web console's API. Lists are filtered by the caller's permissions. Responses omit null properties.",
-            },
-            ["servers"] = new JsonArray(new JsonObject { ["url"] = RouteTable.Root.TrimEnd('/') }),
-            ["security"] = new JsonArray(new JsonObject { ["user"] = new JsonArray() }, new JsonObject()),
-            ["paths"] = paths,
-            ["components"] = new JsonObject
-            {
-                ["securitySchemes"] = new JsonObject { ["user"] = new JsonObject { ["type"] = "http", ["scheme"] = "basic" } },
-                ["schemas"] = schemas,
-            },
-        };
+        app.UseRouting().UseEndpoints(_ => { });
+        var document = await app.Services.GetRequiredKeyedService<IOpenApiDocumentProvider>(Document).GetOpenApiDocumentAsync();
+        return JsonNode.Parse(await document.SerializeAsJsonAsync(OpenApiSpecVersion.OpenApi3_1))!.AsObject();
     }
 
-    private static JsonObject Operation(Route route, JsonObject schemas)
+    private static void Describe(RouteHandlerBuilder endpoint, Route route)
     {
-        var names = route.Path.Split('/').Where(segment => segment[0] == '{').ToDictionary(segment => segment[1..^1]);
-        var done = new JsonObject
-        {
-            ["description"] = route.IsStreamed
-                ? "One object per line, streamed. A last line {\"problem\": …} reports a failure."
-                : "Done.",
-        };
-        if (route.Answer is { } answer) done["content"] = Content(route.IsStreamed ? ApiJson.LinesType : Json, answer, schemas);
-        var operation = new JsonObject
-        {
-            ["operationId"] = route.Name,
-            ["summary"] = route.Summary,
-            ["description"] = route.IsPublic ? "Needs no authentication."
+        var placeholders = route.Parameters.ToDictionary(name => name, name => $"{{{name}}}");
+        endpoint.WithName(route.Name).WithSummary(route.Summary).WithTags(route.Path.Split('/')[0])
+            .WithDescription(route.IsPublic ? "Needs no authentication."
                 : route.Rights.Length == 0 ? "Results are filtered by the caller's permissions."
-                : $"Needs: {string.Join("; ", route.Rights.Select(right => right.NeedOf(names)))}.",
-            ["parameters"] = new JsonArray(
+                : $"Needs: {string.Join("; ", route.Rights.Select(right => right.NeedOf(placeholders)))}.")
+            .Produces(route.Answer is null ? 204 : 200, route.Answer, route.IsStreamed ? ApiJson.LinesType : null)
+            .Produces<Problem>(400);
+        if (route.Request is { } request) endpoint.Accepts(request, Json);
+        endpoint.AddOpenApiOperationTransformer((operation, _, _) =>
+        {
+            operation.Parameters =
             [
-                .. names.Keys.Select(name => ParameterOf(new Parameter(name, "Escaped, or a tilde and the name in base64url."), "path")),
-                .. route.Query.Select(parameter => ParameterOf(parameter, "query")),
-            ]),
-            ["responses"] = new JsonObject
-            {
-                [route.Answer is null ? "204" : "200"] = done,
-                ["default"] =
-                    new JsonObject { ["description"] = "The request failed.", ["content"] = Content(Json, typeof(Problem), schemas) },
-            },
-        };
-        if (route.Request is { } request) operation["requestBody"] = new JsonObject { ["required"] = true, ["content"] = Content(Json, request, schemas) };
-        return operation;
+                .. route.Parameters.Select(name => Of(new(name, "Escaped, or a tilde and the name in base64url."), ParameterLocation.Path)),
+                .. route.Query.Select(parameter => Of(parameter, ParameterLocation.Query)),
+            ];
+
+            // Endpoint metadata cannot declare the response for every other status.
+            var responses = operation.Responses!;
+            responses.Remove("400", out var failure);
+            (responses["default"], failure!.Description) = (failure!, "The request failed.");
+            if (route.IsStreamed) responses["200"].Description = "One object per line. A last line {\"problem\": …} reports a failure.";
+            return Task.CompletedTask;
+        });
     }
 
-    private static JsonObject ParameterOf(Parameter parameter, string place) => new()
+    private static OpenApiParameter Of(Parameter parameter, ParameterLocation location) => new()
     {
-        ["name"] = parameter.Name,
-        ["in"] = place,
-        ["required"] = place == "path",
-        ["description"] = parameter.Description,
-        ["schema"] = new JsonObject { ["type"] = parameter.Type },
+        Name = parameter.Name,
+        In = location,
+        Required = location == ParameterLocation.Path,
+        Description = parameter.Description,
+        Schema = new OpenApiSchema { Type = Enum.Parse<JsonSchemaType>(parameter.Type, ignoreCase: true) },
     };
 
-    private static JsonObject Content(string mediaType, Type type, JsonObject schemas)
+    private static Task AddHeader(OpenApiDocument document, OpenApiDocumentTransformerContext context, CancellationToken ct)
     {
-        var name = NameOf(type);
-        var place = $"#/components/schemas/{name}";
-        schemas[name] ??= type == typeof(JsonObject) ? new JsonObject { ["type"] = "object" } : Moved(ApiJson.Options.GetJsonSchemaAsNode(type, Exporting), place);
-        return new JsonObject { [mediaType] = new JsonObject { ["schema"] = new JsonObject { ["$ref"] = place } } };
+        document.Info = new OpenApiInfo
+        {
+            Title = "ActorBroker",
+            Version = Version,
+            Description = "The web console's API. Lists are filtered by the caller's permissions. Responses omit null properties.",
+        };
+        document.Servers = [new OpenApiServer { Url = RouteTable.Root.TrimEnd('/') }];
+        document.AddComponent<IOpenApiSecurityScheme>(Scheme, new OpenApiSecurityScheme { Type = SecuritySchemeType.Http, Scheme = "basic" });
+        document.Security = [new() { [new OpenApiSecuritySchemeReference(Scheme, document)] = [] }, []];
+        return Task.CompletedTask;
     }
 
-    private static string NameOf(Type type) =>
-        type.IsArray ? $"ListOf{NameOf(type.GetElementType()!)}"
-        : type.IsGenericType ? $"{type.Name.Split('`')[0]}Of{string.Concat(type.GenericTypeArguments.Select(NameOf))}"
-        : type.Name;
-
-    /// <summary>References within a schema begin at its root, which is somewhere in the document now.</summary>
-    private static JsonNode Moved(JsonNode schema, string place)
+    /// <summary>Responses omit null properties.</summary>
+    private static Task MakeNullableOptional(OpenApiSchema schema, OpenApiSchemaTransformerContext context, CancellationToken ct)
     {
-        if (schema is JsonObject members)
-        {
-            if (members["$ref"] is JsonValue reference) members["$ref"] = place + reference.GetValue<string>()[1..];
-            foreach (var member in members.Select(each => each.Value).OfType<JsonObject>()) Moved(member, place);
-        }
-
-        return schema;
-    }
-
-    /// <summary>What may be null is left out of answers, and so is not required.</summary>
-    private static JsonNode Described(JsonSchemaExporterContext context, JsonNode schema)
-    {
-        if (schema is not JsonObject members) return schema;
-        if (context.PropertyInfo?.AttributeProvider?.GetCustomAttributes(typeof(DescriptionAttribute), inherit: false) is [DescriptionAttribute text])
-        {
-            members["description"] = text.Description;
-        }
-
-        var optional = context.TypeInfo.Properties.Where(property => property.IsGetNullable).Select(property => property.Name).ToHashSet();
-        (members["required"] as JsonArray)?.RemoveAll(name => optional.Contains(name!.GetValue<string>()));
-        return members;
+        schema.Required?.ExceptWith(context.JsonTypeInfo.Properties.Where(each => each.IsGetNullable).Select(each => each.Name));
+        return Task.CompletedTask;
     }
 }

@@ -1,11 +1,8 @@
-using System.Buffers.Text;
-using System.Text;
+using System.Text.Json.Nodes;
 using ActorBroker.Client.Connectors;
 using ActorBroker.Messages;
 using ActorBroker.WebConsole.Http;
 using ActorBroker.WebConsole.Records;
-using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 using static ActorBroker.Messages.AccessOperation;
 
 namespace ActorBroker.WebConsole.Api;
@@ -18,7 +15,7 @@ internal static class RouteTable
 
     public static readonly IReadOnlyList<Route> All =
     [
-        new Route("OpenApi", Get, "openapi.json", "This description.") { IsPublic = true }.Tells(_ => Task.FromResult(OpenApi.Describe(All!))),
+        new Route("OpenApi", Get, "openapi.json", "This description.") { IsPublic = true }.Tells(_ => Description!.Value),
         new Route("LogIn", Post, "session", "Starts a console session and sets its cookie.") { IsPublic = true }
             .Tells<Login, SessionView>(SessionApi.LogInAsync),
         new Route("LogOut", Remove, "session", "Ends the session of the cookie.") { IsPublic = true }.Does(SessionApi.LogOutAsync),
@@ -86,22 +83,7 @@ internal static class RouteTable
             .Tells(EventsApi.ListAsync),
     ];
 
-    /// <returns>With what stands in the request's path for the route's names.</returns>
-    /// <exception cref="Refusal">There is none.</exception>
-    public static (Route Route, Dictionary<string, string> Names) Find(HttpContext context)
-    {
-        // Of the target as it came: the name of a group may have escaped slashes.
-        var path = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Split('?')[0];
-        string[] segments = path.StartsWith(Root, StringComparison.Ordinal) ? [.. path[Root.Length..].Split('/').Select(NameOf)] : [];
-        var fitting = All.Select(route => (Route: route, Names: route.Match(segments)!)).Where(each => each.Names is not null).ToList();
-        return fitting.Find(each => each.Route.Method == context.Request.Method) is { Route: not null } found ? found
-            : fitting.Count > 0 ? throw new Refusal(StatusCodes.Status405MethodNotAllowed, $"Use {string.Join(" or ", fitting.Select(each => each.Route.Method))} here.")
-            : throw Refusal.NotFound($"There is no such route. {Root}openapi.json lists them all.");
-    }
-
-    /// <summary>No address can hold the names <c>..</c> and <c>\0</c>, which a group may have: behind a tilde any name stands in base64url.</summary>
-    private static string NameOf(string segment) =>
-        segment is ['~', .. var coded] && Base64Url.IsValid(coded) ? Encoding.UTF8.GetString(Base64Url.DecodeFromChars(coded)) : Uri.UnescapeDataString(segment);
+    private static readonly Lazy<Task<JsonObject>> Description = new(() => OpenApi.DescribeAsync(All));
 
     private static Right OnTopic(AccessOperation operation, string name = "topic") => new(operation, ResourceKind.Topic, name);
 

@@ -24,7 +24,7 @@ internal static class SessionApi
     public static Task<SessionView> DescribeAsync(Call call) => Task.FromResult(ViewOf(call, call.Caller));
 
     public static Task<SessionView> LogInAsync(Call call, Login login) =>
-        Task.FromResult(ViewOf(call, call.Services.Logins.LogIn(call.Context, login.User, login.Password)));
+        Task.FromResult(ViewOf(call, call.Services.Logins.LogIn(call.Context, call.Caller.Address, login.User, login.Password)));
 
     public static Task LogOutAsync(Call call)
     {

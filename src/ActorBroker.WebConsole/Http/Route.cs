@@ -1,3 +1,5 @@
+using System.Buffers.Text;
+using System.Text;
 using ActorBroker.Messages;
 using ActorBroker.Sessions.Rights;
 using Microsoft.AspNetCore.Http;
@@ -64,13 +66,17 @@ internal sealed record Route(string Name, string Method, string Path, string Sum
 
     public Route AsChange() => this with { IsChange = true };
 
-    /// <returns>What stands for its names; null: the path is another one's.</returns>
-    public Dictionary<string, string>? Match(string[] segments)
-    {
-        var own = Path.Split('/');
-        if (own.Length != segments.Length || own.Where((segment, i) => segment[0] != '{' && segment != segments[i]).Any()) return null;
-        return own.Zip(segments).Where(pair => pair.First[0] == '{').ToDictionary(pair => pair.First[1..^1], pair => pair.Second);
-    }
+    /// <summary>The names of the path's parameters, in order.</summary>
+    public IEnumerable<string> Parameters => Path.Split('/').Where(segment => segment[0] == '{').Select(segment => segment[1..^1]);
+
+    /// <summary>The decoded path parameters of a request that has matched this route.</summary>
+    public Dictionary<string, string> NamesIn(HttpRequest request) =>
+        Parameters.ToDictionary(name => name, name => Decode((string)request.RouteValues[name]!));
+
+    /// <summary>A URL cannot hold the valid group names <c>..</c> and <c>\0</c>, so any name may be a tilde and base64url.</summary>
+    private static string Decode(string segment) => segment is ['~', .. var coded] && Base64Url.IsValid(coded)
+        ? Encoding.UTF8.GetString(Base64Url.DecodeFromChars(coded))
+        : Uri.UnescapeDataString(segment);
 }
 
 /// <param name="Type">As JSON Schema names it.</param>

@@ -10,6 +10,7 @@ namespace ActorBroker.Streams.Tests.Running;
 public sealed class QueryTests(StreamNode node) : IClassFixture<StreamNode>
 {
     private static readonly HttpClient Http = new();
+    private static readonly NetworkCredential Reader = new("reader", "pen:cil");
 
     [Fact]
     public async Task Any_member_answers_for_all_partitions_also_when_another_one_has_ended()
@@ -18,7 +19,7 @@ public sealed class QueryTests(StreamNode node) : IClassFixture<StreamNode>
         var topology = new Topology($"asked-{from}");
         var counts = topology.Stream<string, string>(from).KeyBy(word => word.Value).Count("counted");
         await node.FillAsync(from, 200, i => i % 4);
-        var (one, other) = (new StreamStores(), new StreamStores());
+        var (one, other) = (new StreamStores { Credential = Reader }, new StreamStores { Credential = Reader });
         using var stop = new CancellationTokenSource();
         using var stopOther = new CancellationTokenSource();
         var running = topology.RunAsync(node.System, new StreamOptions { Stores = one }, stop.Token);
@@ -41,14 +42,23 @@ public sealed class QueryTests(StreamNode node) : IClassFixture<StreamNode>
         await Outcome(running);
     }
 
-    [Fact]
-    public async Task Closing_the_endpoint_always_ends_its_accept_loop()
+    [Theory]
+    [InlineData("stores", "reader", "pen:cil", null, HttpStatusCode.OK)]
+    [InlineData("stores", "reader", "pen", null, HttpStatusCode.Unauthorized)]
+    [InlineData("stores", "writer", "pen:cil", null, HttpStatusCode.Unauthorized)]
+    [InlineData("partitions/counted/0?limit=1", null, null, null, HttpStatusCode.Unauthorized)]
+    [InlineData("stores", "reader", "pen:cil", "rebound.example", HttpStatusCode.Forbidden)]
+    public async Task The_port_needs_the_credential_and_its_own_host_name(
+        string path, string? user, string? password, string? host, HttpStatusCode status)
     {
-        for (var i = 0; i < 300; i++)
-        {
-            var endpoint = StoreEndpoint.Open(new StreamStores(), new Topology("closing"), "127.0.0.1", port: 12_000, triesMax: 1000);
-            await Outcome(endpoint.DisposeAsync().AsTask());
-        }
+        await using var endpoint = await StoreEndpoint.OpenAsync(
+            new StreamStores { Credential = Reader }, new Topology("secured"), "127.0.0.1", port: 12_000, triesMax: 1000);
+        using var http = new HttpClient { DefaultRequestHeaders = { Host = host } };
+        if (user is not null) http.DefaultRequestHeaders.Add("Authorization", BasicLogin.Write(user, password!));
+
+        using var response = await http.GetAsync(new Uri($"http://{endpoint.Address}/{path}"));
+
+        Assert.Equal(status, response.StatusCode);
     }
 
     [Fact]

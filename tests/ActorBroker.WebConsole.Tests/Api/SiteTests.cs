@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using ActorBroker.Limits;
+using ActorBroker.Node;
 using ActorBroker.Node.Tests;
 using ActorBroker.WebConsole.Api;
 using ActorBroker.WebConsole.Figures;
@@ -76,11 +77,26 @@ public sealed class SiteTests(Stage stage)
     public async Task An_open_node_shows_nothing_to_another_machine_without_a_login()
     {
         var node = (await stage.OpenAsync()).Nodes[0];
-        var logins = new Logins(new ConsoleHost(node, null!, null!, _ => new Visitor("10.0.0.7", null, "", MayBeStranger: true)));
+        var request = new DefaultHttpContext { Connection = { RemoteIpAddress = IPAddress.Parse("10.0.0.7") } };
 
-        var refusal = Assert.Throws<Refusal>(() => logins.Admit(new DefaultHttpContext()));
+        var refusal = Assert.Throws<HttpRefusal>(() => HttpAuthentication.Authenticate(node, ConsoleRoutes.Api, request));
 
         Assert.Contains("console-for-strangers", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("/health")]
+    [InlineData("/METRICS")]
+    [InlineData("/subjects")]
+    [InlineData("/topics/orders")]
+    [InlineData("/API/v1/topics")]
+    [InlineData("/nowhere")]
+    public async Task Cross_site_requests_are_refused_on_every_route_but_pages(string path)
+    {
+        using var client = new ConsoleClient((await stage.OpenAsync()).Address);
+        client.Http.DefaultRequestHeaders.Add("Sec-Fetch-Site", "cross-site");
+
+        Assert.Equal(HttpStatusCode.Forbidden, (await client.TryAsync("GET", path)).Status);
     }
 
     [Fact]
@@ -101,9 +117,9 @@ public sealed class SiteTests(Stage stage)
         var turns = new Turns("searches", max: 2, userMax: 1);
 
         var first = turns.Take("ada");
-        Assert.Throws<Refusal>(() => turns.Take("ada"));
+        Assert.Throws<HttpRefusal>(() => turns.Take("ada"));
         using var second = turns.Take("bob");
-        Assert.Throws<Refusal>(() => turns.Take(null));
+        Assert.Throws<HttpRefusal>(() => turns.Take(null));
         first.Dispose();
         turns.Take("ada").Dispose();
     }

@@ -16,7 +16,7 @@ internal sealed class TestCluster : IAsyncDisposable
     private const string Login = $$"""actorbroker.client.security { protocol = sasl_plaintext, user = {{Administrator}}, password = {{Password}} }""";
     private readonly TemporaryFolder _files = new();
     private readonly List<BrokerNode> _nodes = [];
-    private HealthEndpoint _health = null!;
+    private NodeHttpServer _health = null!;
     private NodeCompanions _companions = null!;
 
     public IReadOnlyList<BrokerNode> Nodes => _nodes;
@@ -51,7 +51,7 @@ internal sealed class TestCluster : IAsyncDisposable
         {
             Config = config,
             HttpPort = 0,
-            Prepare = async settings => cluster._health = (await HealthEndpoint.StartAsync(settings))!,
+            Prepare = async settings => cluster._health = (await NodeHttpServer.StartAsync(settings))!,
         });
         cluster._nodes.Add(first);
         cluster._companions = new NodeCompanions(first, cluster._health, new ConnectSettings(Folders: [cluster.Files]));

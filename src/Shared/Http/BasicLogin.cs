@@ -1,11 +1,14 @@
 using System.Text;
 
-namespace ActorBroker.Node;
+namespace ActorBroker;
 
 /// <summary>Name and password as browsers and Prometheus send them (RFC 7617).</summary>
 internal static class BasicLogin
 {
     private const string Scheme = "Basic ";
+
+    public static string Write(string user, string password) =>
+        Scheme + Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{password}"));
 
     /// <param name="header">Authorization; null: there is none.</param>
     /// <returns>No user: nobody logs in.</returns>

@@ -1,0 +1,69 @@
+using ActorBroker.WebConsole;
+using ActorBroker.WebConsole.Api;
+using ActorBroker.WebConsole.Http;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+
+namespace ActorBroker.Node;
+
+/// <summary>Maps the web console's pages and API. Its assembly is loaded by the first request for one of them.</summary>
+/// <remarks>Thread-safe.</remarks>
+internal sealed class ConsoleRoutes(NodeApis apis, OwnClient client) : IAsyncDisposable
+{
+    public static readonly HttpApi Api = new("console", 2 * ByteSizes.MiB, refusal => new { refusal.Status, refusal.Message })
+    {
+        Anonymous = AnonymousAccess.Console,
+
+        // For "Basic" a browser would open its own dialog over the login page.
+        Challenge = request => request.Headers.ContainsKey(Logins.PageHeader) ? "Cookie" : HttpServer.BasicChallenge,
+    };
+
+    private readonly Lazy<Loaded> _console = new(() => new Loaded(apis, client));
+
+    /// <summary>A page that reloads itself until the node is ready.</summary>
+    public static Task ShowNotReadyAsync(HttpContext context)
+    {
+        var (response, refusal) = (context.Response, HttpRefusal.NotReady());
+        (response.StatusCode, response.ContentType, response.Headers["Refresh"]) = (refusal.Status, "text/plain; charset=utf-8", "3");
+        return response.WriteAsync(refusal.Message, context.RequestAborted);
+    }
+
+    public Task ShowPageAsync(HttpContext context) => _console.Value.ShowPageAsync(context);
+
+    public Task ServeAsync(HttpContext context, IServiceProvider services) => _console.Value.ServeAsync(context, services);
+
+    public ValueTask DisposeAsync() => _console.IsValueCreated ? _console.Value.DisposeAsync() : ValueTask.CompletedTask;
+
+    private sealed class Loaded(NodeApis apis, OwnClient client) : IAsyncDisposable
+    {
+        private readonly ConsoleSite _site = new(new ConsoleHost(apis.Node, () => client.Client, () => apis.Data.Registry));
+        private RequestDelegate? _router;
+
+        public Task ShowPageAsync(HttpContext context) => _site.ShowPageAsync(context);
+
+        public async Task ServeAsync(HttpContext context, IServiceProvider services)
+        {
+            await LazyInitializer.EnsureInitialized(ref _router, () => HttpServer.Router(services, Map))(context);
+            if (context.GetEndpoint() is RouteEndpoint) return;
+
+            // Routing has set a status, but no message.
+            RequestPipeline.AllowBody(context, Api);
+            await Api.RefuseAsync(context, context.Response.StatusCode == StatusCodes.Status405MethodNotAllowed
+                ? new HttpRefusal(StatusCodes.Status405MethodNotAllowed, $"This route allows only {context.Response.Headers.Allow}.")
+                : HttpRefusal.NotFound($"There is no such route. {RouteTable.Root}openapi.json lists them all."));
+        }
+
+        public ValueTask DisposeAsync() => _site.DisposeAsync();
+
+        private void Map(IEndpointRouteBuilder routes)
+        {
+            foreach (var route in RouteTable.All)
+            {
+                var api = route.IsPublic ? Api with { Anonymous = AnonymousAccess.Public } : Api with { TokenUser = _site.UserOf };
+                routes.MapMethods(RouteTable.Root + route.Path, [route.Method], context =>
+                    apis.Pipeline.ServeAsync(context, api, (_, caller, ct) => _site.ServeAsync(context, route, caller, ct)));
+            }
+        }
+    }
+}

@@ -1,0 +1,65 @@
+using ActorBroker.Messages;
+using ActorBroker.Security.Access;
+using ActorBroker.Sessions.Rights;
+using Microsoft.AspNetCore.Http;
+
+namespace ActorBroker.Node;
+
+/// <summary>Health checks and metrics. They are served from before the node's start until after its stop, and never limited.</summary>
+/// <param name="current">Returns null while the node is starting or stopping.</param>
+/// <param name="authorizes">ACLs are on: details need Describe on the cluster.</param>
+internal sealed class HealthRoutes(Func<BrokerNode?> current, bool authorizes) : IDisposable
+{
+    private readonly MetricsPage _metrics = new(BrokerNode.MeterName, Connect.ConnectWorker.MeterName, "System.Runtime");
+
+    /// <summary>200 also during a long recovery, which a restart would not shorten.</summary>
+    public static Task LiveAsync(HttpContext context) => SendAsync(context, new { status = "live" }, isWell: true);
+
+    public Task ReadyAsync(HttpContext context) =>
+        current() is null ? NotReadyAsync(context) : SendAsync(context, new { status = "ready" }, isWell: true);
+
+    /// <summary>503 if a partition is offline.</summary>
+    public Task HealthAsync(HttpContext context)
+    {
+        if (current() is not { } node) return NotReadyAsync(context);
+        var health = node.Health();
+        var showsDetails = !authorizes || HttpAuthentication.Identify(node, HttpApi.Data, context) is { SeesCluster: true };
+        return SendAsync(context, showsDetails ? health : new { health.Status }, health.Status == "ok");
+    }
+
+    public async Task MetricsAsync(HttpContext context)
+    {
+        if (authorizes && RefusalOf(context) is { } refusal)
+        {
+            await HttpApi.Data.RefuseAsync(context, refusal);
+            return;
+        }
+
+        using var page = _metrics.Write();
+        (context.Response.ContentType, context.Response.ContentLength) = (MetricsPage.ContentType, page.Bytes.Length);
+        await context.Response.Body.WriteAsync(page.Bytes, context.RequestAborted);
+    }
+
+    public void Dispose() => _metrics.Dispose();
+
+    private static Task NotReadyAsync(HttpContext context) => SendAsync(context, new { status = "not ready" }, isWell: false);
+
+    private static Task SendAsync(HttpContext context, object state, bool isWell)
+    {
+        context.Response.StatusCode = isWell ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
+        return context.Response.WriteAsJsonAsync(state, context.RequestAborted);
+    }
+
+    private HttpRefusal? RefusalOf(HttpContext context)
+    {
+        const string Needed = "Metrics require permission to describe the cluster. Send user and password.";
+        if (current() is not { } node) return new(StatusCodes.Status401Unauthorized, "Users cannot be verified until the node is ready.");
+        return HttpAuthentication.Identify(node, HttpApi.Data, context) switch
+        {
+            null => HttpRefusal.WrongLogin(),
+            { SeesCluster: true } => null,
+            var caller when caller.User != ClientRights.Anonymous => caller.Forbid("Metrics", Need.OnCluster(AccessOperation.Describe)),
+            _ => HttpAuthentication.Reject(node, HttpApi.Data, context, StatusCodes.Status401Unauthorized, Needed),
+        };
+    }
+}

@@ -1,0 +1,66 @@
+using ActorBroker.Messages;
+using ActorBroker.Security.Access;
+using ActorBroker.Security.Tls;
+using ActorBroker.Sessions.Transport;
+using Microsoft.AspNetCore.Http;
+
+namespace ActorBroker.Node;
+
+/// <summary>Identifies the caller of every request to the HTTP port: by Basic credentials, by the API's token, or as anonymous.</summary>
+internal static class HttpAuthentication
+{
+    /// <exception cref="HttpRefusal">The credentials are wrong, or required and missing.</exception>
+    public static HttpCaller Authenticate(BrokerNode node, HttpApi api, HttpContext context)
+    {
+        var address = AddressOf(context);
+        if (api.Anonymous == AnonymousAccess.Public) return CallerOf(node, api, ClientRights.Anonymous, address);
+
+        // Clients that are configured with credentials also work against an unsecured node, which has no users.
+        if (api.Anonymous == AnonymousAccess.AsKafka && IsUnsecured(node, address))
+        {
+            return CallerOf(node, api, ClientRights.Anonymous, address);
+        }
+
+        var caller = Identify(node, api, context) ?? throw HttpRefusal.WrongLogin();
+        return caller.User == ClientRights.Anonymous && WhyNotAnonymous(node, api, caller) is { } why
+            ? throw Reject(node, api, context, StatusCodes.Status401Unauthorized, why)
+            : caller;
+    }
+
+    /// <summary>Verifies the credentials, if there are any, and leaves anonymous callers to the ACLs.</summary>
+    /// <returns>Null: the user or password is wrong.</returns>
+    public static HttpCaller? Identify(BrokerNode node, HttpApi api, HttpContext context) =>
+        BasicLogin.Read(context.Request.Headers.Authorization) is ({ } user, var password)
+            ? HttpCaller.LogIn(node, api.Name, user, password, AddressOf(context), "Basic")
+            : CallerOf(node, api, api.TokenUser(context) ?? ClientRights.Anonymous, AddressOf(context));
+
+    /// <summary>Writes the rejection of an unidentified caller to the audit log, and builds its response.</summary>
+    /// <param name="node">Null: it is starting or stopping.</param>
+    public static HttpRefusal Reject(BrokerNode? node, HttpApi api, HttpContext context, int status, string why) =>
+        new(status, HttpCaller.TurnAway(node, api.Name, AddressOf(context), context.Request.Method, context.Request.Path, why));
+
+    /// <summary>Whether this address may do everything at the Kafka port without credentials.</summary>
+    public static bool IsUnsecured(BrokerNode node, string address) => IsOpenTo(node, address) && !node.Clients.Access.IsOn;
+
+    private static string AddressOf(HttpContext context) => AccessRule.Normalized(context.Connection.RemoteIpAddress?.ToString() ?? "");
+
+    private static HttpCaller CallerOf(BrokerNode node, HttpApi api, string user, string address) =>
+        new(node, api.Name, new ClientRights(node.Clients.Access, () => node.Metadata.Current.Access, address) { User = user }, address);
+
+    private static string? WhyNotAnonymous(BrokerNode node, HttpApi api, HttpCaller caller)
+    {
+        var isConsole = api.Anonymous == AnonymousAccess.Console;
+        var isNear = !isConsole || HostAddress.IsLocal(caller.Address) || node.Settings.HttpConsoleServesStrangers;
+        if (isNear && IsOpenTo(node, caller.Address) && caller.SeesSomeTopic) return null;
+
+        return !isConsole
+            ? $"This node serves no unauthenticated clients from {caller.Address} (broker.kafka, broker.security). Send user and password."
+            : isNear || node.Clients.Access.IsOn ? "Log in as a user of the cluster."
+            : $"Without a login the console serves its own machine only, and you come from {caller.Address}. "
+                + "Log in, or set broker.http.console-for-strangers = on.";
+    }
+
+    private static bool IsOpenTo(BrokerNode node, string address) =>
+        node.Settings.Kafka.Listeners[0] is { Mechanisms.Count: 0, Certificates: not ClientCertificates.Required } listener
+        && (!HostAddress.IsLocal(listener.Host) || HostAddress.IsLocal(address));
+}

@@ -1,0 +1,42 @@
+using ActorBroker.Cluster;
+using ActorBroker.Messages;
+using ActorBroker.Security.Access;
+using ActorBroker.Sessions;
+using ActorBroker.Sessions.Rights;
+using Microsoft.AspNetCore.Http;
+
+namespace ActorBroker.Node;
+
+/// <summary>ACL and quota checks for handlers. The node acts with its own client, so nothing checks them later.</summary>
+internal static class HttpAuthorization
+{
+    /// <param name="topic">Null: the cluster.</param>
+    public static bool Allows(this HttpCaller caller, AccessOperation operation, string? topic) =>
+        caller.Has(topic is null ? Need.OnCluster(operation) : new Need(operation, ResourceKind.Topic, topic));
+
+    /// <exception cref="HttpRefusal">The caller lacks it.</exception>
+    public static void Demand(this HttpCaller caller, string action, Need need)
+    {
+        if (!caller.Has(need)) throw caller.Forbid(action, need);
+    }
+
+    /// <summary>Writes the denial to the audit log, and builds its response.</summary>
+    public static HttpRefusal Forbid(this HttpCaller caller, string action, Need need) =>
+        new(StatusCodes.Status403Forbidden, caller.Refuse(need, action, need.ToString()));
+
+    /// <summary>Counts records against the quota of the caller's user, which it shares with its Kafka clients at this node.</summary>
+    /// <exception cref="HttpRefusal">It has had more than that.</exception>
+    public static void Produce(this HttpCaller caller, BrokerNode node, int bytes)
+    {
+        if (caller.User == ClientRights.Anonymous) return;    // the node's own client is counted for them
+        var quotas = new SessionQuotas(node.Services, caller.Address, wake: _ => { });
+        quotas.Meet(HttpApi.Data.Name, caller.User);
+        if (quotas.DebtOf(QuotaKey.ProducerByteRate) is { Ticks: > 0 } debt)
+        {
+            var seconds = (int)Math.Ceiling(debt.TotalSeconds);
+            throw new HttpRefusal(StatusCodes.Status429TooManyRequests, $"{caller.User} has sent more than its {QuotaKey.ProducerByteRate}. Send it again in {seconds} s.") { RetrySeconds = seconds };
+        }
+
+        quotas.Spend(QuotaKey.ProducerByteRate, bytes);
+    }
+}

@@ -1,0 +1,134 @@
+using System.Globalization;
+using ActorBroker.Security.Tls;
+using ActorBroker.Sessions.Transport;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
+
+namespace ActorBroker.Node;
+
+/// <summary>A node's HTTP port and its routing table. It listens from before the node's start until after its stop.</summary>
+internal sealed class NodeHttpServer : IAsyncDisposable
+{
+    private readonly WebApplication _web;
+    private readonly BrokerSettings _settings;
+    private readonly HealthRoutes _health;
+    private NodeApis? _apis;
+
+    private NodeHttpServer(BrokerSettings settings)
+    {
+        _settings = settings;
+        _health = new HealthRoutes(() => Apis?.Node, settings.Security.Access.IsOn);
+
+        // The broker logs the warnings about these certificates.
+        var certificates = settings.HttpUsesTls ? new NodeCertificates(settings.Security.Tls!, TimeProvider.System, _ => { }) : null;
+        var connections = new HttpConnections(settings.HttpConnectionsMax);
+        _web = HttpServer.Create(server => server.ConfigureEndpointDefaults(endpoint =>
+        {
+            // Before TLS, so that the limit covers stalled handshakes.
+            endpoint.Use(serve => connection => connections.ServeAsync(connection, serve));
+            if (certificates is not null) UseTls(endpoint, certificates);
+        }));
+        _web.Urls.Add(string.Create(CultureInfo.InvariantCulture, $"http://{settings.HttpHost}:{settings.HttpPort}"));
+        var router = HttpServer.Router(_web.Services, Map);
+        _web.Run(context => connections.AnswerAsync(context, router));
+    }
+
+    /// <summary>host:port that is listened on.</summary>
+    public string Address
+    {
+        get
+        {
+            var bound = new Uri(_web.Urls.First());
+            return string.Create(CultureInfo.InvariantCulture, $"{bound.Host}:{bound.Port}");
+        }
+    }
+
+    /// <summary>Null while the node is starting or stopping.</summary>
+    public NodeApis? Apis
+    {
+        get => Volatile.Read(ref _apis);
+        set => Volatile.Write(ref _apis, value);
+    }
+
+    /// <returns>Null: none is wanted.</returns>
+    /// <exception cref="NodeStartException">The port cannot be used.</exception>
+    public static async Task<NodeHttpServer?> StartAsync(BrokerSettings settings)
+    {
+        if (settings.HttpPort < 0)
+        {
+            return null;
+        }
+
+        var endpoint = new NodeHttpServer(settings);
+        try
+        {
+            await endpoint._web.StartAsync().ConfigureAwait(false);
+            return endpoint;
+        }
+        catch (IOException cause)
+        {
+            await endpoint.DisposeAsync().ConfigureAwait(false);
+            throw new NodeStartException(
+                $"cannot listen for HTTP (web console, /health, /metrics) on {settings.HttpHost}:{settings.HttpPort}: {cause.Message} Choose another port (--http-port, broker.http.port).", cause);
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _web.StopAsync().ConfigureAwait(false);
+        await _web.DisposeAsync().ConfigureAwait(false);
+        _health.Dispose();
+    }
+
+    /// <summary>Apart, so that a node without TLS does not load it.</summary>
+    private static void UseTls(ListenOptions endpoint, NodeCertificates certificates) =>
+        endpoint.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => new(certificates.ForClients(ClientCertificates.None)) });
+
+    private void Map(IEndpointRouteBuilder all)
+    {
+        var routes = all.MapGroup("");
+        ((IEndpointConventionBuilder)routes).Add(endpoint => endpoint.RequestDelegate = SameSiteOnly(endpoint.RequestDelegate!));
+        routes.MapGet("/health", _health.HealthAsync);
+        routes.MapGet("/health/live", HealthRoutes.LiveAsync);
+        routes.MapGet("/health/ready", _health.ReadyAsync);
+        routes.MapGet("/metrics", _health.MetricsAsync);
+
+        routes.MapPost("/topics/{topic}", Data(data => data.ProduceAsync));
+        routes.Map("/topics/{**rest}", Data(_ => DataRoutes.RefuseOtherTopicRouteAsync));
+        foreach (var root in DataRoutes.RegistryRoots)
+        {
+            routes.Map($"/{root}/{{**rest}}", Data(data => data.ServeRegistryAsync));
+        }
+
+        if (_settings.HttpHasConsole)
+        {
+            routes.Map("/api/{**rest}", WhenReady(ConsoleRoutes.Api, (apis, context) => apis.Console.ServeAsync(context, _web.Services)));
+
+            // Other sites may link to pages, which hold no data and cannot be framed.
+            all.MapGet("/", ShowPageAsync);
+            all.MapGet("/console/{**rest}", ShowPageAsync);
+        }
+
+        routes.Map("/{**rest}", context => HttpApi.Data.RefuseAsync(context, HttpRefusal.NotFound("There is no such route.")));
+    }
+
+    private Task ShowPageAsync(HttpContext context) => Apis?.Console.ShowPageAsync(context) ?? ConsoleRoutes.ShowNotReadyAsync(context);
+
+    private RequestDelegate Data(Func<DataRoutes, ApiHandler> handler) =>
+        WhenReady(HttpApi.Data, (apis, context) => apis.Pipeline.ServeAsync(context, HttpApi.Data, handler(apis.Data)));
+
+    private RequestDelegate WhenReady(HttpApi api, Func<NodeApis, HttpContext, Task> serve) =>
+        context => Apis is { } apis ? serve(apis, context) : api.RefuseAsync(context, HttpRefusal.NotReady());
+
+    private RequestDelegate SameSiteOnly(RequestDelegate serve)
+    {
+        var isLocal = HostAddress.IsLocal(_settings.HttpHost);
+        return context => !HttpServer.IsCrossSite(context.Request, isLocal) ? serve(context) : HttpApi.Data.RefuseAsync(
+            context,
+            HttpAuthentication.Reject(Apis?.Node, HttpApi.Data, context, StatusCodes.Status403Forbidden, HttpServer.CrossSiteMessage));
+    }
+}

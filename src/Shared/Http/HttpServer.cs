@@ -1,0 +1,64 @@
+using System.Net;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace ActorBroker;
+
+/// <summary>Kestrel and endpoint routing, as the node's HTTP port and the query port of a stream topology use them.</summary>
+internal static class HttpServer
+{
+    public const string BasicChallenge = "Basic realm=\"ActorBroker\", charset=\"UTF-8\"";
+    public const string CrossSiteMessage = "The request came from another site, or its Host header does not name this node.";
+
+    /// <summary>The delay before a 401 response, which slows password guessing.</summary>
+    public static readonly TimeSpan ChallengeDelay = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>Creates a server that reads no configuration, writes no log and accepts no body unless a route allows one.</summary>
+    public static WebApplication Create(Action<KestrelServerOptions> configure)
+    {
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        builder.Services.AddRoutingCore().AddSingleton<IHostLifetime>(new NoSignalLifetime());
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(server => server.Limits.MaxRequestBodySize = 0).ConfigureKestrel(configure);
+        return builder.Build();
+    }
+
+    /// <summary>Returns a router that is built by its first request, and so costs nothing at start-up. Routers can be nested.</summary>
+    /// <remarks>It matches the path as sent. In Kestrel's decoded path, the names <c>a/b</c> and <c>a%2Fb</c> are the same.</remarks>
+    public static RequestDelegate Router(IServiceProvider services, Action<IEndpointRouteBuilder> map)
+    {
+        var router = new Lazy<RequestDelegate>(() => new ApplicationBuilder(services).UseRouting().UseEndpoints(map).Build());
+        return context =>
+        {
+            var target = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
+            context.Request.Path = new PathString(target is ['/', ..] ? target.Split('?', 2)[0] : context.Request.Path.ToUriComponent());
+            context.Request.RouteValues.Clear();
+            context.SetEndpoint(null);
+            return router.Value(context);
+        };
+    }
+
+    /// <summary>The unescaped value of a route parameter.</summary>
+    public static string Parameter(this HttpContext context, string name) => Uri.UnescapeDataString((string)context.GetRouteValue(name)!);
+
+    /// <summary>Whether a browser sent the request for another site, or reached a loopback port by DNS rebinding.</summary>
+    /// <remarks>Reads the raw header: <c>request.Host</c> throws for a name that only begins like punycode.</remarks>
+    public static bool IsCrossSite(HttpRequest request, bool listensOnLoopback) =>
+        (request.Headers["Sec-Fetch-Site"] is [{ Length: > 0 } site] && site is not ("same-origin" or "none"))
+        || (request.Headers.Origin is [{ Length: > 0 } origin] && origin != $"{request.Scheme}://{request.Headers.Host}")
+        || (listensOnLoopback && new HostString(request.Headers.Host.ToString()).Host is { Length: > 0 } host
+            && host != "localhost" && !IPAddress.TryParse(host, out _));
+
+    /// <summary>The default lifetime would swallow SIGINT and SIGTERM, which belong to the program.</summary>
+    private sealed class NoSignalLifetime : IHostLifetime
+    {
+        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    }
+}
