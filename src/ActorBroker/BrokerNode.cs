@@ -100,6 +100,8 @@ public sealed class BrokerNode : IAsyncDisposable
     /// <summary>How clients are let in, and taken down; set when the node has been started.</summary>
     internal Sessions.ClientSecurity Clients => Services.Security;
 
+    internal NodeBucket Bucket => NodeStorage.Of(System).Bucket;
+
     /// <summary>What its sessions share.</summary>
     internal Sessions.NodeServices Services { get; private set; } = null!;
 
@@ -311,10 +313,13 @@ public sealed class BrokerNode : IAsyncDisposable
         var broker = ActorRefs.Nobody as IActorRef;
         var clock = options.Clock is { } given ? new MovedClock(given, () => broker.Tell(new ClockMoved())) : TimeProvider.System;
         system.RegisterOnTermination(() => (clock as IDisposable)?.Dispose());
-        var storage = new NodeStorage(options.Files!, data.Path, clock);
+        var bucket = new NodeBucket(settings.ObjectStore, options.Files!, data.Path, clock, options.ObjectStore);
+        system.RegisterOnTermination(bucket.Dispose);
+        var storage = new NodeStorage(options.Files!, data.Path, clock) { Bucket = bucket };
         try
         {
             storage.TakeOver();
+            bucket.Cache.Clear();
         }
         catch (LogIOException cause)
         {

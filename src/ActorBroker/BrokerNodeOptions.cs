@@ -44,6 +44,9 @@ public sealed record BrokerNodeOptions
     /// <summary>The disk; null: the real one.</summary>
     public ILogFiles? Files { get; init; }
 
+    /// <summary>Replaces the configured object store.</summary>
+    internal Objects.IObjectStore? ObjectStore { get; init; }
+
     /// <summary>Random seed. Null: derived from the data directory's ID.</summary>
     public int? Seed { get; init; }
 

@@ -55,6 +55,8 @@ public sealed record BrokerSettings(
     /// <summary>Whether the node takes down what happens, and why.</summary>
     public bool KeepsEvents { get; init; }
 
+    internal ObjectStoreSettings ObjectStore { get => field ?? ObjectStoreSettings.Default; init; }
+
     /// <exception cref="SettingsException">A setting cannot be used.</exception>
     public static BrokerSettings Read(Config config)
     {
@@ -91,6 +93,7 @@ public sealed record BrokerSettings(
             Cluster: ClusterLimits.Read(at.At("cluster")))
         {
             KeepsEvents = at.At("events").Flag("enabled"),
+            ObjectStore = config.HasPath("broker.object-store.request-timeout") ? ObjectStoreSettings.Read(at.At("object-store")) : ObjectStoreSettings.Default,
         };
         RequireSeeds(config);
         RequireWholeSecurity(settings.Kafka.Listeners, settings.HttpUsesTls, settings.Security);

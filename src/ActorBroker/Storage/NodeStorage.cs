@@ -17,6 +17,12 @@ public sealed class NodeStorage(ILogFiles files, string dataFolder, TimeProvider
 
     public DiskSpace Space { get; } = new();
 
+    internal NodeBucket Bucket
+    {
+        get => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(ObjectStoreSettings.Default, Files, DataFolder, Clock));
+        init;
+    }
+
     /// <summary>Folder whose children are the partitions' folders.</summary>
     public string PartitionsFolder => Path.Combine(DataFolder, "partitions");
 

@@ -10,13 +10,14 @@ public static class Layers
     /// <summary>Namespaces, which are the names of folders below src. What is before Akka knows no actors.</summary>
     private static readonly string[] Order =
     [
-        "ActorBroker.Log", "ActorBroker.Raft", "ActorBroker.Kafka",
+        "ActorBroker.Log", "ActorBroker.Raft", "ActorBroker.Kafka", "ActorBroker.Objects",
         "Akka",
         "ActorBroker.Messages",
         "ActorBroker.Configuration", "ActorBroker.Limits", "ActorBroker.Security", "ActorBroker.Observability", "ActorBroker.History",
         "ActorBroker.Topics", "ActorBroker.Storage", "ActorBroker.Replication", "ActorBroker.Cluster",
         "ActorBroker.Partitions", "ActorBroker.Membership", "ActorBroker.Controller",
-        "ActorBroker.Coordination", "ActorBroker.Groups", "ActorBroker.Transactions", "ActorBroker.Delays", "ActorBroker.Shares", "ActorBroker.Sessions", "ActorBroker.Testing",
+        "ActorBroker.Coordination", "ActorBroker.Groups", "ActorBroker.Transactions", "ActorBroker.Delays", "ActorBroker.Shares",
+        "ActorBroker.Restore", "ActorBroker.Sessions", "ActorBroker.Testing",
     ];
 
     /// <summary>The folders of other projects. What lies in no folder is the project's door: it uses all, and all use it.</summary>

@@ -1,0 +1,47 @@
+using Amazon.Runtime;
+
+namespace ActorBroker.Objects;
+
+/// <summary>Gives the AWS SDK only complete XML responses. It parses them with blocking reads, so a slow body would otherwise hold
+/// a thread of the pool that the node's actors run on.</summary>
+internal sealed class BufferingHttpClientFactory : HttpClientFactory, IDisposable
+{
+    /// <summary>For errors, and listings of 1,000 keys.</summary>
+    private const int ResponseBytesMax = 8 << 20;
+
+    private readonly HttpClient _client = new(new BufferingHandler()) { Timeout = Timeout.InfiniteTimeSpan };
+
+    public override HttpClient CreateHttpClient(IClientConfig clientConfig) => _client;
+
+    public override bool UseSDKHttpClientCaching(IClientConfig clientConfig) => false;
+
+    public override bool DisposeHttpClientsAfterUse(IClientConfig clientConfig) => false;
+
+    public void Dispose() => _client.Dispose();
+
+    /// <summary>Leaves redirects to the SDK, which has to sign them.</summary>
+    private sealed class BufferingHandler() : DelegatingHandler(
+        new SocketsHttpHandler { AllowAutoRedirect = false, PooledConnectionLifetime = TimeSpan.FromMinutes(5) })
+    {
+        protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            var response = await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
+            if (response.IsSuccessStatusCode && request.Method == HttpMethod.Get && request.RequestUri!.Query.Length == 0
+                || request.Method == HttpMethod.Head)
+            {
+                return response;    // an object's content, which the store reads asynchronously
+            }
+
+            try
+            {
+                await response.Content.LoadIntoBufferAsync(ResponseBytesMax, cancellationToken).ConfigureAwait(false);
+                return response;
+            }
+            catch
+            {
+                response.Dispose();
+                throw;
+            }
+        }
+    }
+}

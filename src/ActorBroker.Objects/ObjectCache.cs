@@ -1,0 +1,202 @@
+using System.Buffers;
+using ActorBroker.Log;
+using ActorBroker.Log.Files;
+
+namespace ActorBroker.Objects;
+
+/// <summary>An immutable object, and the length that it was written with.</summary>
+internal readonly record struct ObjectRef(string Name, long Length);
+
+/// <param name="Following">The objects that a sequential reader needs next. Null: no read-ahead.</param>
+internal readonly record struct ReadAhead(IReadOnlyList<ObjectRef>? Following)
+{
+    public static ReadAhead None => default;
+
+    public static ReadAhead Then(IReadOnlyList<ObjectRef> following) => new(following);
+}
+
+/// <summary>Downloads take at most <paramref name="DownloadsMax"/> times <paramref name="ChunkBytes"/> of memory.</summary>
+internal sealed record ObjectCacheSettings(long BytesMax, int ChunkBytes, int ReadAheadBytes, int DownloadsMax);
+
+/// <summary>Reads immutable objects through a bounded cache of chunks on the local disk.</summary>
+/// <remarks>Safe from any thread. Readers of a chunk share its download, which outlives them: otherwise a store that is slower than a
+/// fetch's timeout could never be read. A read bypasses the cache if the cache has no room or its disk fails.</remarks>
+internal sealed class ObjectCache(IObjectStore store, ILogFiles files, string folder, ObjectCacheSettings settings) : IDisposable
+{
+    private readonly ChunkTable _chunks = new(settings);
+    private readonly CancellationTokenSource _closed = new();
+
+    /// <summary>Limited so that a reader does not evict its own read-ahead.</summary>
+    public int ReadAheadBytes { get; } = (int)Math.Min(settings.ReadAheadBytes, settings.BytesMax / 4);
+
+    /// <summary>Disk space that is in use, or reserved for downloads.</summary>
+    public long Bytes => _chunks.Bytes;
+
+    /// <summary>Deletes the chunks of an earlier process, which were never flushed. Call it before the first read.</summary>
+    public void Clear() => files.DeleteFolder(folder);
+
+    /// <summary>Fills <paramref name="into"/>. Cached chunks are read on the caller's thread.</summary>
+    /// <exception cref="ObjectStoreException">The object is missing or too short, or the store failed.</exception>
+    public async Task ReadAsync(ObjectRef source, long position, Memory<byte> into, ReadAhead ahead, CancellationToken ct)
+    {
+        var end = position + into.Length;
+        if (position < 0 || end > source.Length)
+        {
+            throw ObjectStoreException.Damaged(store, source.Name, $"bytes {position} to {end} are outside its length of {source.Length}");
+        }
+
+        var first = position - (position % settings.ChunkBytes);
+        List<Chunk?> pinned = [];
+        try
+        {
+            for (var start = first; start < end; start += settings.ChunkBytes)
+            {
+                pinned.Add(_chunks.Pin(source, start));
+            }
+
+            Prefetch(source, first + ((long)pinned.Count * settings.ChunkBytes), ahead);
+            StartDownloads();
+            foreach (var chunk in pinned)
+            {
+                if (chunk is not null && await chunk.Downloaded.Task.WaitAsync(ct).ConfigureAwait(false) is { } failure)
+                {
+                    throw new ObjectStoreException(failure.Error, failure.Message, failure);
+                }
+
+                var count = (int)Math.Min(into.Length, settings.ChunkBytes - (position % settings.ChunkBytes));
+                if (chunk is null || !TryRead(chunk, position, into.Span[..count]))
+                {
+                    await ReadExactlyAsync(source, position, into[..count], ct).ConfigureAwait(false);
+                }
+
+                position += count;
+                into = into[count..];
+            }
+        }
+        finally
+        {
+            pinned.ForEach(_chunks.Unpin);
+            DeleteEvicted();
+        }
+    }
+
+    /// <summary>Drops an object's chunks, after it was deleted or failed a checksum.</summary>
+    public void Forget(string name)
+    {
+        _chunks.Drop(name);
+        DeleteEvicted();
+    }
+
+    /// <summary>Cancels the downloads without waiting for them.</summary>
+    public void Dispose() => _closed.Cancel();
+
+    private void Prefetch(ObjectRef source, long start, ReadAhead ahead)
+    {
+        long left = ReadAheadBytes;
+        foreach (var next in ahead.Following?.Prepend(source) ?? [])
+        {
+            for (; start < next.Length; start += settings.ChunkBytes)
+            {
+                if (left <= 0 || _chunks.Prefetch(next, start) is not { } chunk)
+                {
+                    return;
+                }
+
+                left -= chunk.Cost;
+            }
+
+            start = 0;
+        }
+    }
+
+    private void StartDownloads()
+    {
+        DeleteEvicted();
+        while (_chunks.TakeDownload() is { } chunk)
+        {
+            _ = DownloadQueueAsync(chunk);    // failures reach the readers through the chunk
+        }
+    }
+
+    private async Task DownloadQueueAsync(Chunk? chunk)
+    {
+        for (; chunk is not null; chunk = _chunks.TakeDownload())
+        {
+            ObjectStoreException? failure = null;
+            var buffer = ArrayPool<byte>.Shared.Rent(chunk.Length);
+            try
+            {
+                await ReadExactlyAsync(chunk.Source, chunk.Start, buffer.AsMemory(0, chunk.Length), _closed.Token).ConfigureAwait(false);
+                chunk.IsOnDisk = !_closed.IsCancellationRequested && TryWrite(chunk, buffer.AsSpan(0, chunk.Length));
+            }
+            catch (Exception cause)
+            {
+                failure = cause as ObjectStoreException
+                    ?? new(ObjectStoreError.Unavailable, $"cannot read {store.Location}/{chunk.Source.Name}: {cause.Message}", cause);
+            }
+
+            ArrayPool<byte>.Shared.Return(buffer);
+            _chunks.EndDownload(chunk);
+            chunk.Downloaded.SetResult(failure);
+        }
+    }
+
+    private async Task ReadExactlyAsync(ObjectRef source, long position, Memory<byte> into, CancellationToken ct)
+    {
+        if (await store.ReadAsync(source.Name, position, into, ct).ConfigureAwait(false) < into.Length)
+        {
+            throw ObjectStoreException.TooShort(store, source.Name, source.Length);
+        }
+    }
+
+    private bool TryWrite(Chunk chunk, ReadOnlySpan<byte> bytes)
+    {
+        try
+        {
+            files.CreateFolder(folder);
+            using var file = files.Open(PathOf(chunk));
+            file.Write(bytes, 0);
+            return true;
+        }
+        catch (LogIOException)
+        {
+            return false;
+        }
+    }
+
+    private bool TryRead(Chunk chunk, long position, Span<byte> into)
+    {
+        try
+        {
+            using var file = chunk.IsOnDisk ? files.Open(PathOf(chunk)) : null;
+            if (file?.Read(into, position - chunk.Start) == into.Length)
+            {
+                return true;
+            }
+        }
+        catch (LogIOException)
+        {
+            // The store still has the bytes.
+        }
+
+        _chunks.Drop(chunk);
+        return false;
+    }
+
+    private void DeleteEvicted()
+    {
+        while (!_closed.IsCancellationRequested && _chunks.Evicted.TryDequeue(out var chunk))
+        {
+            try
+            {
+                files.DeleteFile(PathOf(chunk));
+            }
+            catch (LogIOException)
+            {
+                // The next start clears the folder.
+            }
+        }
+    }
+
+    private string PathOf(Chunk chunk) => Path.Combine(folder, $"{chunk.Number}.chunk");
+}
