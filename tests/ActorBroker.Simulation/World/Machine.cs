@@ -121,6 +121,8 @@ internal sealed class Machine : Setup
             "akka.persistence.dispatchers.default-stream-dispatcher",
             "broker.partition-dispatcher",
             "broker.internal-partition-dispatcher",
+            "broker.session-dispatcher",
+            "broker.peer-link-dispatcher",
             "broker.control-dispatcher")}}
         {{Dispatchers(", waits-for-disk = on", "broker.io-dispatcher", "broker.journal-dispatcher", "broker.metadata-io-dispatcher")}}
         """);

@@ -18,6 +18,7 @@ internal sealed class PacedTime : IDisposable
     [
         "akka.actor.default-dispatcher", "akka.actor.internal-dispatcher", "broker.control-dispatcher", "broker.io-dispatcher",
         "broker.journal-dispatcher", "broker.partition-dispatcher", "broker.internal-partition-dispatcher",
+        "broker.session-dispatcher", "broker.peer-link-dispatcher",
     ];
 
     /// <summary>An actor system passes no setup to its scheduler.</summary>
