@@ -331,6 +331,11 @@ public sealed class BrokerNode : IAsyncDisposable
         var hadOthers = PeersFile.Read(options.Files!, data.Path).Any(peer => peer.Node != settings.NodeId);
         system.ActorOf(Props.Create<ClusterWatchActor>(hadOthers, (Action<MajorityReach>)(reach => broker.Tell(reach))), "cluster");
         system.ActorOf(Props.Create<IncompatiblePeerActor>(clock), "peers");
+        if (Discovery.Read(system.Settings.Config) is { NeedsWitness: true })
+        {
+            system.ActorOf(Props.Create<WitnessWatchActor>(), "witness");
+        }
+
         if (cluster.Settings.SeedNodes.IsEmpty)
         {
             cluster.Join(cluster.SelfAddress);

@@ -38,7 +38,27 @@ internal static class NodeConfig
     /// <exception cref="NodeStartException">What was set is not HOCON, or no setting; the message says where.</exception>
     public static Config Build(BrokerNodeOptions options)
     {
-        var config = options.IsEmbedded ? EmbeddedDefaults : Defaults;
+        var defaults = options.IsEmbedded ? EmbeddedDefaults : Defaults;
+        var config = Override(defaults, options);
+        try
+        {
+            if (Discovery.Read(config) is not { } discovery)
+            {
+                return config;
+            }
+
+            var akkaPort = new SettingsReader(config, "akka.remote.dot-netty.tcp").Count("port", 1, 65535);
+            var derived = Parse(new HoconSource("discovery", discovery.ToHocon(SystemName, akkaPort)));
+            return Override(derived.Config.WithFallback(defaults), options);
+        }
+        catch (SettingsException cause)
+        {
+            throw Unusable(cause, options);
+        }
+    }
+
+    private static Config Override(Config config, BrokerNodeOptions options)
+    {
         foreach (var document in Read(options))
         {
             Known.Check(document, isAlone: !options.IsEmbedded);
@@ -76,7 +96,8 @@ internal static class NodeConfig
         var shownHost = Quote(host);
         // Only the first seed may found a cluster, and gives the others time to say that there is one. Who is let in by it asks again soon.
         var patience = seeds.Count > 0 && seeds[0] != self && !config.HasPath("akka.cluster.seed-node-timeout") ? "\nakka.cluster.seed-node-timeout = 1s" : "";
-        var whole = ConfigurationFactory.ParseString($"akka.remote.dot-netty.tcp.public-hostname = {shownHost}\nakka.cluster {{ roles = [broker, {ClusterMembersActor.RolePrefix}{node}], seed-nodes = [{string.Join(", ", seeds.Select(Quote))}] }}{patience}\n{transport}").WithFallback(config);
+        var witness = peers.Count == 0 && Discovery.Read(config) is { NeedsWitness: true } ? "\nakka.cluster.min-nr-of-members = 2" : "";
+        var whole = ConfigurationFactory.ParseString($"akka.remote.dot-netty.tcp.public-hostname = {shownHost}\nakka.cluster {{ roles = [broker, {ClusterMembersActor.RolePrefix}{node}], seed-nodes = [{string.Join(", ", seeds.Select(Quote))}] }}{patience}{witness}\n{transport}").WithFallback(config);
         return new Config(new HoconRoot(whole.Root));    // in one layer: Akka looks into each for every section that it reads
     }
 
