@@ -108,6 +108,7 @@ internal static class CommandLine
                 ClusterNodesCommand.Create(io),
                 ClusterImageCommand.Create(io),
                 ClusterDrainCommand.Create(io),
+                ClusterScaleDownCommand.Create(io),
                 ClusterRemoveCommand.Create(io).AlsoNamed("remove"),
             },
             TopCommand.Create(io),

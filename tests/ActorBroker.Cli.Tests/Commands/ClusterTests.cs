@@ -174,6 +174,24 @@ public sealed class ClusterTests
     }
 
     [Fact]
+    public async Task Scaling_down_empties_all_nodes_from_the_given_ID()
+    {
+        await using var cluster = Orders();
+        Assert.Equal("drained 2 nodes, now safe to stop: 2, 3\n", (await cluster.RunAsync("cluster scale-down 2")).Ok().Output);
+        Assert.All(cluster.Partitions.Values, node => Assert.Equal(1, node));
+    }
+
+    [Fact]
+    public async Task Scaling_down_by_no_node_or_by_all_drains_nothing()
+    {
+        await using var cluster = Orders();
+        Assert.Equal("no node has an ID of 4 or above\n", (await cluster.RunAsync("cluster scale-down 4")).Ok().Output);
+        var refused = (await cluster.RunAsync("cluster scale-down 1")).FailedWith(1);
+        Assert.Contains("no node in service would stay", refused.Error, StringComparison.Ordinal);
+        Assert.Empty(cluster.Draining);
+    }
+
+    [Fact]
     public async Task A_drain_that_is_refused_says_why()
     {
         await using var cluster = Orders();
