@@ -17,6 +17,7 @@ public static class ProjectFiles
         ["ActorBroker"] = ["ActorBroker.Messages", "ActorBroker.Kafka", "ActorBroker.Log", "ActorBroker.Objects", "ActorBroker.Raft"],
         ["ActorBroker.Streams"] = ["ActorBroker.Client"],
         ["ActorBroker.Connect"] = ["ActorBroker.Client", "ActorBroker.Objects"],
+        ["ActorBroker.Aspire"] = [],
         ["ActorBroker.Hosting"] = ["ActorBroker", "ActorBroker.Client"],
         ["ActorBroker.Samples.Shop"] = ["ActorBroker.Hosting"],
         ["ActorBroker.Samples.Retries"] = ["ActorBroker.Client"],

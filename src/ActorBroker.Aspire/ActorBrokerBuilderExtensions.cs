@@ -1,0 +1,77 @@
+using System.Reflection;
+using Aspire.Hosting.ApplicationModel;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+
+namespace Aspire.Hosting;
+
+/// <summary>Adds ActorBroker to an Aspire app host.</summary>
+public static class ActorBrokerBuilderExtensions
+{
+    private static readonly string Version =
+        typeof(ActorBrokerResource).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion.Split('+')[0];
+
+    /// <summary>Adds a node with a health check, a connection string and a link to its web console. It runs the tool package
+    /// <c>ActorBroker.Node</c> of this package's version, from the app host's NuGet sources.</summary>
+    /// <param name="name">The name of the resource and of its connection string.</param>
+    /// <param name="port">The bootstrap port, 1 to 65535. Null: any free one.</param>
+    /// <param name="httpPort">The port of the console and the schema registry. Null: any free one.</param>
+    public static IResourceBuilder<ActorBrokerResource> AddActorBroker(
+        this IDistributedApplicationBuilder builder, [ResourceName] string name, int? port = null, int? httpPort = null)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        builder.Services.TryAddSingleton(_ => new TemporaryData());
+        var node = new ActorBrokerResource(name, builder.AppHostDirectory);
+        return builder.AddResource(node)
+            .WithEndpoint(port: port, scheme: "tcp", name: ActorBrokerResource.Kafka)
+            .WithHttpEndpoint(port: httpPort, name: ActorBrokerResource.Http)
+            .WithArgs(context => AddArguments(node, context))
+            .WithHttpHealthCheck("/health", endpointName: ActorBrokerResource.Http)
+            .WithUrlForEndpoint(ActorBrokerResource.Http, link => { (link.Url, link.DisplayText) = ("/console/", "Console"); })
+            .ExcludeFromManifest();
+    }
+
+    /// <summary>Keeps topics between runs of the app host. By default they are deleted when it stops.</summary>
+    /// <param name="path">Absolute, or relative to the app host's project. It is created if it is missing.</param>
+    public static IResourceBuilder<ActorBrokerResource> WithDataDirectory(this IResourceBuilder<ActorBrokerResource> builder, string path)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        ArgumentException.ThrowIfNullOrEmpty(path);
+        builder.Resource.DataDirectory = Path.GetFullPath(path, builder.ApplicationBuilder.AppHostDirectory);
+        return builder;
+    }
+
+    /// <summary>Sets a node setting. An unknown key or an invalid value stops the node, whose log names it.</summary>
+    /// <param name="key">Such as <c>broker.topics.default-partitions</c>.</param>
+    public static IResourceBuilder<ActorBrokerResource> WithSetting(
+        this IResourceBuilder<ActorBrokerResource> builder, string key, string value)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(key);
+        ArgumentNullException.ThrowIfNull(value);
+        return builder.WithArgs("--set", $"{key}={value}");
+    }
+
+    /// <summary>Runs an installed node instead of the tool package.</summary>
+    /// <param name="path">The absolute path of <c>actorbroker-node</c>, or its name if it is on the <c>PATH</c>.</param>
+    public static IResourceBuilder<ActorBrokerResource> WithProgram(this IResourceBuilder<ActorBrokerResource> builder, string path)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        builder.Resource.RunsToolPackage = false;
+        return builder.WithCommand(path);
+    }
+
+    private static void AddArguments(ActorBrokerResource node, CommandLineArgsCallbackContext context)
+    {
+        string[] launcher = node.RunsToolPackage ? ["tool", "exec", $"ActorBroker.Node@{Version}", "--yes", "--"] : [];
+        object[] arguments =
+        [
+            .. launcher,
+            "--data", node.DataDirectory ?? context.ExecutionContext.Services.GetRequiredService<TemporaryData>().DirectoryOf(node),
+            "--kafka-port", node.PrimaryEndpoint.Property(EndpointProperty.TargetPort),
+            "--http-port", node.HttpEndpoint.Property(EndpointProperty.TargetPort),
+            "--akka-port", "0",
+        ];
+        Array.ForEach(arguments, context.Args.Add);
+    }
+}
