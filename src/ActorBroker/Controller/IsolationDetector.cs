@@ -13,6 +13,7 @@ internal sealed class IsolationDetector(ControllerContext context, MetadataRepli
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(1);
 
     private (NodeId Node, string Address)[] _storedPeers = [];
+    private NodeImage[]? _loggedNodes;
     private TimeSpan _leaderSeen;
     private TimeSpan _nextProbe;
 
@@ -22,7 +23,7 @@ internal sealed class IsolationDetector(ControllerContext context, MetadataRepli
     {
         if (leader.IsKnown)
         {
-            _leaderSeen = context.Now;
+            (_leaderSeen, _loggedNodes) = (context.Now, null);
         }
 
         if (replica.Log is null || !IsIsolated || context.Now < _nextProbe)
@@ -32,7 +33,10 @@ internal sealed class IsolationDetector(ControllerContext context, MetadataRepli
 
         _nextProbe = context.Now + ProbeInterval;
         var members = context.Peers.Others.Select(other => other.ToString()).ToHashSet();
-        foreach (var node in replica.Image.Nodes.Values)
+
+        // Without a leader the log does not change, and a restarted node cannot learn how much of it is committed.
+        _loggedNodes ??= [.. replica.Log.ReadUncommitted().Nodes.Values];
+        foreach (var node in _loggedNodes.UnionBy(replica.Image.Nodes.Values, node => node.AkkaAddress))
         {
             if (node.Id != context.Id && !members.Contains(node.AkkaAddress) && Address.TryParse(node.AkkaAddress, out var address))
             {

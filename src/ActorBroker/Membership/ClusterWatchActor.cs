@@ -147,9 +147,21 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
     private void OnDiscovered(PeerDiscovered peer)
     {
         var seeds = _cluster.Settings.SeedNodes;
-        if (_members.Count == 0 && !seeds.Contains(peer.Address) && _discovered.Add(peer.Address))
+        if (_members.Count > 0 || !_discovered.Add(peer.Address))
         {
-            _cluster.JoinSeedNodes([.. seeds, .. _discovered]);
+            return;
+        }
+
+        if (!seeds.Contains(peer.Address))
+        {
+            _cluster.JoinSeedNodes([.. seeds.Union(_discovered)]);
+        }
+
+        // If no running node has the file, none has a turn yet. These take theirs after the seeds, by address.
+        if (!_hadOthers)
+        {
+            var turn = seeds.Count + _discovered.Count(other => other.CompareTo(_cluster.SelfAddress) < 0);
+            Timers.StartSingleTimer(nameof(BeginTick), new BeginTick(), TurnLength * (turn + 0.5));
         }
     }
 

@@ -27,8 +27,10 @@ public sealed class SeedNodeSpec(ITestOutputHelper output)
         await cluster.AwaitSameImagesAsync();
     });
 
-    [Fact]
-    public Task Nodes_that_name_one_seed_come_together_again_without_it() => Cluster.RunAsync(3, output, async cluster =>
+    [Theory]
+    [InlineData(3)]
+    [InlineData(2, 3)]
+    public Task Nodes_that_name_one_seed_reunite_without_it(params int[] withoutPeersFile) => Cluster.RunAsync(3, output, async cluster =>
     {
         foreach (var node in cluster.Nodes)
         {
@@ -38,7 +40,10 @@ public sealed class SeedNodeSpec(ITestOutputHelper output)
         await cluster.StartAsync();
         await cluster.AwaitVotersAsync(1, 2, 3);
         await Task.WhenAll(cluster.Nodes.Select(node => cluster.Kill9Async(node.Id)));
-        File.Delete(Path.Combine(cluster[3].DataFolder, PeersFile.Name));    // as if the kill had come before it was written
+        foreach (var node in withoutPeersFile)
+        {
+            File.Delete(Path.Combine(cluster[node].DataFolder, PeersFile.Name));    // as if the kill had come before it was written
+        }
 
         await cluster.StartAsync(2, 3);
         await cluster[3].CreateTopicAsync("afterwards");

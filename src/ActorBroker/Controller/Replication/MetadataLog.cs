@@ -87,6 +87,9 @@ internal sealed class MetadataLog : IReplicatedLogHost
 
     public MetadataSnapshot? Snapshot => _store.Snapshot;
 
+    /// <summary>Replays the uncommitted tail as well. After a crash, that includes records whose commit was not stored.</summary>
+    public ClusterImage ReadUncommitted() => WithProposals().Image;
+
     /// <summary>Deals with what recovery knew to be committed. Call it once.</summary>
     public void Begin() => Settle();
 
