@@ -3,6 +3,7 @@ using ActorBroker.Benchmarks.Cluster;
 using ActorBroker.Benchmarks.Connectors;
 using ActorBroker.Benchmarks.Delays;
 using ActorBroker.Benchmarks.Fleet;
+using ActorBroker.Benchmarks.Floor;
 using ActorBroker.Benchmarks.Kill;
 using ActorBroker.Benchmarks.Links;
 using ActorBroker.Benchmarks.Metadata;
@@ -27,6 +28,7 @@ return args switch
     ["standby", .. var rest] => await StandbyBenchmark.RunAsync(rest),
     ["streams", .. var rest] => await StreamsBenchmark.RunAsync(rest),
     ["delays", .. var rest] => await DelayBenchmark.RunAsync(rest),
+    ["floor", var port] when ushort.TryParse(port, out var number) => await FloorServer.RunAsync(number),
     ["idle"] => await IdleBenchmark.RunAsync(),
     ["librdkafka", .. var rest] => await RdkafkaBenchmark.RunAsync(rest),
     ["parts", .. var rest] => PartsBenchmark.Run(rest),

@@ -1,0 +1,80 @@
+using System.Collections.Concurrent;
+using ActorBroker.Kafka;
+using ActorBroker.Kafka.Messages;
+using Microsoft.Win32.SafeHandles;
+
+namespace ActorBroker.Benchmarks.Floor;
+
+/// <summary>One temporary file per partition, and the requests with which <c>bench</c> creates, fills and deletes a topic.</summary>
+internal sealed class FloorTopics(int port)
+{
+    private static readonly (ApiKey Key, short VersionMax)[] Served =
+    [
+        (ApiKey.Produce, 12), (ApiKey.ListOffsets, 7), (ApiKey.Metadata, 9), (ApiKey.ApiVersions, 4), (ApiKey.CreateTopics, 4),
+        (ApiKey.DeleteTopics, 5),
+    ];
+
+    private readonly ConcurrentDictionary<string, PartitionFile[]> _topics = new();
+
+    public IResponse Serve(IRequest? request) => request switch
+    {
+        ProduceRequest { TopicData: [{ PartitionData: [var data] } topic] } => Append(topic.Name, data.Index, data.Records ?? default),
+        ApiVersionsRequest => new ApiVersionsResponse
+        {
+            ApiKeys = [.. Served.Select(api => new ApiVersionsResponse.ApiVersion { ApiKey = (short)api.Key, MaxVersion = api.VersionMax })],
+        },
+        MetadataRequest metadata => new MetadataResponse
+        {
+            Brokers = [new() { Host = "127.0.0.1", Port = port }],
+            ControllerId = 0,
+            Topics = [.. (metadata.Topics ?? []).Select(topic => Describe(topic.Name!))],
+        },
+        ListOffsetsRequest { Topics: [var topic] } => StartOffsets(topic),
+        CreateTopicsRequest { Topics: [var topic] } => Create(topic.Name, topic.NumPartitions),
+        DeleteTopicsRequest { TopicNames: [var name] } => Delete(name),
+        _ => throw new NotSupportedException($"the floor serves only the produce loads of bench, not this {request?.GetType().Name}"),
+    };
+
+    private static ListOffsetsResponse StartOffsets(ListOffsetsRequest.ListOffsetsTopic topic)
+    {
+        var starts = topic.Partitions.ConvertAll(
+            partition => new ListOffsetsResponse.ListOffsetsPartitionResponse { PartitionIndex = partition.PartitionIndex, Offset = 0 });
+        return new() { Topics = [new() { Name = topic.Name, Partitions = starts }] };
+    }
+
+    private ProduceResponse Append(string topic, int partition, ReadOnlyMemory<byte> records)
+    {
+        _topics[topic][partition].Append(records.Span);
+        return new() { Responses = [new() { Name = topic, PartitionResponses = [new() { Index = partition }] }] };
+    }
+
+    private MetadataResponse.MetadataResponseTopic Describe(string name) => _topics.TryGetValue(name, out var files)
+        ? new() { Name = name, Partitions = [.. files.Select((_, i) => new MetadataResponse.MetadataResponsePartition { PartitionIndex = i })] }
+        : new() { Name = name, ErrorCode = (short)ErrorCode.UnknownTopicOrPartition };
+
+    private CreateTopicsResponse Create(string name, int partitions)
+    {
+        _topics[name] = [.. Enumerable.Range(0, partitions).Select(_ => new PartitionFile())];
+        return new() { Topics = [new() { Name = name }] };
+    }
+
+    private DeleteTopicsResponse Delete(string name)
+    {
+        _topics.TryRemove(name, out var files);
+        Array.ForEach(files ?? [], file => file.Dispose());
+        return new() { Responses = [new() { Name = name }] };
+    }
+
+    private sealed class PartitionFile : IDisposable
+    {
+        private readonly SafeFileHandle _file =
+            File.OpenHandle(Path.GetTempFileName(), FileMode.Open, FileAccess.Write, options: FileOptions.DeleteOnClose);
+
+        private long _length;
+
+        public void Append(ReadOnlySpan<byte> bytes) =>
+            RandomAccess.Write(_file, bytes, Interlocked.Add(ref _length, bytes.Length) - bytes.Length);
+
+        public void Dispose() => _file.Dispose();
+    }
+}
