@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using ActorBroker.MultiNode.Conducting;
 using ActorBroker.MultiNode.Roles;
+using ActorBroker.Sessions.Transport;
 
 namespace ActorBroker.MultiNode;
 
@@ -19,6 +20,7 @@ internal static class Program
             return 2;
         }
 
+        InlineCompletions.EnableForBrokerSocketsOnly();    // as the node's program does
         using var agent = await RoleAgent.ConnectAsync(role, int.Parse(port, CultureInfo.InvariantCulture));
         switch (play)
         {

@@ -221,7 +221,8 @@ internal sealed class PeerTransportActor : ReceiveActor
         {
             // Props.Create compiles its expression unless all arguments are locals of one block.
             var (identity, peer, serializer, clock) = (Identity, node, _settings.Serializer, _settings.Clock);
-            link = Context.ActorOf(Akka.Actor.Props.Create(() => new PeerLinkActor(identity, peer, serializer, clock)), $"node-{node}");
+            var props = Akka.Actor.Props.Create(() => new PeerLinkActor(identity, peer, serializer, clock));
+            link = Context.ActorOf(props.WithDispatcher("broker.peer-link-dispatcher"), $"node-{node}");
             _links = _links.Add(node, link);
             _replicaPeers.Publish(Self, _links);
         }

@@ -75,7 +75,9 @@ internal sealed class PeerLane
     public bool IsOpen => _connection is not null;
 
     /// <summary>There is something to send, and nothing under way that would do it.</summary>
-    public bool MustOpen => !IsOpen && !_isOpening && !(_letters.IsEmpty && _mails.IsEmpty && _heartbeat is null);
+    public bool MustOpen => !IsOpen && !_isOpening && !IsEmpty;
+
+    private bool IsEmpty => _letters.IsEmpty && _mails.IsEmpty && _heartbeat is null;
 
     /// <summary>An answer is to come.</summary>
     public bool IsWaiting => _answersAhead > 0;
@@ -245,6 +247,14 @@ internal sealed class PeerLane
     /// <summary>All that fits into one request, what the controller says first; null: nothing waits.</summary>
     private PeerRequest? TakeWaiting()
     {
+        if (IsEmpty)
+        {
+            return null;
+        }
+
+        var now = _clock.GetTimestamp();
+        _letters.DropOld(now);
+        _mails.DropOld(now);
         var body = new PeerMessagesRequest();
         var hasHeartbeat = _heartbeat is not null && _version >= PeerHandshake.ReplicasVersion;
         if (hasHeartbeat)

@@ -54,10 +54,11 @@ internal sealed class PeerLinkActor : ReceiveActor, IWithTimers
         });
         Receive<PeerLane.Lost>(OnLost);
         Receive<Retry>(retry => Continue(retry.Lane));
-        Receive<BulkCollected>(_ =>
+        Receive<Collected>(_ =>
         {
             _isCollecting = false;
             Continue(_short);
+            Continue(_records);
         });
         Receive<SilenceTick>(_ => OnSilenceTick());
     }
@@ -81,14 +82,10 @@ internal sealed class PeerLinkActor : ReceiveActor, IWithTimers
     {
         var lane = mail.Records is not null || (mail.Message is AppendRequest { MayOvertake: false } && _records.HasMailOf(mail.TopicId, mail.Partition)) ? _records : _short;
         lane.Add(mail);
-        if (!mail.IsBulk || lane == _records)
-        {
-            Continue(lane);
-        }
-        else if (!_isCollecting)
+        if (!_isCollecting)
         {
             _isCollecting = true;
-            Self.Tell(new BulkCollected());    // behind the messages that wait now
+            Self.Tell(Collected.Instance);    // behind the messages that wait now, which then share one request
         }
     }
 
@@ -170,5 +167,8 @@ internal sealed class PeerLinkActor : ReceiveActor, IWithTimers
     /// <summary>Looks whether an answer is overdue.</summary>
     private sealed record SilenceTick;
 
-    private sealed record BulkCollected;
+    private sealed record Collected
+    {
+        public static readonly Collected Instance = new();
+    }
 }

@@ -20,21 +20,21 @@ internal sealed class PeerQueue<T>(TimeProvider clock, Action<T> onDropped)
 
     public void Add(T item, int bytes)
     {
-        DropOld();
+        var now = clock.GetTimestamp();
+        DropOld(now);
         if (_waiting.Count > 0 && _bytes + bytes + Overhead > BytesMax)
         {
             onDropped(item);
             return;
         }
 
-        _waiting.Enqueue((item, bytes, clock.GetTimestamp()));
+        _waiting.Enqueue((item, bytes, now));
         _bytes += bytes + Overhead;
     }
 
     /// <summary>Takes the next thing if it has at most so many bytes.</summary>
     public bool TryTake(long bytesMax, out T item, out int bytes)
     {
-        DropOld();
         if (_waiting.TryPeek(out var next) && next.Bytes <= bytesMax)
         {
             (item, bytes) = (Take(), next.Bytes);
@@ -53,9 +53,10 @@ internal sealed class PeerQueue<T>(TimeProvider clock, Action<T> onDropped)
         }
     }
 
-    private void DropOld()
+    /// <summary>Call before a series of takes.</summary>
+    public void DropOld(long now)
     {
-        while (_waiting.TryPeek(out var next) && clock.GetElapsedTime(next.Since) > KeptFor)
+        while (_waiting.TryPeek(out var next) && clock.GetElapsedTime(next.Since, now) > KeptFor)
         {
             onDropped(Take());
         }

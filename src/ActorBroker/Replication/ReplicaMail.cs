@@ -15,7 +15,4 @@ internal sealed record ReplicaMail(Guid TopicId, int Partition, long LogStart, R
     /// <summary>With an <see cref="AppendRequest"/>, all replicas of the group have compacted their logs up to this offset; with everything else, the sender has. 0 where
     /// nothing is compacted.</summary>
     public long CleanedTo { get; init; }
-
-    /// <summary>A hint for the link: many more messages follow at once, and should share a request.</summary>
-    public bool IsBulk { get; init; }
 }

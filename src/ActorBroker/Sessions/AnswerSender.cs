@@ -24,7 +24,8 @@ internal sealed class AnswerSender(IClientConnection connection, ReplyQueue requ
     public long CountedBytes => _sending.Sum(ReplyQueue.CountedBytesOf);
 
     /// <summary>Sends what is there, unless something is on its way.</summary>
-    public void SendDone()
+    /// <param name="hasUnreadRequests">The session holds bytes back, and goes on with them when it hears that the send is over.</param>
+    public void SendDone(bool hasUnreadRequests)
     {
         if (_sending.Count > 0)
         {
@@ -45,7 +46,21 @@ internal sealed class AnswerSender(IClientConnection connection, ReplyQueue requ
             return;
         }
 
-        TellWhenSent(connection.SendAsync(_segments));
+        var send = connection.SendAsync(_segments);
+        if (hasUnreadRequests || requests.Length > 0 || !send.IsCompletedSuccessfully)
+        {
+            TellWhenSent(send);    // responses that become ready meanwhile share the next send
+        }
+#pragma warning disable RS0030 // the operation has completed: nothing blocks
+        else if (send.Result)
+#pragma warning restore RS0030
+        {
+            Release();
+        }
+        else
+        {
+            TellWhenSent(new ValueTask<bool>(false));
+        }
     }
 
     /// <returns>False: the connection is lost.</returns>

@@ -370,7 +370,7 @@ internal sealed class ClientSessionActor : ReceiveActor, IWithTimers
             return;
         }
 
-        _sender.SendDone();
+        _sender.SendDone(_received.HasBytes);
         if (IsEnding && _requests.Length + _sender.Count == 0)
         {
             Stop();

@@ -98,7 +98,8 @@ internal sealed class KafkaListenerActor : ReceiveActor, IWithTimers
         else
         {
             var (node, table, clock) = (_nodeByListener[listener.Name] with { IsStarting = !_servesClients }, _table, new SessionClock(_node.Settings));    // locals are cheap to read out of the expression
-            var session = Context.ActorOf(Props.Create(() => new ClientSessionActor(connection, node, table, clock)), $"client-{_accepted++}");
+            var props = Props.Create(() => new ClientSessionActor(connection, node, table, clock));
+            var session = Context.ActorOf(props.WithDispatcher("broker.session-dispatcher"), $"client-{_accepted++}");
             Context.Watch(session);
             _sessions.Add(session, (clock, connection.Address));
             _node.Limits.Connections = _sessions.Count;

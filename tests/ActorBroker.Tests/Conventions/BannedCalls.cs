@@ -61,7 +61,7 @@ public static class BannedCalls
             "the actor that owns the state",
             new Allowance(Broker + "Limits/", "what all sessions count in; only who finds no room takes the lock"),
             new Allowance("src/ActorBroker.Log/Files/OpenFiles.cs", "the files of all partitions are counted together, and one that is opened has to wait for another one's end"),
-            new Allowance(Broker + "Partitions/Disk/OverflowThreads.cs", "a dispatcher's queue"),
+            new Allowance(Broker + "Scheduling/", "the threads of dispatchers wait for work"),
             new Allowance(Broker + "Partitions/SmallMessageQueue.cs", "the way into an actor, where all who send to it meet"),
             new Allowance("src/ActorBroker.Client/Producing/", "records are accepted on their callers' threads; batches, not records, go to the actor"),
             new Allowance("src/ActorBroker.Objects/ChunkTable.cs", "all partitions read through one cache"),

@@ -47,6 +47,7 @@ public sealed class PeerQueueTests
     private List<int> TakeAll()
     {
         var taken = new List<int>();
+        _queue.DropOld(_clock.GetTimestamp());
         while (_queue.TryTake(long.MaxValue, out var item, out _))
         {
             taken.Add(item);

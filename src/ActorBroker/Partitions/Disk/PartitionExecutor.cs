@@ -1,3 +1,4 @@
+using ActorBroker.Scheduling;
 using Akka.Configuration;
 using Akka.Dispatch;
 
@@ -11,16 +12,16 @@ namespace ActorBroker.Partitions.Disk;
 /// links, which carry the heartbeats.</remarks>
 internal sealed class PartitionExecutor : ExecutorService
 {
-    /// <summary>Counted per process, like the pool.</summary>
+    /// <summary>Counted per process, like the pool. An event loop counts as one of its threads.</summary>
     private static int _poolThreadsHeld;
 
-    private readonly OverflowThreads _overflow;
+    private readonly OnDemandThreads _overflow;
     private readonly Action<IRunnable> _runOnPool;
 
     public PartitionExecutor(string id, int overflowThreadsMax)
         : base(id)
     {
-        (_overflow, _runOnPool) = (new OverflowThreads(overflowThreadsMax), RunOnPool);
+        (_overflow, _runOnPool) = (new OnDemandThreads("partition-disk", overflowThreadsMax), RunOnPool);
 
         // Above its minimum, the pool adds only one or two threads a second.
         ThreadPool.GetMinThreads(out var workers, out var completions);
@@ -29,7 +30,7 @@ internal sealed class PartitionExecutor : ExecutorService
 
     public static int PoolThreadsMax => Environment.ProcessorCount;
 
-    public override void Execute(IRunnable run) => ThreadPool.UnsafeQueueUserWorkItem(_runOnPool, run, preferLocal: true);
+    public override void Execute(IRunnable run) => EventLoop.Schedule(_runOnPool, run);
 
     /// <summary>Idle overflow threads end by themselves.</summary>
     public override void Shutdown()

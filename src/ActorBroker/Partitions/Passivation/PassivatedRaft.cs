@@ -263,7 +263,6 @@ internal sealed class PassivatedRaft(
             {
                 Session = Peers.SessionWith(message.To.Node),
                 CleanedTo = message is AppendRequest ? summary.TombstonesMax : Math.Max(summary.CleanedTo, 0),
-                IsBulk = true,
             });
             if (_outbox.Count == 1)
             {

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
+using ActorBroker.Scheduling;
 
 namespace ActorBroker.Sessions.Transport;
 
@@ -13,15 +14,19 @@ internal static class InlineCompletions
     private const string ThreadsVariable = "DOTNET_SYSTEM_NET_SOCKETS_THREAD_COUNT";
     private const string Switch = "ActorBroker.InlineSocketCompletions";
 
-    /// <summary>Call before the process creates its first socket. With the variable set to 0, no socket completes inline.</summary>
+    /// <summary>Call before the process creates its first socket. With the variable set to 0, no socket completes inline, and there are
+    /// no event loops.</summary>
     public static void EnableForBrokerSocketsOnly()
     {
         var isEnabled = Environment.GetEnvironmentVariable(ProcessWideVariable) != "0";
         AppContext.SetSwitch(Switch, isEnabled);
         Environment.SetEnvironmentVariable(ProcessWideVariable, "0");
 
+        // One core is left for the thread pool, which takes large batches and whatever a loop cannot finish in time.
+        EventLoopGroup.Shared ??= isEnabled ? EventLoopGroup.TryStart(Math.Max(1, Environment.ProcessorCount - 1)) : null;
+
         // The process-wide switch would also start a socket thread per core. Without it, one thread serves up to 30 cores.
-        if (isEnabled && Environment.GetEnvironmentVariable(ThreadsVariable) is null)
+        if (isEnabled && EventLoopGroup.Shared is null && Environment.GetEnvironmentVariable(ThreadsVariable) is null)
         {
             Environment.SetEnvironmentVariable(ThreadsVariable, $"{Environment.ProcessorCount}");
         }

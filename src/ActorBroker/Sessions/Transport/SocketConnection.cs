@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using ActorBroker.Scheduling;
 
 namespace ActorBroker.Sessions.Transport;
 
@@ -15,19 +16,25 @@ internal sealed class SocketConnection : IClientConnection
 
     private const int CopiesBytes = 16 * ByteSizes.KiB;
 
+    /// <summary>A read of this size brings enough work to pay for a thread switch.</summary>
+    private const int OffloadBytes = 48 * ByteSizes.KiB;
+
     private readonly Socket _socket;
+    private readonly SocketReadiness? _readiness;
     private readonly SocketOperation _wait = new();
     private readonly SocketOperation _send = new();
     private readonly List<ArraySegment<byte>> _sending = [];
     private long _taken;
 
-    public SocketConnection(Socket socket)
+    /// <param name="loops">Null: waits through .NET.</param>
+    public SocketConnection(Socket socket, EventLoopGroup? loops = null)
     {
         _socket = socket;
         socket.NoDelay = true;
         socket.Blocking = false;
         InlineCompletions.ApplyIfEnabled(socket);
         (Address, Client) = SocketFacts.NamesOf(socket);
+        _readiness = loops?.TryAdd(socket);
     }
 
     public string Client { get; }
@@ -38,11 +45,18 @@ internal sealed class SocketConnection : IClientConnection
 
     public string? Loss { get; private set; }
 
-    public ValueTask WaitAsync() => _wait.WaitAsync(_socket);
+    public ValueTask WaitAsync() => _readiness?.WaitAsync() ?? _wait.WaitAsync(_socket);
 
     public int Receive(Span<byte> buffer)
     {
+        _readiness?.BeforeRead();
         var count = _socket.Receive(buffer, SocketFlags.None, out var error);
+        _readiness?.AfterRead(filledBuffer: count == buffer.Length);
+        if (count >= OffloadBytes)
+        {
+            EventLoop.Offload();
+        }
+
         if (count > 0)
         {
             return count;
@@ -106,6 +120,7 @@ internal sealed class SocketConnection : IClientConnection
     public void Dispose()
     {
         _socket.Dispose();
+        _readiness?.Dispose();
         _wait.Dispose();
         _send.Dispose();
     }

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using ActorBroker.Scheduling;
 using ActorBroker.Security.Tls;
 
 namespace ActorBroker.Sessions.Transport;
@@ -83,7 +84,7 @@ internal sealed class SocketListener : IClientListener
     public async Task<IClientConnection> AcceptAsync()
     {
         var socket = await _socket.AcceptAsync().ConfigureAwait(false);
-        return IsTls ? WithTls(socket) : new SocketConnection(socket);
+        return IsTls ? WithTls(socket) : new SocketConnection(socket, EventLoopGroup.Shared);
     }
 
     public void Dispose() => _socket.Dispose();

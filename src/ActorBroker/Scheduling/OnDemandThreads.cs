@@ -1,12 +1,12 @@
 using Akka.Dispatch;
 
-namespace ActorBroker.Partitions.Disk;
+namespace ActorBroker.Scheduling;
 
 #pragma warning disable RS0030 // implements a dispatcher, which the simulation replaces
 
 /// <summary>Threads that may block. They start on demand, one after the other, and end when idle.</summary>
 /// <remarks>Any thread. The queue holds each actor's mailbox at most once.</remarks>
-internal sealed class OverflowThreads(int threadsMax)
+internal sealed class OnDemandThreads(string name, int threadsMax)
 {
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(10);
 
@@ -43,7 +43,7 @@ internal sealed class OverflowThreads(int threadsMax)
         else if (_threads < threadsMax)
         {
             (_isWaking, _threads) = (true, _threads + 1);
-            new Thread(Work) { IsBackground = true, Name = "partition-disk" }.UnsafeStart();
+            new Thread(Work) { IsBackground = true, Name = name }.UnsafeStart();
         }
     }
 

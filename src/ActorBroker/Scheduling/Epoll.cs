@@ -1,0 +1,62 @@
+using System.Net.Sockets;
+using System.Runtime.InteropServices;
+
+namespace ActorBroker.Scheduling;
+
+/// <summary>A Linux epoll instance that reports when sockets become readable, edge-triggered. It lives as long as the process.</summary>
+/// <remarks>Any thread. Closing a socket removes it.</remarks>
+internal sealed class Epoll
+{
+    public const int EventBytesMax = 16;
+
+    private const int CloseOnExec = 0x80000;
+    private const int AddOperation = 1;
+    private const int Interrupted = 4;
+    private const uint Readable = 0x1;
+    private const uint PeerClosed = 0x2000;
+    private const uint EdgeTriggered = 0x8000_0000;
+
+    /// <summary>struct epoll_event is 32 bits of flags and 64 of data. Only x86-64 packs it.</summary>
+    private static readonly int EventBytes = RuntimeInformation.ProcessArchitecture == Architecture.X64 ? 12 : EventBytesMax;
+
+    private readonly int _descriptor;
+
+    private Epoll(int descriptor) => _descriptor = descriptor;
+
+    /// <returns>Null where the system has no epoll, or refuses another one.</returns>
+    public static Epoll? TryCreate() =>
+        OperatingSystem.IsLinux() && Environment.Is64BitProcess && Create(CloseOnExec) is >= 0 and var descriptor ? new(descriptor) : null;
+
+    /// <summary>Decodes one of the events that <see cref="Wait"/> has stored.</summary>
+    public static (long Id, bool IsClosed) EventAt(ReadOnlySpan<byte> events, int index)
+    {
+        var bytes = events.Slice(index * EventBytes, EventBytes);
+        return (MemoryMarshal.Read<long>(bytes[^sizeof(long)..]), MemoryMarshal.Read<uint>(bytes) != Readable);
+    }
+
+    /// <returns>False: the system refuses, as when fs.epoll.max_user_watches is reached.</returns>
+    public bool TryAdd(Socket socket, long id)
+    {
+        Span<byte> interest = stackalloc byte[EventBytes];
+        MemoryMarshal.Write(interest, Readable | PeerClosed | EdgeTriggered);
+        MemoryMarshal.Write(interest[^sizeof(long)..], id);
+        return Control(_descriptor, AddOperation, socket.SafeHandle, ref interest[0]) == 0;
+    }
+
+    /// <returns>The number of events, which can be 0 even without a timeout.</returns>
+    public int Wait(Span<byte> events, int timeoutMs)
+    {
+        var count = WaitForEvents(_descriptor, ref events[0], events.Length / EventBytesMax, timeoutMs);
+        Check.That(count >= 0 || Marshal.GetLastPInvokeError() == Interrupted);
+        return Math.Max(count, 0);
+    }
+
+    [DllImport("libc", EntryPoint = "epoll_create1")]
+    private static extern int Create(int flags);
+
+    [DllImport("libc", EntryPoint = "epoll_ctl")]
+    private static extern int Control(int epoll, int operation, SafeSocketHandle socket, ref byte interest);
+
+    [DllImport("libc", EntryPoint = "epoll_wait", SetLastError = true)]
+    private static extern int WaitForEvents(int epoll, ref byte events, int eventsMax, int timeoutMs);
+}

@@ -1,0 +1,137 @@
+using System.Collections.Concurrent;
+using System.Net.Sockets;
+using Akka.Dispatch;
+
+namespace ActorBroker.Scheduling;
+
+#pragma warning disable RS0030 // implements dispatchers, which the simulation replaces
+
+/// <summary>A thread that waits for sockets, and then runs the mailboxes that their requests reach, without waking another thread.</summary>
+/// <remarks>A round runs them in FIFO order: all sessions, then their partitions, then the responses, and the peer links last. Each stage
+/// thus finds its code in the cache, and a link sends once per round. A mailbox may block: see <see cref="RelieveIfStalled"/>.</remarks>
+/// <param name="tryBeginRound">Whether the watchdog runs. Otherwise the thread pool gets all mailboxes.</param>
+internal sealed class EventLoop(Epoll epoll, Func<bool> tryBeginRound)
+{
+    private const int EventsPerRound = 64;
+
+    /// <summary>The loop that takes what this thread schedules.</summary>
+    [ThreadStatic]
+    private static EventLoop? _current;
+
+    private readonly ConcurrentDictionary<long, SocketReadiness> _sockets = new();
+    private readonly ConcurrentQueue<Work> _ready = new();
+    private readonly ConcurrentQueue<Work> _last = new();
+    private IRunnable? _running;
+    private long _lastId;
+
+    /// <summary>Odd during a round.</summary>
+    private long _round;
+    private long _checkedRound;
+    private long _stalledRound;
+
+    public bool IsInRound => long.IsOddInteger(Volatile.Read(ref _round));
+
+    /// <summary>Queues a mailbox on this thread's loop, or else on the thread pool.</summary>
+    /// <param name="runsLast">After all other work that is ready.</param>
+    public static void Schedule(Action<IRunnable> run, IRunnable mailbox, bool runsLast = false)
+    {
+        // A mailbox that reschedules itself has enough work for a thread of its own.
+        if (_current is { } loop && mailbox != loop._running && Volatile.Read(ref loop._stalledRound) != loop._round)
+        {
+            (runsLast ? loop._last : loop._ready).Enqueue(new Work(run, mailbox));
+        }
+        else
+        {
+            ThreadPool.UnsafeQueueUserWorkItem(run, mailbox, preferLocal: !runsLast);
+        }
+    }
+
+    /// <summary>What the running mailbox schedules from here on is large enough to gain from other cores.</summary>
+    public static void Offload() => _current = null;
+
+    /// <returns>Null: the system refuses.</returns>
+    public SocketReadiness? TryAdd(Socket socket)
+    {
+        var id = Interlocked.Increment(ref _lastId);
+        var readiness = _sockets[id] = new SocketReadiness(() => _sockets.TryRemove(id, out _));
+        if (epoll.TryAdd(socket, id))
+        {
+            return readiness;
+        }
+
+        readiness.Dispose();
+        return null;
+    }
+
+    /// <summary>The loop's thread. Never returns.</summary>
+    public void Run()
+    {
+        var events = new byte[EventsPerRound * Epoll.EventBytesMax];
+        var context = ExecutionContext.Capture()!;
+        while (true)
+        {
+            RunRound(events, context);
+        }
+    }
+
+    /// <summary>Called on each tick of the watchdog. While one round lasts from tick to tick, the thread pool gets the loop's queued
+    /// mailboxes and new requests.</summary>
+    /// <returns>Whether the loop has worked since the last tick.</returns>
+    public bool RelieveIfStalled()
+    {
+        var round = Volatile.Read(ref _round);
+        if (round != _checkedRound)
+        {
+            _checkedRound = round;
+            return true;
+        }
+
+        if (long.IsEvenInteger(round))
+        {
+            return false;
+        }
+
+        Volatile.Write(ref _stalledRound, round);
+        while (Volatile.Read(ref _round) == round && TryTake(out var work))
+        {
+            ThreadPool.UnsafeQueueUserWorkItem(work.Run, work.Mailbox, preferLocal: false);
+        }
+
+        Span<byte> events = stackalloc byte[16 * EventsPerRound * Epoll.EventBytesMax];
+        Signal(events, epoll.Wait(events, timeoutMs: 0));
+        return true;
+    }
+
+    private void RunRound(byte[] events, ExecutionContext context)
+    {
+        var count = epoll.Wait(events, Timeout.Infinite);
+        Interlocked.Increment(ref _round);
+        _current = tryBeginRound() ? this : null;
+        Signal(events, count);
+        while (TryTake(out var work))
+        {
+            (_current, _running) = (this, work.Mailbox);
+            work.Run(work.Mailbox);
+            ExecutionContext.Restore(context);    // as the thread pool does, so that no actor inherits another's trace
+        }
+
+        _running = null;
+        Interlocked.Increment(ref _round);
+    }
+
+    private bool TryTake(out Work work) => _ready.TryDequeue(out work) || _last.TryDequeue(out work);
+
+    private void Signal(ReadOnlySpan<byte> events, int count)
+    {
+        for (var i = 0; i < count; i++)
+        {
+            var (id, isClosed) = Epoll.EventAt(events, i);
+            if (_sockets.TryGetValue(id, out var socket))
+            {
+                socket.Signal(isClosed);
+            }
+        }
+    }
+
+    private readonly record struct Work(Action<IRunnable> Run, IRunnable Mailbox);
+}

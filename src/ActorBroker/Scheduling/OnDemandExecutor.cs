@@ -1,0 +1,25 @@
+using Akka.Configuration;
+using Akka.Dispatch;
+
+namespace ActorBroker.Scheduling;
+
+/// <summary>Runs actors on dedicated threads that sleep at once. Those of Akka's ForkJoinDispatcher spin after each timer tick.</summary>
+internal sealed class OnDemandExecutor(string id, int threadsMax) : ExecutorService(id)
+{
+    private readonly OnDemandThreads _threads = new(id, threadsMax);
+
+    public override void Execute(IRunnable run) => _threads.Enqueue(run);
+
+    /// <summary>Idle threads end by themselves.</summary>
+    public override void Shutdown()
+    {
+    }
+}
+
+/// <summary>Named in reference.conf.</summary>
+internal sealed class OnDemandExecutorConfigurator(Config config, IDispatcherPrerequisites prerequisites)
+    : ExecutorServiceConfigurator(config, prerequisites)
+{
+    public override ExecutorService Produce(string id) =>
+        new OnDemandExecutor(id, Math.Max(1, Config.GetInt("dedicated-thread-pool.thread-count")));
+}
