@@ -1,3 +1,4 @@
+using ActorBroker.Cli.Commands;
 using ActorBroker.Cli.Output;
 using Microsoft.Win32.SafeHandles;
 
@@ -17,6 +18,12 @@ internal sealed record CliIo(Stream Input, Stream Output, TextWriter Error, bool
     public Palette OutputPalette { get; init; }
 
     public Palette ErrorPalette { get; init; }
+
+    /// <summary>Runs <c>query</c> in this process. Null in the main tool, which has no SQL engine.</summary>
+    public Func<CommandContext, Task>? QueryEngine { get; init; }
+
+    /// <summary>Reads an environment variable that configures an object store.</summary>
+    public Func<string, string?> Variable { get; init; } = Environment.GetEnvironmentVariable;
 
     public static CliIo OfProcess()
     {
