@@ -18,6 +18,7 @@ internal sealed class ConsoleServices : IAsyncDisposable
         (Host, End) = (host, _end.Token);
         Logins = new Logins(host);
         Sampler = new Sampler(host, End);
+        Health = new HealthChecks(host, End);
         _producer = new(() => host.Client().CreateProducer<byte[], byte[]>(new()
         {
             Acks = ProducerAcks.All,
@@ -31,6 +32,8 @@ internal sealed class ConsoleServices : IAsyncDisposable
     public Logins Logins { get; }
 
     public Sampler Sampler { get; }
+
+    public HealthChecks Health { get; }
 
     /// <summary>Each takes a core while it runs, and clients come first.</summary>
     public Turns Searches { get; } = new("searches", max: 6, userMax: 3);

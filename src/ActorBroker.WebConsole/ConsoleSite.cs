@@ -54,7 +54,7 @@ internal sealed class ConsoleSite(ConsoleHost host) : IAsyncDisposable
             if (cause is not Refusal { Status: StatusCodes.Status403Forbidden })
             {
                 call.Audit(cause is Refusal or BrokerException { IsRetriable: false } and not (BrokerTimeoutException or ClientClosedException)
-                    ? $"failed: {cause.Message}"
+                    ? $"failed: {(cause as Refusal)?.Code ?? cause.Message}"
                     : "it is not known whether it was done");
             }
 
@@ -63,6 +63,7 @@ internal sealed class ConsoleSite(ConsoleHost host) : IAsyncDisposable
         finally
         {
             _services.Sampler.Expire();
+            _services.Health.Expire();
         }
     }
 }

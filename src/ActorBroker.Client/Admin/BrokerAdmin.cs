@@ -20,7 +20,8 @@ public sealed class BrokerAdmin(AdminOptions options) : IDisposable
     {
     }
 
-    internal AdminOptions Options => Brokers.Options;
+    /// <summary>The options that this client was created with.</summary>
+    public AdminOptions Options => Brokers.Options;
 
     internal BrokerQuestions Brokers { get; } = new(options);
 

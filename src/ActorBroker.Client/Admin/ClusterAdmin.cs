@@ -9,8 +9,8 @@ namespace ActorBroker.Client;
 /// <summary>Cluster and reassignment operations of <see cref="BrokerAdmin"/>.</summary>
 public static class ClusterAdmin
 {
-    /// <summary>Of a node; "true" while it is drained.</summary>
-    internal const string DrainSetting = "broker.drain";
+    /// <summary>The node setting that is "true" while the node is drained.</summary>
+    public const string DrainSetting = "broker.drain";
 
     /// <summary>Lists the nodes by ID, including offline ones if the broker reports them.</summary>
     public static Task<ClusterDescription> DescribeClusterAsync(

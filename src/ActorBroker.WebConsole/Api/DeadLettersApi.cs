@@ -21,7 +21,7 @@ internal sealed record LetterView(
     bool IsReplayed);
 
 internal sealed record LettersView(
-    [property: Description("The most frequent reasons among pending dead letters.")] DeadLetterReason[] Reasons,
+    [property: Description("The most frequent reasons among pending dead letters; <id> stands for words with digits.")] DeadLetterReason[] Reasons,
     [property: Description("Not replayed, and with the reason that was asked for. Counting ends at 100,000.")] int Count,
     LetterView[] Letters,
     bool HasMore,
@@ -63,7 +63,7 @@ internal static class DeadLettersApi
         var topic = TopicOf(call);
         var filter = new DeadLetterFilter
         {
-            CountedAs = call.Query("reason"),
+            ReasonMatches = ReasonPatterns.Matching(call.Query("reason")),
             After = call.Query("after") is { } after ? IdOf(after) : null,
             WithReplayed = call.Query<bool>("replayed") == true,
         };
@@ -74,9 +74,10 @@ internal static class DeadLettersApi
         }
 
         var reasons = await call.Admin.DeadLetterReasonsAsync(topic, ct: call.Ct);
-        var count = reasons.Where(each => each.Reason == (filter.CountedAs ?? each.Reason)).Sum(each => each.Count);
+        var count = reasons.Where(each => filter.ReasonMatches(each.Reason)).Sum(each => each.Count);
         return new LettersView(
-            [.. reasons.Take(ReasonsMax)], count, [.. letters.Take(ShownMax)], letters.Count > ShownMax, DeadLetterAdmin.ReplayTopicOf(topic), call.Caller.MayWrite(topic + OwnNames.ReplayedSuffix));
+            [.. ReasonPatterns.Merge(reasons).Take(ReasonsMax)], count, [.. letters.Take(ShownMax)], letters.Count > ShownMax,
+            DeadLetterAdmin.ReplayTopicOf(topic), call.Caller.MayWrite(topic + OwnNames.ReplayedSuffix));
     }
 
     public static async Task<LetterView> ShowAsync(Call call) => await ViewOfAsync(await FindAsync(call), new RecordViewer(call, RecordViewer.WholeBytesMax));
@@ -86,7 +87,8 @@ internal static class DeadLettersApi
         var (letter, target) = (await FindAsync(call), TargetOf(call));
         if (letter.IsReplayed && !edit.IsAgain) throw new Refusal(StatusCodes.Status409Conflict, $"Dead letter {letter.Id} was replayed before. Set isAgain to send it once more.");
         call.Details = edit.Value is not null || edit.IsTombstone ? "edited" : "";
-        await call.Admin.ReplayDeadLetterAsync(letter with { Value = edit.IsTombstone ? null : edit.Value?.ToBytes() ?? letter.Value }, target, call.Ct);
+        var value = edit.IsTombstone ? null : await GivenBytes.EncodeAsync(call, edit.Value) ?? letter.Value;
+        await call.Admin.ReplayDeadLetterAsync(letter with { Value = value }, target, call.Ct);
     }
 
     public static async Task<Replayed> ReplayAllAsync(Call call, ReplayWish wish)
@@ -95,7 +97,7 @@ internal static class DeadLettersApi
         var progress = new ReplayProgress(call);
         try
         {
-            var filter = new DeadLetterFilter { CountedAs = wish.Reason };
+            var filter = new DeadLetterFilter { ReasonMatches = ReasonPatterns.Matching(wish.Reason) };
             return new Replayed(await call.Admin.ReplayDeadLettersAsync(TopicOf(call), filter, TargetOf(call), progress, call.Ct), IsDone: true);
         }
         catch (TimeoutException)

@@ -25,6 +25,7 @@ internal static class EventsApi
         new("kind", $"One of: {string.Join(", ", EventKinds.All)}."),
         new("since", "At this time or later; ISO 8601."),
         new("until", "Before this time; ISO 8601."),
+        new("internal", "Include internal groups and topics; true by default.", "boolean"),
         new("take", $"Maximum results: 1 to {EventsMax}; 100 by default.", "integer"),
     ];
 
@@ -33,6 +34,7 @@ internal static class EventsApi
         var take = call.Query<int>("take") ?? 100;
         if (take is < 1 or > EventsMax) throw Refusal.BadRequest($"take={take}: use 1 to {EventsMax}.");
         using var turn = call.Services.Searches.Take(call.Caller.BoundUser);
+        var withInternal = call.Query<bool>("internal") != false;
         var filter = new EventFilter
         {
             Topic = call.Query("topic"),
@@ -44,7 +46,8 @@ internal static class EventsApi
             Since = call.Query<DateTimeOffset>("since"),
             Until = call.Query<DateTimeOffset>("until"),
             Limit = take + 1,
-            MayDescribe = (resource, name) => call.Caller.Has(new Need(AccessOperation.Describe, resource, name)),
+            MayDescribe = (resource, name) =>
+                (withInternal || !OwnNames.HasPrefix(name)) && call.Caller.Has(new Need(AccessOperation.Describe, resource, name)),
         };
         var events = await call.Admin.ReadEventsAsync(filter, ct: call.Ct);
         return new EventsView([.. events.Reverse().Take(take).Select(ViewOf)], events.Count > take, [.. EventKinds.All]);

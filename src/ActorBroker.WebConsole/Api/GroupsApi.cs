@@ -7,14 +7,16 @@ using ActorBroker.WebConsole.Http;
 namespace ActorBroker.WebConsole.Api;
 
 /// <summary>A number over time.</summary>
-internal sealed record Series([property: Description("Milliseconds since 1970.")] long[] Times, float[] Values);
+internal sealed record Series(
+    [property: Description("Milliseconds since 1970.")] long[] Times, [property: Description("Null where unknown.")] float?[] Values);
 
 internal sealed record GroupRow(
     string Name,
     [property: Description("The Kafka group state; absent while a node is unresponsive.")] string? State,
     [property: Description("The first few topics with committed offsets.")] string[] Topics,
     int TopicCount,
-    [property: Description("The distance from committed offsets to partition end offsets.")] long Lag)
+    [property: Description("The distance from committed offsets to partition end offsets; absent if unknown.")] long? Lag,
+    [property: Description("A leader or the coordinator is unavailable: the lag is the last known one.")] bool IsStale)
 {
     public Series? Trend { get; init; }
 }
@@ -22,7 +24,9 @@ internal sealed record GroupRow(
 internal sealed record MemberView(string Id, string? Instance, string Client, string Host,
     [property: Description("May be truncated.")] string[] Partitions, int PartitionCount);
 
-internal sealed record GroupPartition(string Topic, int Partition, long? Committed, long? End, long? Lag, [property: Description("Its id.")] string? Member, Series Trend);
+internal sealed record GroupPartition(
+    string Topic, int Partition, long? Committed, long? End, long? Lag, [property: Description("Its id.")] string? Member,
+    Series Trend, [property: Description("The lag is the last known one.")] bool IsStale);
 
 internal sealed record GroupView(
     GroupRow Group, string Assignor, int MemberCount, MemberView[] Members, Page<GroupPartition> Partitions,
@@ -53,13 +57,13 @@ internal static class GroupsApi
         var group = await FindAsync(call) ?? (sample.Positions.Contains(name) ? new GroupDescription(name, "Empty", "", "", []) : throw Refusal.NotFound("There is no such group."));
         var members = group.Members.Select(member => member with { Partitions = member.Partitions.RemoveAll(each => !call.Caller.SeesTopic(each.Topic)) }).ToArray();
         var readers = members.SelectMany(member => member.Partitions, (member, partition) => (partition, member.MemberId)).DistinctBy(each => each.partition).ToDictionary();
-        var positions = PositionsOf(call, sample, name).ToDictionary(each => each.Partition, PositionFigures? (each) => each);
+        var positions = PositionsOf(call, sample, name).ToDictionary(each => each.Partition, PartitionLag? (each) => each);
         var partitions = positions.Keys.Union(readers.Keys).Where(each => isWanted(each.Topic)).OrderBy(each => each.Topic, StringComparer.Ordinal).ThenBy(each => each.Partition);
         var (window, brief) = (call.Services.Sampler.Lags.Now(), call.Services.Sampler.Lags.Now(ListedTrendPoints));
         var isShare = group.ProtocolType == ShareGroupAdmin.ProtocolType;
         var starts = isShare ? await OffsetsApi.StartOffsetsAsync(call) : null;
         return new GroupView(
-            RowOf(call, sample, name, topic: null) with { State = group.State, Trend = new Series(window.Times, window.Sum(positions.Keys.Select(each => (name, each)))) },
+            RowOf(call, sample, name, topic: null) with { State = group.State, Trend = new Series(window.Times, window.SumOrUnknown(positions.Keys.Select(each => (name, each)))) },
             group.ProtocolName,
             members.Length,
             [.. members.Take(MembersMax).Select(ViewOf)],
@@ -69,9 +73,10 @@ internal static class GroupsApi
         GroupPartition Show(TopicPartition partition)
         {
             var position = positions.GetValueOrDefault(partition);
-            var (lag, trend) = (position is { } known ? sample.LagOf(known) : null, new Series(brief.Times, brief.Sum((name, partition))));
+            var (lag, trend) = (position?.Lag, new Series(brief.Times, brief.SumOrUnknown((name, partition))));
             var offset = starts?.GetValueOrDefault(partition)?.Offset.Value ?? position?.Offset;
-            return new(partition.Topic, partition.Partition, offset, sample.Led(partition)?.HighWatermark, lag, readers.GetValueOrDefault(partition), trend);
+            return new(partition.Topic, partition.Partition, offset, sample.Led(partition)?.HighWatermark, lag,
+                readers.GetValueOrDefault(partition), trend, position?.IsStale == true);
         }
     }
 
@@ -97,17 +102,19 @@ internal static class GroupsApi
     public static GroupRow WithTrend(Call call, Sample sample, GroupRow row, string? topic = null)
     {
         var window = call.Services.Sampler.Lags.Now(ListedTrendPoints);
-        return row with { Trend = new Series(window.Times, window.Sum(PositionsOf(call, sample, row.Name, topic).Select(each => (row.Name, each.Partition)))) };
+        return row with { Trend = new Series(window.Times, window.SumOrUnknown(PositionsOf(call, sample, row.Name, topic).Select(each => (row.Name, each.Partition)))) };
     }
 
-    private static IEnumerable<PositionFigures> PositionsOf(Call call, Sample sample, string group, string? topic = null) =>
+    private static IEnumerable<PartitionLag> PositionsOf(Call call, Sample sample, string group, string? topic = null) =>
         sample.Positions[group].Where(each => (topic is null || each.Partition.Topic == topic) && call.Caller.SeesTopic(each.Partition.Topic));
 
     private static GroupRow RowOf(Call call, Sample sample, string name, string? topic)
     {
-        PositionFigures[] positions = [.. PositionsOf(call, sample, name, topic)];
+        PartitionLag[] positions = [.. PositionsOf(call, sample, name, topic)];
         string[] topics = [.. positions.Select(each => each.Partition.Topic).Distinct().Order(StringComparer.Ordinal)];
-        return new GroupRow(name, sample.States.GetValueOrDefault(name), [.. topics.Take(NamedMax)], topics.Length, positions.Sum(each => sample.LagOf(each) ?? 0));
+        var isKnown = positions.Length == 0 ? sample.KnowsAllGroups : positions.All(each => each.Lag is not null);
+        var (lag, isStale) = (isKnown ? positions.Sum(each => each.Lag) : null, !isKnown || positions.Any(each => each.IsStale));
+        return new GroupRow(name, sample.States.GetValueOrDefault(name), [.. topics.Take(NamedMax)], topics.Length, lag, isStale);
     }
 
     private static MemberView ViewOf(GroupMember member) => new(

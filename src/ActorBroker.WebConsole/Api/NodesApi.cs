@@ -68,7 +68,7 @@ internal sealed record MoveView(
     int Partition,
     [property: Description("Absent if a replica is only added.")] int? From,
     [property: Description("Absent if a replica is only removed.")] int? To,
-    [property: Description("As measured on the leader.")] long Bytes,
+    [property: Description("As measured on the leader; absent if unknown.")] long? Bytes,
     long CopiedBytes);
 
 internal sealed record NodesView(NodeView[] Nodes, int MoveCount, [property: Description("May be truncated.")] MoveView[] Moves);
@@ -125,6 +125,6 @@ internal static class NodesApi
         var (name, move) = (new TopicPartition(topic, partition.Number), partition.Move!);
         var bytes = sample.Led(name)?.Bytes ?? 0;
         var copied = move.To == NodeId.None ? bytes : Math.Min(bytes, sample.BytesAt(name, move.To));
-        return new MoveView(topic, partition.Number, PartitionPlace.NumberOf(move.From), PartitionPlace.NumberOf(move.To), bytes, copied);
+        return new MoveView(topic, partition.Number, PartitionPlace.NumberOf(move.From), PartitionPlace.NumberOf(move.To), sample.Led(name)?.Bytes, copied);
     }
 }

@@ -14,18 +14,24 @@ internal enum Severity
 
 /// <summary>Something that is not as it should be.</summary>
 internal sealed record Trouble(Severity Severity, string Text,
-    [property: Description("The first few affected resources.")] string[] Topics);
+    [property: Description("The first few affected resources.")] string[] Topics)
+{
+    [Description("The number of affected topics that are not listed.")]
+    public int MoreTopics { get; init; }
+}
 
 internal sealed record Overview(
-    [property: Description("Empty: all is well.")] Trouble[] Troubles,
+    [property: Description("Faults of nodes and partitions. The health route has the other checks.")] Trouble[] Troubles,
     int Topics,
     int Partitions,
     int Groups,
-    long Bytes,
+    [property: Description("Absent while the size of a topic is unknown.")] long? Bytes,
     RateHistory Rates,
     GroupRow[] WorstLags,
     TopicRow[] Busiest,
-    [property: Description("Missing if the caller may not describe the cluster.")] NodeView[]? Nodes);
+    [property: Description("Missing if the caller may not describe the cluster.")] NodeView[]? Nodes,
+    [property: Description("Partitions of internal topics, which partitions does not count.")] int InternalPartitions,
+    [property: Description("False while a coordinator is unavailable: groups may be missing.")] bool KnowsAllGroups);
 
 /// <summary>Whether all is well, as far as the caller may see.</summary>
 internal static class OverviewApi
@@ -56,19 +62,25 @@ internal static class OverviewApi
             own.Length,
             own.Sum(row => row.Partitions),
             groups.Length,
-            own.Sum(row => row.Bytes),
+            own.All(row => row.Bytes is not null) ? own.Sum(row => row.Bytes) : null,
             RateHistory.Of(call, seen.Length == image.Topics.Count ? [Sampler.AllTopics] : [.. own.Select(row => row.Name)]),
-            [.. groups.Where(group => group.Lag > 0).OrderByDescending(group => group.Lag).Take(3).Select(group => GroupsApi.WithTrend(call, sample, group))],
-            [.. own.Where(row => row.Rates != default).OrderByDescending(row => row.Rates.BytesIn + row.Rates.BytesOut).Take(3)],
-            nodes);
+            [.. groups.Where(group => group.Lag > 0 || group.IsStale).OrderByDescending(group => group.Lag).Take(3)
+                .Select(group => GroupsApi.WithTrend(call, sample, group))],
+            [.. own.Where(row => row.Rates.GetValueOrDefault() != default)
+                .OrderByDescending(row => row.Rates?.BytesIn + row.Rates?.BytesOut).Take(3)],
+            nodes,
+            rows.Sum(row => row.Partitions) - own.Sum(row => row.Partitions),
+            sample.KnowsAllGroups);
     }
 
-    private static Trouble? Count(TopicRow[] rows, Func<TopicRow, int> count, Severity severity, string what) => rows.Sum(count) is > 0 and var sum
-        ? new Trouble(
-            severity,
-            $"{Words.Count(sum, "partition")} {(sum == 1 ? "is" : "are")} {what}.",
-            [.. rows.Where(row => count(row) > 0).Select(row => row.Name).OrderBy(Sample.IsInternal).ThenBy(name => name, StringComparer.Ordinal).Take(NamedMax)])
-        : null;
+    private static Trouble? Count(TopicRow[] rows, Func<TopicRow, int> count, Severity severity, string what)
+    {
+        var (sum, ofInternal) = (rows.Sum(count), rows.Where(row => Sample.IsInternal(row.Name)).Sum(count));
+        var topics = rows.Where(row => count(row) > 0).Select(row => row.Name)
+            .OrderBy(Sample.IsInternal).ThenBy(name => name, StringComparer.Ordinal).ToList();
+        var text = $"{Words.Count(sum, "partition")}{(ofInternal > 0 ? $" ({ofInternal} internal)" : "")} {(sum == 1 ? "is" : "are")} {what}.";
+        return sum == 0 ? null : new(severity, text, [.. topics.Take(NamedMax)]) { MoreTopics = Math.Max(0, topics.Count - NamedMax) };
+    }
 
     private static IEnumerable<Trouble> TroublesOf(NodeView node)
     {

@@ -1,5 +1,4 @@
 using System.ComponentModel;
-using System.Text;
 using ActorBroker.Client;
 using ActorBroker.Cluster;
 using ActorBroker.Log;
@@ -16,22 +15,7 @@ namespace ActorBroker.WebConsole.Api;
 /// <summary>A line of a search's answer: it has one of its members.</summary>
 internal sealed record SearchLine(RecordView? Record = null, SearchProgress? Progress = null, SearchEnd? End = null);
 
-/// <summary>Bytes, as a person gives them.</summary>
-internal sealed record GivenBytes(string Text, [property: Description("The text is hexadecimal; otherwise it is stored as UTF-8.")] bool IsHex = false)
-{
-    /// <exception cref="Refusal">It is not hexadecimal.</exception>
-    public byte[] ToBytes()
-    {
-        try
-        {
-            return IsHex ? Convert.FromHexString(string.Concat(Text.Where(letter => !char.IsWhiteSpace(letter)))) : Encoding.UTF8.GetBytes(Text);
-        }
-        catch (FormatException)
-        {
-            throw Refusal.BadRequest("Bytes are written as pairs of 0 to 9 and a to f, such as 00 1f ff.");
-        }
-    }
-}
+internal sealed record RawRecord([property: Description("In base64.")] byte[]? Key, [property: Description("In base64.")] byte[]? Value);
 
 internal sealed record NewHeader(string Name, GivenBytes? Value = null);
 
@@ -52,11 +36,19 @@ internal static class RecordsApi
     /// <summary>A copy waits for the acknowledgements of so many records, or bytes, at a time.</summary>
     private const int UnacknowledgedMax = 2000, UnacknowledgedBytesMax = 8 * ByteSizes.MiB;
 
+    private const string Decoders = "auto, text, bytes, integer, float or uuid";
+
+    public static readonly Parameter[] ReadQuery = [new("keyDecoder", $"{Decoders}."), new("valueDecoder", $"{Decoders}.")];
+
     public static async IAsyncEnumerable<SearchLine> SearchAsync(Call call, SearchQuery query)
     {
         using var turn = call.Services.Searches.Take(call.Caller.BoundUser);
-        var search = await RecordSearch.BeginAsync(call.Services.Host, call.Topic(), query, ShownMax, call.Ct);
-        var viewer = new RecordViewer(call, RecordViewer.ListedBytesMax);
+        var search = await RecordSearch.BeginAsync(call, call.Topic(), query, ShownMax);
+        var viewer = new RecordViewer(call, query.IsExport ? RecordViewer.ExportedBytesMax : RecordViewer.ListedBytesMax)
+        {
+            KeyDecoder = query.KeyDecoder,
+            ValueDecoder = query.ValueDecoder,
+        };
         yield return new SearchLine(Progress: search.Progress);
         await foreach (var record in search.RunAsync(call.Ct))
         {
@@ -68,10 +60,19 @@ internal static class RecordsApi
 
     public static async Task<RecordView> ReadAsync(Call call)
     {
-        var (partition, offset) = (call.Partition(), call.Number<long>("offset"));
-        return offset >= 0 && await StoredRecord.ReadAsync(call.Admin, partition, offset, call.Ct) is { } record
-            ? await new RecordViewer(call, RecordViewer.WholeBytesMax).ShowAsync(record)
-            : throw Refusal.NotFound($"{partition} has no committed record at offset {offset}, or not any more.");
+        var viewer = new RecordViewer(call, RecordViewer.WholeBytesMax) { KeyDecoder = Of("keyDecoder"), ValueDecoder = Of("valueDecoder") };
+        return await viewer.ShowAsync(await FindAsync(call));
+
+        DecoderChoice Of(string name) =>
+            Enum.TryParse<DecoderChoice>(call.Query(name) ?? "auto", ignoreCase: true, out var decoder) && Enum.IsDefined(decoder)
+                ? decoder
+                : throw Refusal.BadRequest($"{name} is one of {Decoders}.");
+    }
+
+    public static async Task<RawRecord> DownloadAsync(Call call)
+    {
+        var record = await FindAsync(call);
+        return new(record.Key, record.Value);
     }
 
     public static async Task<RecordPlace> ProduceAsync(Call call, NewRecord given)
@@ -82,7 +83,8 @@ internal static class RecordsApi
             throw Refusal.BadRequest($"Topic {topic.Name} has no partition {number}. Use 0 to {topic.Partitions.Length - 1}, or name none.");
         }
 
-        var record = new ProducerRecord<byte[], byte[]>(topic.Name, given.Key?.ToBytes(), given.Value?.ToBytes())
+        var (key, value) = (await GivenBytes.EncodeAsync(call, given.Key), await GivenBytes.EncodeAsync(call, given.Value));
+        var record = new ProducerRecord<byte[], byte[]>(topic.Name, key, value)
         {
             Partition = given.Partition,
             Headers = [.. (given.Headers ?? []).Select(header => new RecordHeader(header?.Name ?? throw Refusal.BadRequest("A header is null."), header.Value?.ToBytes()))],
@@ -98,7 +100,7 @@ internal static class RecordsApi
         var (source, target) = (call.Topic(), Writable(call, call.Topic("target")));
         if (source.Name == target.Name) throw Refusal.BadRequest("Records are copied to another topic than their own.");
         using var turn = call.Services.Searches.Take(call.Caller.BoundUser);
-        var search = await RecordSearch.BeginAsync(call.Services.Host, source, query with { Order = SearchOrder.Oldest }, CopiedMax, call.Ct);
+        var search = await RecordSearch.BeginAsync(call, source, query with { Order = SearchOrder.Oldest }, CopiedMax);
         var (sent, bytes) = (new List<Task>(), 0L);
         await foreach (var record in search.RunAsync(call.Ct))
         {
@@ -139,5 +141,13 @@ internal static class RecordsApi
         }
 
         return topic;
+    }
+
+    private static async Task<StoredRecord> FindAsync(Call call)
+    {
+        var (partition, offset) = (call.Partition(), call.Number<long>("offset"));
+        return offset >= 0 && await StoredRecord.ReadAsync(call.Admin, partition, offset, call.Ct) is { } record
+            ? record
+            : throw Refusal.NotFound($"{partition} has no committed record at offset {offset}, or not any more.");
     }
 }

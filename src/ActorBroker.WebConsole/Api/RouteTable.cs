@@ -21,6 +21,7 @@ internal static class RouteTable
         new Route("LogOut", Remove, "session", "Ends the session of the cookie.") { IsPublic = true }.Does(SessionApi.LogOutAsync),
         new Route("DescribeSession", Get, "session", "The current user and the responding node.").Tells(SessionApi.DescribeAsync),
         new Route("DescribeOverview", Get, "overview", "Problems, rates, highest lags and nodes.").Tells(OverviewApi.DescribeAsync),
+        new Route("DescribeHealth", Get, "health", "The findings of actorbroker doctor.").Tells(HealthApi.DescribeAsync),
 
         new Route("ListTopics", Get, "topics", "Topics, with their sizes and rates.") { Query = TopicsApi.ListQuery }.Tells(TopicsApi.ListAsync),
         new Route("DescribeTopic", Get, "topics/{topic}", "A topic, and its rates over time.", OnTopic(Describe)).Tells(TopicsApi.DescribeAsync),
@@ -39,7 +40,11 @@ internal static class RouteTable
         new Route("SearchRecords", Post, "topics/{topic}/search", "Finds committed records in all partitions, with a limit on work.", OnTopic(Read))
             .Streams<SearchQuery, SearchLine>(RecordsApi.SearchAsync),
         new Route("ReadRecord", Get, "topics/{topic}/partitions/{partition}/records/{offset}", "One record, with more of its content.", OnTopic(Read))
-            .Tells(RecordsApi.ReadAsync),
+        {
+            Query = RecordsApi.ReadQuery,
+        }.Tells(RecordsApi.ReadAsync),
+        new Route("DownloadRecord", Get, "topics/{topic}/partitions/{partition}/records/{offset}/raw", "A whole key and value.", OnTopic(Read))
+            .Tells(RecordsApi.DownloadAsync),
         new Route("Produce", Post, "topics/{topic}/records", "Writes a record.", OnTopic(Write)).Tells<NewRecord, RecordPlace>(RecordsApi.ProduceAsync).AsChange(),
         new Route("CopyRecords", Post, "topics/{topic}/copy/{target}", "Copies search results to another topic, oldest first.",
             OnTopic(Read), OnTopic(Write, "target"))
@@ -81,6 +86,29 @@ internal static class RouteTable
 
         new Route("ListEvents", Get, "events", "Events and their causes, newest first.") { Query = EventsApi.Query }
             .Tells(EventsApi.ListAsync),
+        new Route("ListLinks", Get, "links", "Cluster links and their topics' progress.") { Query = Call.Paging }.Tells(LinksApi.ListAsync),
+
+        new Route("ListSubjects", Get, "schemas", "Schema subjects.") { Query = SchemasApi.ListQuery }.Tells(SchemasApi.ListAsync),
+        new Route("DescribeSubject", Get, "schemas/{subject}", "A schema version. Needs Describe on its topic.") { Query = SchemasApi.Query }
+            .Tells(SchemasApi.DescribeAsync),
+        new Route("CheckSchema", Post, "schemas/{subject}/check", "Checks compatibility. Needs Describe on the subject's topic.")
+            .Tells<NewSchema, CompatibilityView>(SchemasApi.CheckAsync),
+        new Route("RegisterSchema", Post, "schemas/{subject}", "Registers a version. Needs Write on the subject's topic.")
+            .Tells<NewSchema, SchemaVersionView>(SchemasApi.RegisterAsync).AsChange(),
+
+        new Route("ListUsers", Get, "users", "SCRAM users and super-users.", OnCluster(Describe)) { Query = Call.Paging }
+            .Tells(SecurityApi.ListUsersAsync),
+        new Route("SetPassword", Put, "users/{user}", "Creates a user, or changes its password.", OnCluster(Alter))
+            .Does<NewPassword>(SecurityApi.SetPasswordAsync).AsChange(),
+        new Route("DeleteUser", Remove, "users/{user}", "Deletes a user, but not its ACLs.", OnCluster(Alter))
+            .Does(SecurityApi.DeleteUserAsync).AsChange(),
+        new Route("DescribeAcls", Get, "acls", "ACLs.", OnCluster(Describe)) { Query = Call.Paging }.Tells(SecurityApi.ListAclsAsync),
+        new Route("CreateAcls", Post, "acls", "Adds ACLs.", OnCluster(Alter)).Does<Acl[]>(SecurityApi.CreateAclsAsync).AsChange(),
+        new Route("DeleteAcls", Post, "acls/delete", "Deletes ACLs.", OnCluster(Alter)).Does<Acl[]>(SecurityApi.DeleteAclsAsync).AsChange(),
+        new Route("DescribeClientQuotas", Get, "quotas", "Client quotas.", OnCluster(DescribeConfigs)) { Query = Call.Paging }
+            .Tells(QuotasApi.ListAsync),
+        new Route("AlterClientQuotas", Patch, "quotas", "Sets or removes an entity's quotas.", OnCluster(AlterConfigs))
+            .Does<Quota>(QuotasApi.AlterAsync).AsChange(),
     ];
 
     private static readonly Lazy<Task<JsonObject>> Description = new(() => OpenApi.DescribeAsync(All));

@@ -16,9 +16,9 @@ internal sealed record StreamEdge(string Topic, [property: Description("Records 
 /// <summary>Operators that work on a partition together.</summary>
 internal sealed record StreamPart(string[] Operators, StreamEdge[] Reads, StreamEdge[] Writes);
 
-internal sealed record StreamMember(string Name, string? Address, int Partitions, long Lag, double ReadRate, double WriteRate);
+internal sealed record StreamMember(string Name, string? Address, int Partitions, long? Lag, double ReadRate, double WriteRate);
 
-internal sealed record StreamRow(string Name, [property: Description("Members that have reported recently.")] int Members, long Lag, double ReadRate, double WriteRate);
+internal sealed record StreamRow(string Name, [property: Description("Members that have reported recently.")] int Members, long? Lag, double ReadRate, double WriteRate);
 
 internal sealed record StreamView(StreamRow Stream, [property: Description("Empty where no member has reported them.")] StreamPart[] Parts, StreamMember[] Members);
 
@@ -51,14 +51,17 @@ internal static class StreamsApi
         var topic = call.Image.Topic(name + OwnNames.MembersSuffix) ?? throw Refusal.NotFound("There is no such topology: none has run in this cluster.");
         var (newest, alive) = await ReadAsync(call, topic);
         StreamMember[] members = [.. alive.OrderBy(each => each.Member, StringComparer.Ordinal).Select(each => new StreamMember(
-            each.Member, each.Address, each.Partitions.Length, each.Partitions.Sum(partition => partition.Lag ?? 0), each.ReadRate, each.WriteRate))];
-        var lags = alive.SelectMany(each => each.Partitions).ToLookup(each => each.Topic, each => each.Lag ?? 0);
+            each.Member, each.Address, each.Partitions.Length, SumOf(each.Partitions.Select(partition => partition.Lag)), each.ReadRate, each.WriteRate))];
+        var lags = alive.SelectMany(each => each.Partitions).ToLookup(each => each.Topic, each => each.Lag);
         var parts = (newest?.Parts ?? []).Select((part, index) => new StreamPart(
             part.Operators,
-            [.. part.Reads.Select(edge => new StreamEdge(edge.Topic, RateOf(index, each => each.Reads, edge.Topic)) { Lag = lags[edge.Topic].Sum() })],
+            [.. part.Reads.Select(edge => new StreamEdge(edge.Topic, RateOf(index, each => each.Reads, edge.Topic)) { Lag = alive.Count == 0 ? null : SumOf(lags[edge.Topic]) })],
             [.. part.Writes.Select(edge => new StreamEdge(edge.Topic, RateOf(index, each => each.Writes, edge.Topic)))]));
-        var row = new StreamRow(name, members.Length, members.Sum(each => each.Lag), members.Sum(each => each.ReadRate), members.Sum(each => each.WriteRate));
+        var lag = alive.Count == 0 ? null : SumOf(members.Select(each => each.Lag));
+        var row = new StreamRow(name, members.Length, lag, members.Sum(each => each.ReadRate), members.Sum(each => each.WriteRate));
         return new StreamView(row, [.. parts], members);
+
+        static long? SumOf(IEnumerable<long?> lags) => lags.Aggregate((long?)0, (sum, each) => sum + each);
 
         double RateOf(int part, Func<StreamPart, StreamEdge[]> edges, string of) =>
             alive.Select(each => each.Parts?.ElementAtOrDefault(part)).OfType<StreamPart>().SelectMany(edges).Where(edge => edge.Topic == of).Sum(edge => edge.Rate);
@@ -69,7 +72,7 @@ internal static class StreamsApi
     {
         var host = call.Services.Host;
         var sinceMs = (host.Clock.GetUtcNow() - SilenceMax).ToUnixTimeMilliseconds();
-        var search = await RecordSearch.BeginAsync(host, topic, new SearchQuery { Limit = ReportsMax }, ReportsMax, call.Ct);
+        var search = await RecordSearch.BeginAsync(call, topic, new SearchQuery { Limit = ReportsMax }, ReportsMax);
         var (newest, alive, heard) = (default(Report), new List<Report>(), new HashSet<string>());
         await foreach (var record in search.RunAsync(call.Ct))
         {

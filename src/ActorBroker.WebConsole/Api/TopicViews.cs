@@ -11,11 +11,16 @@ internal sealed record TopicRow(
     string Name,
     int Partitions,
     int Replicas,
-    [property: Description("Of one replica of each partition.")] long Bytes,
-    [property: Description("Per second.")] Rates Rates,
+    [property: Description("Of one replica of each partition; absent if unknown.")] long? Bytes,
+    [property: Description("Per second; absent if unknown.")] Rates? Rates,
     [property: Description("Partitions without a leader.")] int Offline,
     [property: Description("Partitions with a leader, and replicas that are offline or lagging.")] int UnderReplicated)
 {
+    [Description("End offsets minus start offsets, which counts compacted records and transaction markers too. Absent if unknown.")]
+    public long? Records { get; init; }
+
+    public string? CleanupPolicy { get; init; }
+
     public static TopicRow Of(TopicImage topic, ClusterImage image, Sample sample)
     {
         var (offline, behind) = (0, 0);
@@ -25,13 +30,14 @@ internal sealed record TopicRow(
             else if (partition.Replicas.Any(replica => !image.IsInSync(partition, replica))) behind++;
         }
 
-        return new(topic.Name, topic.Partitions.Length, topic.Partitions[0].Replicas.Length, sample.BytesOf(topic.Name), sample.RatesOf(topic.Name), offline, behind);
+        return new(topic.Name, topic.Partitions.Length, topic.Partitions[0].Replicas.Length, sample.BytesOf(topic), sample.RatesOf(topic), offline, behind);
     }
 }
 
 /// <summary>Records and bytes a second, over time.</summary>
 internal sealed record RateHistory(
-    [property: Description("Milliseconds since 1970; the other lists have a value for each.")] long[] Times, float[] RecordsIn, float[] BytesIn, float[] RecordsOut, float[] BytesOut)
+    [property: Description("Milliseconds since 1970; the other lists have a value for each, or null where unknown.")] long[] Times,
+    float?[] RecordsIn, float?[] BytesIn, float?[] RecordsOut, float?[] BytesOut)
 {
     /// <summary>Of these topics together.</summary>
     public static RateHistory Of(Call call, string[] topics)
@@ -39,7 +45,7 @@ internal sealed record RateHistory(
         var window = call.Services.Sampler.Rates.Now();
         return new(window.Times, Sum(Measure.RecordsIn), Sum(Measure.BytesIn), Sum(Measure.RecordsOut), Sum(Measure.BytesOut));
 
-        float[] Sum(Measure measure) => window.Sum(topics.Select(topic => (topic, measure)));
+        float?[] Sum(Measure measure) => window.SumOrUnknown(topics.Select(topic => (topic, measure)));
     }
 }
 
@@ -65,7 +71,9 @@ internal sealed record PartitionPlace(
 
 internal sealed record PartitionView(PartitionPlace Place, int Epoch, long? Start, long? End, long? Bytes);
 
-internal sealed record SettingView(string Name, string? Value, ConfigSource Source);
+internal sealed record SettingView(
+    string Name, string? Value, ConfigSource Source, string? Description,
+    [property: Description("Accepted for compatibility with Kafka, without effect.")] bool IsIgnored);
 
 internal sealed record TopicToCreate(
     [property: Description("Missing: the cluster's default.")] int? Partitions = null,

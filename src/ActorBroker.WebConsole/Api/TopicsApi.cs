@@ -1,3 +1,4 @@
+using ActorBroker.Cli.Administration;
 using ActorBroker.Client;
 using ActorBroker.Messages;
 using ActorBroker.Topics;
@@ -9,6 +10,8 @@ namespace ActorBroker.WebConsole.Api;
 /// <summary>Topics, their partitions and their settings.</summary>
 internal static class TopicsApi
 {
+    private static readonly TimeSpan OffsetsPatience = TimeSpan.FromSeconds(4);
+
     public static readonly Parameter[] ListQuery =
     [
         .. Call.Paging,
@@ -19,41 +22,46 @@ internal static class TopicsApi
     public static async Task<Page<TopicRow>> ListAsync(Call call)
     {
         var (sample, image, isWanted, withInternal) = (await call.SampleAsync(), call.Image, call.Filter(), call.Query<bool>("internal") == true);
-        Func<Cluster.TopicImage, double> weight = call.Query("sort") switch
+        Func<Cluster.TopicImage, double?> weight = call.Query("sort") switch
         {
             null or "name" => _ => 0,
             "partitions" => topic => topic.Partitions.Length,
-            "size" => topic => sample.BytesOf(topic.Name),
-            "in" => topic => sample.RatesOf(topic.Name).RecordsIn,
-            "out" => topic => sample.RatesOf(topic.Name).RecordsOut,
+            "size" => topic => sample.BytesOf(topic),
+            "in" => topic => sample.RatesOf(topic)?.RecordsIn,
+            "out" => topic => sample.RatesOf(topic)?.RecordsOut,
             _ => throw Refusal.BadRequest("sort is one of name, partitions, size, in and out."),
         };
         var topics = image.Topics.Values.Where(topic => (withInternal || !Sample.IsInternal(topic.Name)) && isWanted(topic.Name) && call.Caller.SeesTopic(topic.Name));
-        return call.PageOf(topics.OrderByDescending(weight).ThenBy(topic => topic.Name, StringComparer.Ordinal), topic => TopicRow.Of(topic, image, sample));
+        var page = call.PageOf(topics.OrderByDescending(weight).ThenBy(topic => topic.Name, StringComparer.Ordinal), topic => topic);
+        return new(page.Total, page.Skip, await RowsAsync(call, sample, page.Items));
     }
 
     public static async Task<TopicView> DescribeAsync(Call call)
     {
         var (topic, sample) = (call.Topic(), await call.SampleAsync());
-        return new TopicView(TopicRow.Of(topic, call.Image, sample), RateHistory.Of(call, [topic.Name]), call.Caller.OperationsOn(ResourceKind.Topic, topic.Name));
+        var rows = await RowsAsync(call, sample, [topic]);
+        return new TopicView(rows[0], RateHistory.Of(call, [topic.Name]), call.Caller.OperationsOn(ResourceKind.Topic, topic.Name));
     }
 
     public static async Task<Page<PartitionView>> PartitionsAsync(Call call)
     {
         var (topic, sample, image) = (call.Topic(), await call.SampleAsync(), call.Image);
         var page = call.PageOf(topic.Partitions, partition => (Name: new TopicPartition(topic.Name, partition.Number), Image: partition));
-        TopicPartition[] led = [.. page.Items.Where(each => image.LeaderOf(each.Image) != NodeId.None).Select(each => each.Name)];
-        var starts = await call.Admin.OffsetsAsync(led, OffsetSpec.Earliest, ct: call.Ct);
+        var starts = await StartsAsync(call, sample, page.Items.Select(each => each.Name));
         return new(page.Total, page.Skip, [.. page.Items.Select(each => new PartitionView(
             PartitionPlace.Of(each.Image, image),
             each.Image.Epoch.Value,
-            starts.GetValueOrDefault(each.Name)?.Offset.Value,
+            starts?.GetValueOrDefault(each.Name)?.Offset.Value,
             sample.Led(each.Name)?.HighWatermark,
             sample.Led(each.Name)?.Bytes))]);
     }
 
     public static async Task<SettingView[]> SettingsAsync(Call call) =>
-        [.. (await call.Admin.DescribeConfigsAsync(call.Topic().Name, ct: call.Ct)).Select(entry => new SettingView(entry.Name, entry.Value, entry.Source))];
+    [
+        .. from entry in await call.Admin.DescribeConfigsAsync(call.Topic().Name, ct: call.Ct)
+           let setting = TopicSetting.All.GetValueOrDefault(entry.Name)
+           select new SettingView(entry.Name, entry.Value, entry.Source, setting?.Documentation, setting?.IsIdle == true),
+    ];
 
     public static async Task CreateAsync(Call call, TopicToCreate wanted)
     {
@@ -78,6 +86,32 @@ internal static class TopicsApi
         var set = settings.Where(each => each.Value is not null).ToDictionary(each => each.Key, each => each.Value!);
         return call.Admin.AlterConfigsAsync(call.Topic().Name, set, [.. settings.Keys.Except(set.Keys)], ct: call.Ct);
     }
+
+    private static async Task<TopicRow[]> RowsAsync(Call call, Sample sample, IReadOnlyList<Cluster.TopicImage> topics)
+    {
+        var (image, defaults) = (call.Image, call.Services.Host.Node.Settings.TopicDefaults);
+        var starts = await StartsAsync(call, sample, topics.SelectMany(PartitionsOf));
+        return
+        [
+            .. topics.Select(topic => TopicRow.Of(topic, image, sample) with
+            {
+                Records = PartitionsOf(topic).Aggregate((long?)0, (sum, partition) => sum + RecordsIn(partition)),
+                CleanupPolicy = TopicSetting.All["cleanup.policy"].Show(defaults.With(image.ConfigsOf(topic))),
+            }),
+        ];
+
+        long? RecordsIn(TopicPartition partition) =>
+            sample.Led(partition)?.HighWatermark - starts?.GetValueOrDefault(partition)?.Offset.Value is { } span ? Math.Max(0, span) : null;
+
+        static IEnumerable<TopicPartition> PartitionsOf(Cluster.TopicImage topic) =>
+            topic.Partitions.Select(each => new TopicPartition(topic.Name, each.Number));
+    }
+
+    /// <summary>Asks only leaders that have just reported, so that a failed node does not hold up the page.</summary>
+    private static Task<IReadOnlyDictionary<TopicPartition, FoundOffset>?> StartsAsync(
+        Call call, Sample sample, IEnumerable<TopicPartition> partitions) => call.Admin
+            .OffsetsAsync([.. partitions.Where(each => sample.Led(each) is not null)], OffsetSpec.Earliest, OffsetsPatience, call.Ct)
+            .OrNothingAsync();
 
     private static string Told(Dictionary<string, string> settings) => string.Join(", ", settings.Select(each => $"{each.Key}={each.Value ?? "(default)"}"));
 }

@@ -12,16 +12,19 @@ internal sealed class History<TKey>(int seriesMax)
     private const int Places = PointsMax + 1;
     private readonly ConcurrentDictionary<TKey, float[]> _series = [];
     private readonly long[] _timesMs = new long[Places];
+    private readonly bool[] _isPartial = new bool[Places];
     private long _count;
 
-    /// <param name="values">What is not among them is 0.</param>
-    public void Add(DateTimeOffset time, IEnumerable<(TKey Key, double Value)> values)
+    /// <param name="values">NaN is unknown. A key that is not among them is 0.</param>
+    /// <param name="isNew">Whether a key's earlier values are unknown, instead of 0.</param>
+    /// <param name="isPartial">A key that is not among the values is unknown, instead of 0.</param>
+    public void Add(DateTimeOffset time, IEnumerable<(TKey Key, double Value)> values, Func<TKey, bool>? isNew = null, bool isPartial = false)
     {
         var place = (int)(_count % Places);
         _timesMs[place] = time.ToUnixTimeMilliseconds();
         foreach (var (key, series) in _series)
         {
-            series[place] = 0;
+            series[place] = isPartial ? float.NaN : 0;
             if (!series.AsSpan().ContainsAnyExcept(0f)) _series.TryRemove(key, out _);
         }
 
@@ -29,9 +32,10 @@ internal sealed class History<TKey>(int seriesMax)
         foreach (var (key, value) in values.Where(each => each.Value != 0))
         {
             if (_series.TryGetValue(key, out var series)) series[place] = (float)value;
-            else if (room-- > 0) _series.GetOrAdd(key, new float[Places])[place] = (float)value;
+            else if (room-- > 0) _series.GetOrAdd(key, Begin(isNew?.Invoke(key) == true))[place] = (float)value;
         }
 
+        _isPartial[place] = isPartial || room < 0;
         Volatile.Write(ref _count, _count + 1);
     }
 
@@ -44,10 +48,20 @@ internal sealed class History<TKey>(int seriesMax)
         return new Window(this, [.. Enumerable.Range(0, points).Select(i => (int)((count - points + i) % Places))]);
     }
 
+    private float[] Begin(bool isNew) => [.. _isPartial.Select(isPartial => isPartial || isNew ? float.NaN : 0)];
+
     internal sealed class Window(History<TKey> history, int[] places)
     {
         /// <summary>Milliseconds since 1970, the oldest first.</summary>
         public long[] Times => [.. places.Select(place => history._timesMs[place])];
+
+        /// <summary>As <see cref="Sum"/>, with null where a part of the sum is unknown.</summary>
+        public float?[] SumOrUnknown(params IEnumerable<TKey> keys)
+        {
+            TKey[] all = [.. keys];
+            var areKept = Array.TrueForAll(all, history._series.ContainsKey);
+            return [.. Sum(all).Select(float? (sum, i) => float.IsNaN(sum) || (!areKept && history._isPartial[places[i]]) ? null : sum)];
+        }
 
         /// <summary>A value for each of <see cref="Times"/>.</summary>
         public float[] Sum(params IEnumerable<TKey> keys)

@@ -1,5 +1,7 @@
 using ActorBroker.Client;
+using ActorBroker.Cluster;
 using ActorBroker.Messages;
+using ActorBroker.Topics;
 
 namespace ActorBroker.WebConsole.Figures;
 
@@ -10,8 +12,8 @@ internal readonly record struct Rates(double RecordsIn, double BytesIn, double R
 }
 
 /// <summary>A node that has answered.</summary>
-/// <param name="Rates">Of all topics but the cluster's own.</param>
-internal sealed record NodeSample(NodeFigures Figures, Rates Rates, long Bytes, int Fenced);
+/// <param name="Rates">Of all topics but the cluster's own; null until the node has answered twice.</param>
+internal sealed record NodeSample(NodeFigures Figures, Rates? Rates, long Bytes, int Fenced);
 
 /// <summary>The numbers of all nodes at one moment. Nothing in it changes once it is made.</summary>
 internal sealed class Sample
@@ -20,23 +22,51 @@ internal sealed class Sample
     private readonly Dictionary<string, (Rates Rates, long Bytes)> _topics = [];
     private readonly Dictionary<TopicPartition, ReplicaFigures> _led = [];
     private readonly Dictionary<(TopicPartition, NodeId), long> _replicaBytes = [];
+    private readonly ClusterImage _image;
+
+    /// <summary>The last report on each partition that no leader reports now.</summary>
+    private readonly Dictionary<TopicPartition, ReplicaFigures> _lost;
 
     /// <param name="before">Rates are differences to it; null: there are none yet.</param>
     /// <param name="since">The time since then.</param>
     /// <param name="states">Of groups, by name; null: not all nodes have told them.</param>
-    public Sample(IReadOnlyDictionary<NodeId, NodeFigures> nodes, IReadOnlyDictionary<string, string>? states, Sample? before, TimeSpan since)
+    /// <param name="last">The latest sample, whose lags stand in for unknown ones.</param>
+    public Sample(
+        ClusterImage image,
+        IReadOnlyDictionary<NodeId, NodeFigures> nodes,
+        IReadOnlyDictionary<string, string>? states,
+        Sample? before,
+        TimeSpan since,
+        Sample? last)
     {
+        _image = image;
         foreach (var (node, figures) in nodes)
         {
             Add(node, figures, before?.Node(node)?.Figures, since.TotalSeconds);
         }
 
-        Positions = nodes.Values.SelectMany(node => node.Positions).DistinctBy(each => (each.GroupId, each.Partition)).ToLookup(each => each.GroupId);
         States = states ?? new Dictionary<string, string>();
+        KnowsAllGroups = states is not null && (image.Topic(TopicNames.ConsumerOffsets)?.Partitions ?? [])
+            .All(each => _nodes.ContainsKey(image.LeaderOf(each)) && _led.ContainsKey(new(TopicNames.ConsumerOffsets, each.Number)));
+        _lost = (last?._led.Concat(last._lost) ?? [])
+            .Where(each => !_led.ContainsKey(each.Key) && image.Partition(each.Key) is not null).ToDictionary();
+        Positions = GroupLags.Of(
+            nodes.Values.SelectMany(node => node.Positions), each => Led(each)?.HighWatermark, last?.Positions, MayExist,
+            each => _lost.TryGetValue(each, out var lost) ? lost.HighWatermark : null);
+
+        // A coordinator can finish loading between the two requests: it then lists a group whose offsets it has not reported.
+        bool MayExist(PartitionLag missing) => image.Partition(missing.Partition) is not null
+            && (!KnowsAllGroups || (States.ContainsKey(missing.GroupId) && !(missing.IsStale && last!.KnowsAllGroups)));
     }
 
     /// <summary>By group.</summary>
-    public ILookup<string, PositionFigures> Positions { get; }
+    public ILookup<string, PartitionLag> Positions { get; }
+
+    /// <summary>Every group coordinator has answered.</summary>
+    public bool KnowsAllGroups { get; }
+
+    /// <summary>The rates of every online node are known.</summary>
+    public bool HasAllRates => _image.OnlineNodes.All(node => Node(node.Id)?.Rates is not null);
 
     /// <summary>By group.</summary>
     public IReadOnlyDictionary<string, string> States { get; }
@@ -57,18 +87,20 @@ internal sealed class Sample
     /// <returns>Null: it has not answered.</returns>
     public NodeSample? Node(NodeId node) => _nodes.GetValueOrDefault(node);
 
-    public Rates RatesOf(string topic) => _topics.GetValueOrDefault(topic).Rates;
+    /// <returns>Null if the rates of one of its leaders are unknown.</returns>
+    public Rates? RatesOf(TopicImage topic) =>
+        topic.Partitions.Select(_image.LeaderOf).All(leader => leader == NodeId.None || Node(leader)?.Rates is not null)
+            ? _topics.GetValueOrDefault(topic.Name).Rates
+            : null;
 
-    /// <summary>At its leaders: the other replicas have as much again.</summary>
-    public long BytesOf(string topic) => _topics.GetValueOrDefault(topic).Bytes;
+    /// <summary>The size on its leaders; null unless all of them have reported.</summary>
+    public long? BytesOf(TopicImage topic) =>
+        topic.Partitions.All(each => _led.ContainsKey(new(topic.Name, each.Number))) ? _topics[topic.Name].Bytes : null;
 
     /// <returns>Null: no leader has told of it.</returns>
     public ReplicaFigures? Led(TopicPartition partition) => _led.TryGetValue(partition, out var figures) ? figures : null;
 
     public long BytesAt(TopicPartition partition, NodeId node) => _replicaBytes.GetValueOrDefault((partition, node));
-
-    /// <returns>Null: the partition's end is not known.</returns>
-    public long? LagOf(PositionFigures position) => Led(position.Partition) is { } led ? Math.Max(0, led.HighWatermark - position.Offset) : null;
 
     private void Add(NodeId node, NodeFigures figures, NodeFigures? before, double seconds)
     {
@@ -91,7 +123,7 @@ internal sealed class Sample
             total += IsInternal(topic.Name) ? default : rates;
         }
 
-        _nodes[node] = new NodeSample(figures, total, bytes, fenced);
+        _nodes[node] = new NodeSample(figures, earlier is null ? null : total, bytes, fenced);
     }
 
     /// <summary>Counts begin anew with a node, and with a topic that is made again.</summary>

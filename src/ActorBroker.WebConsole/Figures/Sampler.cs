@@ -102,8 +102,8 @@ internal sealed class Sampler
 
     private async Task<Sample> TakeAsync(CancellationToken end)
     {
-        var (admin, began) = (_host.Client().Admin, Clock.GetTimestamp());
-        var asked = _host.Node.Metadata.Current.OnlineNodes.ToDictionary(node => node.Id, node => admin.DescribeFiguresAsync(node.Id, NodePatience, end));
+        var (admin, began, image) = (_host.Client().Admin, Clock.GetTimestamp(), _host.Node.Metadata.Current);
+        var asked = image.OnlineNodes.ToDictionary(node => node.Id, node => admin.DescribeFiguresAsync(node.Id, NodePatience, end));
         var listing = admin.ListGroupsAsync(NodePatience, end);
         await Task.WhenAll([.. asked.Values, listing]).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
         end.ThrowIfCancellationRequested();
@@ -111,7 +111,7 @@ internal sealed class Sampler
         var nodes = asked.Where(each => each.Value is { IsCompletedSuccessfully: true, Result: not null }).ToDictionary(each => each.Key, each => each.Value.Result!);
         var states = listing.IsCompletedSuccessfully ? listing.Result.ToDictionary(group => group.GroupId, group => group.State) : null;
         var since = _base is null ? TimeSpan.Zero : Clock.GetElapsedTime(_base.At, began);
-        var sample = new Sample(nodes, states, since < 2 * UnwatchedInterval ? _base?.Sample : null, since)
+        var sample = new Sample(image, nodes, states, since < 2 * UnwatchedInterval ? _base?.Sample : null, since, (_latest ?? _base)?.Sample)
         {
             Silent = [.. asked.Where(each => !each.Value.IsCompletedSuccessfully).Select(each => each.Key)],
             Trouble = asked.Where(each => !nodes.ContainsKey(each.Key))
@@ -120,7 +120,7 @@ internal sealed class Sampler
         var taken = new Taken(sample, began);
         if (_base is null || since >= RatesOverMin)
         {
-            Remember(sample, hasRates: _base is not null);
+            Remember(sample, _base?.Sample);
             _base = taken;
         }
 
@@ -128,11 +128,18 @@ internal sealed class Sampler
         return sample;
     }
 
-    private void Remember(Sample sample, bool hasRates)
+    private void Remember(Sample sample, Sample? before)
     {
         var now = Clock.GetUtcNow();
-        Lags.Add(now, sample.Positions.SelectMany(group => group).Select(each => ((each.GroupId, each.Partition), (double)(sample.LagOf(each) ?? 0))));
-        if (!hasRates) return;
+        var lags = sample.Positions.SelectMany(group => group)
+            .Select(each => ((each.GroupId, each.Partition), each is { IsStale: false, Lag: { } lag } ? lag : double.NaN));
+        Lags.Add(now, lags, isNew: key => before?.Positions.Contains(key.Group) != true);
+        if (before is null) return;
+        if (!sample.HasAllRates)
+        {
+            Rates.Add(now, [], isPartial: true);
+            return;
+        }
 
         var all = sample.TopicRates.Where(topic => !Sample.IsInternal(topic.Key)).Aggregate(default(Rates), (sum, topic) => sum + topic.Value);
         var busy = sample.TopicRates.Where(topic => topic.Value != default).Prepend(KeyValuePair.Create(AllTopics, all));

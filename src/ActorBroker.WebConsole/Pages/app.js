@@ -5,9 +5,13 @@ import { deadLettersPage, deadLetterTopicsPage } from './dead-letters.js';
 import { h, replace } from './dom.js';
 import { field, input, valuesOf } from './forms.js';
 import { groupPage, groupsPage } from './groups.js';
+import { watchHealth } from './health.js';
 import { icon } from './icons.js';
+import { linksPage } from './links.js';
 import { nodesPage } from './nodes.js';
 import { overviewPage } from './overview.js';
+import { schemasPage, subjectPage } from './schemas.js';
+import { securityPage } from './security.js';
 import { streamPage, streamsPage } from './streams.js';
 import { topicPage } from './topic.js';
 import { topicsPage } from './topics.js';
@@ -18,12 +22,15 @@ import { button, empty, heading, notice } from './widgets.js';
 const sections = [
   { part: '', title: 'Overview', list: overviewPage },
   { part: 'topics', title: 'Topics', list: topicsPage, one: topicPage },
+  { part: 'schemas', title: 'Schemas', list: schemasPage, one: subjectPage },
   { part: 'groups', title: 'Groups', list: groupsPage, one: groupPage },
   { part: 'dead-letters', title: 'Dead letters', list: deadLetterTopicsPage, one: deadLettersPage },
   { part: 'streams', title: 'Streams', list: streamsPage, one: streamPage },
   { part: 'connectors', title: 'Connectors', list: connectorsPage },
+  { part: 'links', title: 'Links', list: linksPage },
   { part: 'nodes', title: 'Nodes', list: nodesPage },
-  { part: 'why', title: 'Why', list: whyPage },
+  { part: 'security', title: 'Security', list: securityPage, one: securityPage },
+  { part: 'why', title: 'History', list: whyPage },
 ];
 
 const brand = () => [h('img', { src: '/console/files/icon.svg', alt: '', width: 28, height: 28 }), 'ActorBroker'];
@@ -75,6 +82,7 @@ function show(isFirst) {
   const page = (names.length ? section?.one : section?.list) ?? missingPage;
   document.querySelectorAll('.sections a').forEach((link, i) => { link.ariaCurrent = sections[i] === section ? 'page' : null; });
   replace(document.querySelector('main'), page(viewOf(leaving.signal), ...names));
+  watchHealth(leaving.signal);
   if (!isFirst) document.querySelector('h1').focus({ preventScroll: true });
 }
 
@@ -100,7 +108,8 @@ function showFrame() {
     h('header.side',
       button('Skip to the content', toContent, 'skip'),
       h('a.brand', { href: href('') }, brand()),
-      h('nav.sections', { 'aria-label': 'Pages' }, sections.map(({ part, title }) => h('a', { href: href(part) }, icon(part || 'overview'), title))),
+      h('nav.sections', { 'aria-label': 'Pages' }, sections.map(({ part, title }) =>
+        h('a', { href: href(part) }, icon(part || 'overview'), title, h('span.tally', { 'aria-hidden': 'true' })))),
       h('div.session',
         h('div.who', h('span', session.user ?? `Node ${session.node}`), h('small', session.user && `Node ${session.node} · `, session.version)),
         button(icon('theme'), switchTheme, 'plain', 'Switch between light and dark'),

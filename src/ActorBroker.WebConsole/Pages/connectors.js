@@ -1,16 +1,16 @@
 import { get, href, path, send } from './api.js';
 import { h } from './dom.js';
-import { compact, none, number, shorten, size } from './format.js';
+import { compact, number, shorten, size } from './format.js';
 import { ask } from './forms.js';
 import { badge, button, card, empty, facts, heading, live, muted, notice } from './widgets.js';
 
 const tones = { running: 'ok', starting: 'accent', stalled: 'warning', paused: null, failing: 'error' };
 
-const stateOf = ({ goal, status }) => goal === 'delete' ? badge('deleting')
+export const stateOf = ({ goal, status }) => goal === 'delete' ? badge('deleting')
   : status ? badge(status.state, tones[status.state])
   : badge('waits for a worker', 'warning');
 
-const lagOf = lag => !lag ? none : lag.unit === 'bytes' ? size(lag.amount) : `${compact(lag.amount)} ${lag.unit}`;
+const lagOf = lag => !lag ? muted('unknown') : lag.unit === 'bytes' ? size(lag.amount) : `${compact(lag.amount)} ${lag.unit}`;
 
 export const connectorsPage = view => [
   heading(view, 'Connectors'),
@@ -28,6 +28,7 @@ function connectorCard(view, connector) {
     h('div.stack.inset',
       muted([connector.kind, status && `on ${status.worker}`, connector.workers !== 'main' && `of group ${connector.workers}`].filter(Boolean).join(' · ')),
       facts(['Lag', lagOf(status?.lag)], ['Records', number(status?.records)], ['Dead letters', deadLetters], ['Failures', number(status?.failures)]),
+      connector.kind === 'link' && h('a', { href: href('links') }, 'Progress by topic'),
       status?.error && notice('error', shorten(status.error, 1000)),
       status?.lag?.alarm && status.lag.alarm !== status.error && notice('warning', shorten(status.lag.alarm, 1000)),
       connector.mayControl && goal !== 'delete' && h('div.chips', goal === 'pause'

@@ -4,7 +4,8 @@ import { h, update } from './dom.js';
 import { count, moment, none, number, shorten } from './format.js';
 import { ask, check, field, input } from './forms.js';
 import { isEditable, preview } from './payload.js';
-import { contentOf, showByAddress, valueFields, valueOf } from './record.js';
+import { valueFields, valueOf } from './produce.js';
+import { contentOf, showByAddress } from './record.js';
 import { badge, bar, button, card, empty, facts, heading, live, muted, table } from './widgets.js';
 
 // Each look reads all letters, to count them.
@@ -58,7 +59,7 @@ function letters(place) {
       h('h2', view.query.reason ? `Letters with the reason “${shorten(view.query.reason, 80)}”` : 'Letters'),
       h('div.toolbar', check('Include replayed', { checked: !!view.query.replayed, onchange }), view.query.reason && h('a', { href: href(path`dead-letters/${topic}`) }, 'All reasons'))),
     !told.letters.length ? empty('No dead letters to replay.') : h('div.records', table('Letters', [
-      { title: 'Letter', look: 'whole', cell: letter => [link(letter), ' ', letter.isReplayed && badge('replayed', 'ok')] },
+      { title: 'Partition@offset', look: 'whole', cell: letter => [link(letter), ' ', letter.isReplayed && badge('replayed', 'ok')] },
       { title: 'Failed at', look: 'whole', cell: letter => muted(moment(letter.time)) },
       { title: 'Reason', look: 'line third', cell: letter => letter.reason ?? none },
       { title: 'Key', look: 'line key', cell: letter => preview(letter.record.key, 'none', 100) },
@@ -67,6 +68,11 @@ function letters(place) {
     (told.hasMore || view.query.after) && h('div.pager',
       view.query.after && button('First', () => view.change({ after: null })),
       told.hasMore && button('Next', () => view.change({ after: told.letters.at(-1).id }))));
+}
+
+function originOf({ origin }) {
+  const [, topic, record] = origin?.match(/^([\w.-]+)-(\d+@\d+)$/) ?? [];
+  return topic ? h('a', { href: href(path`topics/${topic}`, { record }) }, origin) : origin ?? none;
 }
 
 function showLetter(place, id) {
@@ -78,10 +84,10 @@ function showLetter(place, id) {
     };
     return [
       h('p.strong', letter.reason ?? 'No reason is given.', ' ', letter.isReplayed && badge('replayed', 'ok')),
-      facts(['From', letter.origin ?? none], ['Attempts', number(letter.attempts)], ['Failed at', moment(letter.time)]),
-      contentOf(letter.record),
-      letter.exception && h('details', h('summary', 'Exception'), h('pre', { tabindex: 0, role: 'group', 'aria-label': 'Exception' }, letter.exception)),
-      told.mayReplay && !isEditable(letter.record.value) && h('p', muted('Its value cannot be edited here without changing it: it is too large, has a schema, or has carriage returns.')),
+      facts(['From', originOf(letter)], ['Attempts', number(letter.attempts)], ['Failed at', moment(letter.time)]),
+      letter.exception && h('div.payload', h('h3', 'Exception'), h('pre.brief', { tabindex: 0, role: 'group', 'aria-label': 'Exception' }, letter.exception)),
+      contentOf(topic, letter.record),
+      told.mayReplay && !isEditable(letter.record.value) && h('p', muted('Its value cannot be edited here without changing it: it is too large, or would be encoded differently.')),
       told.mayReplay && h('div.actions', isEditable(letter.record.value) && button('Edit and replay', replay(true)), button('Replay', replay(false), 'primary')),
     ];
   });

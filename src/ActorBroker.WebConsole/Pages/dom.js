@@ -52,7 +52,7 @@ export function update(element, ...children) {
 }
 
 function morph(old, node) {
-  for (const name of old.getAttributeNames()) if (!node.hasAttribute(name)) old.removeAttribute(name);
+  for (const name of old.getAttributeNames()) if (!node.hasAttribute(name) && name !== 'open') old.removeAttribute(name);
   for (const { name, value } of node.attributes) if (old.getAttribute(name) !== value) old.setAttribute(name, value);
   for (const handler of handlers) old[handler] = node[handler];
   update(old, [...node.childNodes]);

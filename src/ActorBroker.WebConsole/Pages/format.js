@@ -9,7 +9,7 @@ export const number = value => value == null ? none : whole.format(value);
 export const compact = value => value == null ? none : short.format(value >= 100 ? Math.round(value) : value);
 export const count = (value, what) => `${number(value)} ${what}${value === 1 ? '' : 's'}`;
 export const rate = value => value == null ? none : `${compact(value)}/s`;
-export const byteRate = value => `${size(value)}/s`;
+export const byteRate = value => value == null ? none : `${size(value)}/s`;
 
 export function size(bytes) {
   if (bytes == null) return none;

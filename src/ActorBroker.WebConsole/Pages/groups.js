@@ -4,7 +4,7 @@ import { h, update } from './dom.js';
 import { count, none, number, shorten } from './format.js';
 import { ask } from './forms.js';
 import { resetOffsets } from './reset.js';
-import { badge, button, card, empty, facts, filterField, groupLink, heading, listed, live, muted, pager, table, topicLink } from './widgets.js';
+import { badge, button, card, empty, facts, filterField, groupLink, heading, known, lagOf, listed, live, muted, pager, table, topicLink } from './widgets.js';
 
 const stateOf = ({ state }) => state === 'Stable' ? badge('stable', 'ok')
   : state === 'Empty' ? badge('no members')
@@ -26,7 +26,7 @@ export const groupTable = (view, page) => table('Groups', [
   { title: 'State', cell: stateOf },
   { title: 'Topics', look: 'third wide', cell: topicsOf },
   { title: 'Trend', look: 'wide', cell: group => spark(group.trend, number) },
-  { title: 'Lag', sort: 'lag', look: 'number', cell: group => number(group.lag) },
+  { title: 'Lag', sort: 'lag', look: 'number', cell: lagOf },
 ], page.items, { by: view.query.sort ?? 'lag', change: sort => view.change({ sort, skip: null }) });
 
 export function groupPage(view, name) {
@@ -36,12 +36,12 @@ export function groupPage(view, name) {
     live(view, () => get(path`groups/${name}`, view.query, view.signal), told => {
       const { group, may } = told;
       update(actions,
+        may.includes('delete') && button('Delete', () => remove(view, name), 'risky'),
         h('a.button', { href: href('why', { group: name }) }, 'History'),
-        may.includes('delete') && button('Delete', () => remove(view, name)),
         may.includes('read') && button('Reset offsets', () => resetOffsets(view, group), 'primary'));
       return [
         facts(['State', stateOf(group)], ['Members', number(told.memberCount)], ['Topics', number(group.topicCount)], told.isShare ? ['Type', 'share group'] : ['Assignor', shorten(told.assignor, 40) || none]),
-        chart('Lag', group.trend, number, { now: group.lag, tone: 'tall' }),
+        chart('Lag', group.trend, number, { now: lagOf(group), tone: 'tall' }),
         partitions(view, told),
         members(told),
       ];
@@ -53,17 +53,17 @@ function partitions(view, told) {
   const readerOf = ({ member, topic, partition }) => {
     const sharing = told.members.filter(each => each.partitions.includes(`${topic}-${partition}`)).length;
     if (told.isShare && sharing > 1) return count(sharing, 'member');
-    const known = told.members.find(each => each.id === member);
-    return member == null ? muted('nobody') : shorten(known?.instance ?? known?.client ?? member, 60);
+    const reader = told.members.find(each => each.id === member);
+    return member == null ? muted('nobody') : shorten(reader?.instance ?? reader?.client ?? member, 60);
   };
   const waiting = each => href(path`topics/${each.topic}`, { partition: each.partition, offset: each.committed, order: 'oldest' });
   return card('Partitions', !told.partitions.total ? empty('It has no partitions, and no offsets.') : table('Partitions', [
     { title: 'Partition', look: 'grow', cell: each => h('a', { href: waiting(each), title: 'Records from the committed offset' }, `${each.topic}-${each.partition}`) },
     { title: 'Read by', look: 'wide whole', cell: readerOf },
     { title: told.isShare ? 'Start' : 'Committed', look: 'number wide', cell: each => number(each.committed) },
-    { title: 'End', look: 'number wide', cell: each => number(each.end) },
+    { title: 'End', look: 'number wide', cell: each => known(each.end, number) },
     { title: 'Trend', cell: each => spark(each.trend, number) },
-    { title: 'Lag', look: 'number', cell: each => number(each.lag) },
+    { title: 'Lag', look: 'number', cell: each => each.committed == null ? none : lagOf(each) },
   ], told.partitions.items), pager(view, told.partitions));
 }
 

@@ -1,15 +1,15 @@
 import { get, path, send } from './api.js';
 import { h } from './dom.js';
-import { byteRate, count, none, number, size } from './format.js';
+import { byteRate, count, number, size } from './format.js';
 import { ask, check, field, select } from './forms.js';
-import { badge, bar, button, card, empty, facts, filterField, heading, live, muted, pager, table, topicLink } from './widgets.js';
+import { badge, bar, button, card, empty, facts, filterField, heading, known, live, muted, pager, table, topicLink } from './widgets.js';
 
 const tones = { online: 'ok', draining: 'warning', drained: null, leaving: 'warning', silent: 'error', offline: 'error' };
 
 export const stateOf = node => badge(node.state, tones[node.state]);
 
 export function diskOf({ disk, id }) {
-  if (!disk) return muted(none);
+  if (!disk) return muted('disk unknown');
   const tone = disk.isFull ? 'error' : disk.freeBytes < disk.bytes / 10 ? 'warning' : null;
   return h('div.gauge', bar(`Disk of node ${id}`, disk.bytes - disk.freeBytes, disk.bytes, tone), h('small', `${size(disk.freeBytes)} left of ${size(disk.bytes)}`));
 }
@@ -43,8 +43,8 @@ const nodeCard = (view, node) => h('section.card.node',
   h('div.card-bar', h('h2', `Node ${node.id}`), h('div.chips', node.isController && badge('metadata leader', 'accent'), stateOf(node))),
   h('div.stack.inset',
     h('code.muted', node.address, node.rack && ` · rack ${node.rack}`),
-    facts(['Leads', number(node.leaders)], ['Replicas', number(node.replicas)], ['Data', size(node.bytes)],
-      ['In', node.rates ? byteRate(node.rates.bytesIn) : none], ['Out', node.rates ? byteRate(node.rates.bytesOut) : none], ['Connections', number(node.connections)]),
+    facts(['Leads', number(node.leaders)], ['Replicas', number(node.replicas)], ['Data', known(node.bytes, size)],
+      ['In', known(node.rates?.bytesIn, byteRate)], ['Out', known(node.rates?.bytesOut, byteRate)], ['Connections', known(node.connections, number)]),
     diskOf(node),
     node.state === 'draining' && h('p.strong', `${count(node.left, 'partition')} left to transfer`),
     view.session.may.includes('alter-configs') && h('div', node.isToDrain
@@ -56,7 +56,8 @@ const wayOf = ({ from, to }) => from == null ? `a new replica on node ${to}` : t
 const moves = (view, told) => card(`${count(told.moveCount, 'reassignment')} in progress`, table('Reassignments', [
   { title: 'Partition', look: 'third', cell: each => `${each.topic}-${each.partition}` },
   { title: 'Change', look: 'wide whole', cell: wayOf },
-  { title: 'Copied', look: 'third', cell: each => h('div.gauge', bar(`Reassignment of ${each.topic}-${each.partition}`, each.copiedBytes, each.bytes), h('small', `${size(each.copiedBytes)} of ${size(each.bytes)}`)) },
+  { title: 'Copied', look: 'third', cell: each => h('div.gauge', bar(`Reassignment of ${each.topic}-${each.partition}`, each.copiedBytes, each.bytes),
+    h('small', known(each.bytes, bytes => `${size(each.copiedBytes)} of ${size(bytes)}`))) },
   view.session.may.includes('alter') && { look: 'number', cell: each => button('Cancel', () => cancel(view, each), 'small', `Cancel the reassignment of ${each.topic}-${each.partition}`) },
 ], told.moves));
 

@@ -1,15 +1,17 @@
 // Keys and values, as the node has made them readable.
+import { href } from './api.js';
 import { h } from './dom.js';
 import { shorten, size } from './format.js';
 import { badge, button, muted, toast } from './widgets.js';
 
-const names = { json: 'JSON', text: 'text', bytes: 'bytes', avro: 'Avro', protobuf: 'Protobuf', 'json-schema': 'JSON Schema' };
+const names = { json: 'JSON', text: 'text', bytes: 'bytes', avro: 'Avro', protobuf: 'Protobuf', 'json-schema': 'JSON Schema',
+  integer: 'integer', float: 'float', uuid: 'UUID' };
 const tokens = /("(?:[^"\\]|\\.)*"?)(\s*:)?|[{}[\],]|[^\s{}[\],"]+/gs;
 const colouredLettersMax = 50_000;
 const indentMax = 20;
 
 /** JSON with indents and colours. It is not parsed: long numbers stay as they are, and what is cut is shown as far as it goes. */
-function pretty(json) {
+export function pretty(json) {
   const parts = [];
   let depth = 0, before = '';
   const newLine = () => parts.push(`\n${'  '.repeat(Math.max(0, Math.min(depth, indentMax)))}`);
@@ -24,6 +26,8 @@ function pretty(json) {
   return parts;
 }
 
+export const indented = json => pretty(json).flat().map(part => part.textContent ?? part).join('');
+
 function dump(hex) {
   const letter = pair => /^[2-7]/.test(pair) && pair !== '7f' ? String.fromCharCode(parseInt(pair, 16)) : '.';
   return (hex.match(/.{1,32}/g) ?? []).map((line, i) => {
@@ -37,23 +41,27 @@ const contentOf = ({ format, text }) => format === 'bytes' ? dump(text) : format
 /** In one line. */
 export function preview(payload, missing, letters = 300) {
   if (!payload) return muted(missing);
-  const text = payload.format === 'bytes' ? payload.text.slice(0, letters).replace(/../g, '$& ') : payload.text;
-  return [payload.format !== 'json' && payload.format !== 'text' && [badge(names[payload.format]), ' '], h('code', shorten(text, letters))];
+  const text = payload.format === 'bytes' ? `0x${payload.text}` : payload.text;
+  return [payload.schemaId && [badge(names[payload.format]), ' '], h('code', shorten(text, letters))];
 }
 
 /** As a whole, with what it is. */
-export function payloadView(title, payload, missing) {
+export function payloadView(title, payload, missing, download) {
   if (!payload) return h('div.payload', h('div.payload-head', h('h3', title), muted(missing)));
   const copy = () => navigator.clipboard.writeText(payload.text).then(() => toast(`${title} is in the clipboard.`));
   return h('div.payload',
     h('div.payload-head',
       h('h3', title),
       badge(names[payload.format]),
-      muted(size(payload.bytes), payload.schemaId && ` · schema ${payload.schemaId}`, payload.isCut && ' · only the beginning is shown'),
-      navigator.clipboard && button('Copy', copy, 'small', `Copy the ${title.toLowerCase()}`)),
-    payload.problem && h('small', `Could not decode with its schema: ${payload.problem}`),
+      muted(size(payload.bytes), payload.schemaId && [' · ', h('a', { href: href('schemas', { id: payload.schemaId }) }, `schema ${payload.schemaId}`)],
+        payload.isCut && ' · only the beginning is shown'),
+      h('div.actions',
+        navigator.clipboard && button('Copy', copy, 'small', `Copy the ${title.toLowerCase()}`),
+        download && button('Download', download, 'small', `Download the ${title.toLowerCase()}`))),
+    payload.problem && h('small', `Could not decode it: ${payload.problem}`),
     h('pre', { tabindex: 0, role: 'group', 'aria-label': title, class: payload.format }, contentOf(payload)));
 }
 
 /** Whether a form can hold it, and give the same bytes back: fields change the ends of lines. */
-export const isEditable = payload => !payload || (!payload.isCut && !payload.schemaId && !payload.text.includes('\r'));
+export const isEditable = payload => !payload || payload.input != null
+  || (!payload.isCut && ['json', 'text', 'bytes'].includes(payload.format) && !/[\r\ufffd]/.test(payload.text));

@@ -1,15 +1,30 @@
-// One record: looked at, or written.
-import { get, path, send } from './api.js';
+// The dialog for one record.
+import { get, path } from './api.js';
 import { h, replace } from './dom.js';
-import { count, moment, numberOrNull } from './format.js';
-import { area, ask, check, dialog, field, input, pairs, row } from './forms.js';
-import { isEditable, payloadView, preview } from './payload.js';
+import { save } from './download.js';
+import { count, moment } from './format.js';
+import { dialog } from './forms.js';
+import { payloadView, preview } from './payload.js';
+import { fitsForm, produce } from './produce.js';
 import { button, facts, muted, notice, table } from './widgets.js';
 
+const routeOf = (topic, partition, offset) => path`topics/${topic}/partitions/${partition}/records/${offset}`;
+
+/** Saves the whole key or value, as it is stored. */
+const download = (topic, record, part) => async ({ target }) => {
+  try {
+    const raw = await get(`${routeOf(topic, record.partition, record.offset)}/raw`);
+    const extension = { json: 'json', text: 'txt' }[record[part].format] ?? 'bin';
+    save(`${topic}-${record.partition}-${record.offset}-${part}.${extension}`, [Uint8Array.from(atob(raw[part]), letter => letter.charCodeAt(0))]);
+  } catch (failure) {
+    target.closest('.payload-head').after(notice('error', failure.message));
+  }
+};
+
 /** Key, value and headers. */
-export const contentOf = record => [
-  payloadView('Key', record.key, 'none'),
-  payloadView('Value', record.value, 'none: a tombstone'),
+export const contentOf = (topic, record) => [
+  payloadView('Key', record.key, 'none', download(topic, record, 'key')),
+  payloadView('Value', record.value, 'none: a tombstone', download(topic, record, 'value')),
   record.headers.length > 0 && h('div.payload',
     h('div.payload-head', h('h3', 'Headers'), record.headerCount > record.headers.length && muted(`the first of ${count(record.headerCount, 'header')}`)),
     table('Headers', [
@@ -30,48 +45,17 @@ export async function showByAddress(view, parameter, value, title, load, render)
 /** place: PARTITION@OFFSET. */
 export function showRecord(view, topic, place) {
   const [partition, offset] = place.split('@');
-  const load = () => get(path`topics/${topic.name}/partitions/${partition}/records/${offset}`, {}, view.signal);
-  showByAddress(view, 'record', place, `Record ${place}`, load, (record, element) => [
+  const { keyDecoder, valueDecoder } = view.query;
+  const read = decoders => get(routeOf(topic.name, partition, offset), decoders, view.signal);
+
+  // The form starts from the automatic decoding, which it can reverse.
+  const load = () => Promise.all([read(), (keyDecoder || valueDecoder) && read({ keyDecoder, valueDecoder })]);
+  showByAddress(view, 'record', place, `Record ${place}`, load, ([record, decoded], element) => [
     facts(['Partition', record.partition], ['Offset', record.offset], ['Time', moment(record.time, true)]),
-    contentOf(record),
+    contentOf(topic.name, decoded || record),
     topic.may('write') && fitsForm(record) && h('div.actions', button('Produce one like it', () => {
       element.close();
       produce(view, topic.name, record);
     })),
   ]);
 }
-
-const isLine = payload => payload && isEditable(payload) && payload.format !== 'bytes' && !payload.text.includes('\n');
-
-const fitsForm = ({ key, value, headers, headerCount }) => (!key || isLine(key)) && isEditable(value)
-  && headers.length === headerCount && headers.every(header => isLine(header.value) && !/[=\n…]/.test(header.name));
-
-/** The fields for a value; valueOf reads them. */
-export const valueFields = (payload, isMissing) => [
-  field('Value', area('value', { rows: 8, value: payload?.text })),
-  h('div.toolbar', check('Hexadecimal bytes', { name: 'isHex', checked: payload?.format === 'bytes' }), check('No value: a tombstone', { name: 'isMissing', checked: isMissing })),
-];
-
-export const valueOf = ({ value, isHex, isMissing }) => isMissing ? null : { text: value, isHex: !!isHex };
-
-export const produce = (view, topic, like) => ask(view, {
-  title: `Produce to ${topic}`,
-  verb: 'Produce',
-  look: 'large',
-  content: [
-    row(
-      field('Key', input('key', { value: like?.key?.text, placeholder: 'none' })),
-      field('Partition', input('partition', { type: 'number', min: 0, placeholder: 'by the key' }))),
-    valueFields(like?.value, !!like && !like.value),
-    field('Headers', area('headers', { rows: 2, value: like?.headers.map(header => `${header.name}=${header.value.text}`).join('\n') }), 'NAME=VALUE, one in each line.'),
-  ],
-  async act(values) {
-    const stored = await send('POST', path`topics/${topic}/records`, {
-      key: values.key ? { text: values.key } : null,
-      value: valueOf(values),
-      headers: pairs(values.headers).map(([name, text]) => ({ name, value: { text } })),
-      partition: numberOrNull(values.partition),
-    });
-    return stored.offset < 0 ? 'Stored for delayed delivery.' : `Stored in partition ${stored.partition} at offset ${stored.offset}.`;
-  },
-});

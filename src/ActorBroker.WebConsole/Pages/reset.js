@@ -1,5 +1,5 @@
 // The reset of a group's offsets: first what it would do, then exactly that.
-import { path, send } from './api.js';
+import { get, path, send } from './api.js';
 import { h, replace } from './dom.js';
 import { count, fromField, number, numberOrNull } from './format.js';
 import { ask, field, input, row, select } from './forms.js';
@@ -24,7 +24,17 @@ const planView = plan => [
   plan.members > 0 && notice('warning', `The group has ${count(plan.members, 'member')}. Offsets can be reset only when it has none: stop its consumers first.`),
 ];
 
-export function resetOffsets(view, group) {
+/** The group's topics, or all topics while it has no known offsets. */
+async function topicField(view, group) {
+  const page = group.topics.length ? null : await get('topics', { take: 1000 }, view.signal).catch(() => null);
+  const names = page?.items.map(topic => topic.name) ?? group.topics;
+  const isWhole = names.length > 0 && names.length === (page?.total ?? group.topicCount);
+  return field('Topic', isWhole ? select('topic', names.map(name => [name, name])) : input('topic', { required: true, placeholder: 'topic name' }));
+}
+
+export async function resetOffsets(view, group) {
+  const topic = await topicField(view, group);
+  if (view.signal.aborted) return;
   const shown = h('div.stack', { 'aria-live': 'polite' });
   const time = field('Time', input('time', { type: 'datetime-local', step: 1 }));
   const amount = field('Number', input('number', { type: 'number' }));
@@ -36,7 +46,7 @@ export function resetOffsets(view, group) {
     look: 'large',
     content: [
       row(
-        field('Topic', group.topics.length ? select('topic', group.topics.map(topic => [topic, topic])) : input('topic', { required: true })),
+        topic,
         field('Partition', input('partition', { type: 'number', min: 0, placeholder: 'all' }))),
       row(field('Reset to', select('to', targets)), time, amount),
       shown,

@@ -1,6 +1,7 @@
 // The records of a topic. The node searches; this shows what it finds while it does.
 import { href, lines, path } from './api.js';
 import { h, replace, update } from './dom.js';
+import { downloadRecords } from './download.js';
 import { count, fromField, moment, number, numberOrNull, size, toField } from './format.js';
 import { ask, check, field, input, select, valuesOf } from './forms.js';
 import { preview } from './payload.js';
@@ -9,8 +10,12 @@ import { bar, button, empty, muted, notice, table } from './widgets.js';
 
 const shownMax = 1000;
 const followMs = 2000;
+const decoders = [['', 'Automatic'], ['text', 'Text (UTF-8)'], ['bytes', 'Bytes'], ['integer', 'Integer'], ['float', 'Float'], ['uuid', 'UUID']];
 
-const queryOf = ({ text, key, header, since, until, partition, offset, order }) => ({
+const queryOf = ({ text, key, header, since, until, partition, offset, order, where, keyDecoder, valueDecoder }) => ({
+  where: where || null,
+  keyDecoder: keyDecoder || 'auto',
+  valueDecoder: valueDecoder || 'auto',
   text: text || null,
   key: key || null,
   header: header || null,
@@ -37,27 +42,33 @@ export function recordsTab(view, topic) {
   return [
     searchForm(view.query, topic, onsubmit),
     h('section.card',
-      h('div.card-bar', results.status, h('div.actions', follow, button('Copy to topic', () => copy(view, topic), 'small'))),
+      h('div.card-bar', results.status, h('div.actions', follow,
+        button('Download', () => downloadRecords(view, topic.name, queryOf(view.query)), 'small'),
+        button('Copy to topic', () => copy(view, topic), 'small'))),
       results.element),
   ];
 }
 
 function searchForm(query, topic, onsubmit) {
-  const hasMore = ['key', 'header', 'since', 'until', 'partition', 'offset'].some(name => query[name]);
+  const hasMore = ['key', 'header', 'since', 'until', 'partition', 'offset', 'keyDecoder', 'valueDecoder'].some(name => query[name]);
+  const onchange = event => event.target.form.requestSubmit();
   return h('form.stack.search', { role: 'search', onsubmit },
     h('div.toolbar',
       input('text', { type: 'search', class: 'filter', value: query.text, placeholder: 'Text in key or value', 'aria-label': 'Text in key or value', 'data-find': true }),
-      select('order', [['newest', 'Newest first'], ['oldest', 'Oldest first']], query.order, { 'aria-label': 'Order', onchange: event => event.target.form.requestSubmit() }),
+      input('where', { type: 'search', class: 'filter', value: query.where, placeholder: 'Fields: status = placed and total > 100', 'aria-label': 'Field filter' }),
+      select('order', [['newest', 'Newest first'], ['oldest', 'Oldest first']], query.order, { 'aria-label': 'Order', onchange }),
       h('button.primary', 'Search')),
     h('details', { open: hasMore },
-      h('summary', 'By key, header, time or offset'),
+      h('summary', 'More filters, and decoders'),
       h('div.fields',
         field('Key', input('key', { value: query.key, placeholder: 'the whole key' })),
         field('Header', input('header', { value: query.header, placeholder: 'name, or name=text' })),
         field('Partition', input('partition', { type: 'number', min: 0, max: topic.partitions - 1, value: query.partition, placeholder: 'all' })),
         field('Since', input('since', { type: 'datetime-local', step: 1, value: toField(query.since) })),
         field('Until', input('until', { type: 'datetime-local', step: 1, value: toField(query.until) })),
-        field('Begin at offset', input('offset', { type: 'number', min: 0, value: query.offset })))));
+        field('Begin at offset', input('offset', { type: 'number', min: 0, value: query.offset })),
+        field('Key decoder', select('keyDecoder', decoders, query.keyDecoder, { onchange })),
+        field('Value decoder', select('valueDecoder', decoders, query.valueDecoder, { onchange })))));
 }
 
 /** What one search and its continuations have found, and what has come since. */
@@ -162,7 +173,7 @@ class Results {
     update(this.element,
       h('div', this.#failure && notice('error', this.#failure.message)),
       h('div', end?.offline.length > 0 && notice('warning', `Skipped partitions without a leader: ${end.offline.join(', ')}.`)),
-      records.length > 0 ? this.#table() : end?.stop === 'end' && empty(this.#before.records ? 'No matching records. Search matches the stored bytes, not the decoded view.' : 'No records here.'),
+      records.length > 0 ? this.#table() : end?.stop === 'end' && empty(this.#before.records ? 'No matching records.' : 'No records here.'),
       end?.next && h('div.pager',
         end.stop === 'work' && muted('The search reached its time or size limit.'),
         button(end.stop === 'work' ? 'Continue' : 'More', () => this.#more(end.next))));
@@ -192,7 +203,7 @@ class Results {
       return h('a', { href: href(path`topics/${this.#topic.name}`, { record }), onclick }, record);
     };
     return h('div.records', table('Records', [
-      { title: 'Offset', look: 'whole', cell: link },
+      { title: 'Partition@offset', look: 'whole', cell: link },
       { title: 'Time', look: 'whole', cell: record => muted(moment(record.time, true)) },
       { title: 'Key', look: 'line key', cell: record => preview(record.key, 'none', 100) },
       { title: 'Value', look: 'line grow', cell: record => preview(record.value, 'tombstone') },

@@ -2,14 +2,14 @@ import { get, href, path } from './api.js';
 import { h } from './dom.js';
 import { count, none, number, rate, shorten } from './format.js';
 import { graphOf } from './graph.js';
-import { badge, card, empty, facts, heading, live, pager, table } from './widgets.js';
+import { badge, card, empty, facts, heading, known, live, pager, table } from './widgets.js';
 
 const stateOf = stream => stream.members ? badge(count(stream.members, 'member'), 'ok') : badge('not running');
 
 const figures = [
   { title: 'Reads', look: 'number wide', cell: each => rate(each.readRate) },
   { title: 'Writes', look: 'number wide', cell: each => rate(each.writeRate) },
-  { title: 'Lag', look: 'number', cell: each => number(each.lag) },
+  { title: 'Lag', look: 'number', cell: each => known(each.lag, number) },
 ];
 
 export const streamsPage = view => [
@@ -26,7 +26,7 @@ export const streamsPage = view => [
 export const streamPage = (view, name) => [
   heading(view, name, { crumb: ['Streams', 'streams'], actions: h('a.button', { href: href(path`groups/${name}`) }, 'Its group') }),
   live(view, () => get(path`streams/${name}`, {}, view.signal), ({ stream, parts, members }) => [
-    facts(['State', stateOf(stream)], ['Reads', rate(stream.readRate)], ['Writes', rate(stream.writeRate)], ['Lag', number(stream.lag)]),
+    facts(['State', stateOf(stream)], ['Reads', rate(stream.readRate)], ['Writes', rate(stream.writeRate)], ['Lag', known(stream.lag, number)]),
     card('Topology', parts.length ? graphOf(parts) : empty('No member has reported its topology yet.')),
     members.length > 0 && card('Members', table('Members', [
       { title: 'Member', look: 'grow', cell: member => shorten(member.name, 200) },

@@ -2,7 +2,7 @@ import { get, href, path, send } from './api.js';
 import { h } from './dom.js';
 import { number, numberOrNull, rate, size } from './format.js';
 import { area, ask, check, field, input, pairs, row } from './forms.js';
-import { badge, button, card, empty, filterField, heading, live, pager, table, topicLink } from './widgets.js';
+import { badge, button, card, empty, filterField, heading, known, live, muted, pager, table, topicLink } from './widgets.js';
 
 export function topicsPage(view) {
   const onchange = event => view.change({ internal: event.target.checked, skip: null });
@@ -17,6 +17,10 @@ export const healthOf = topic => topic.offline ? badge(`${number(topic.offline)}
   : topic.underReplicated ? badge(`${number(topic.underReplicated)} under-replicated`, 'warning')
   : null;
 
+export const recordsOf = ({ records, cleanupPolicy }) => h('span',
+  { title: 'End offsets minus start offsets. Transaction markers and compacted records are counted.' },
+  records > 0 && cleanupPolicy.includes('compact') && '≤ ', known(records, number));
+
 const nothing = view => view.query.filter
   ? empty('No matching topics.')
   : empty('No topics yet.', 'Create one here, or let a producer write to it.');
@@ -25,9 +29,11 @@ const list = (view, page) => table('Topics', [
   { title: 'Topic', sort: 'name', look: 'grow', cell: topic => [topicLink(topic.name), ' ', healthOf(topic)] },
   { title: 'Partitions', sort: 'partitions', look: 'number wide', cell: topic => number(topic.partitions) },
   { title: 'Replicas', look: 'number wide', cell: topic => topic.replicas },
-  { title: 'Size', sort: 'size', look: 'number', cell: topic => size(topic.bytes) },
-  { title: 'In', sort: 'in', look: 'number', cell: topic => rate(topic.rates.recordsIn) },
-  { title: 'Out', sort: 'out', look: 'number wide', cell: topic => rate(topic.rates.recordsOut) },
+  { title: 'Cleanup', look: 'whole wide', cell: topic => muted(topic.cleanupPolicy || 'none') },
+  { title: 'Records', look: 'number', cell: recordsOf },
+  { title: 'Size', sort: 'size', look: 'number', cell: topic => known(topic.bytes, size) },
+  { title: 'In', sort: 'in', look: 'number wide', cell: topic => known(topic.rates?.recordsIn, rate) },
+  { title: 'Out', sort: 'out', look: 'number wide', cell: topic => known(topic.rates?.recordsOut, rate) },
 ], page.items, { by: view.query.sort ?? 'name', change: sort => view.change({ sort, skip: null }) });
 
 const create = view => ask(view, {

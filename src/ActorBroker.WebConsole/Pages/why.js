@@ -2,7 +2,7 @@
 import { get, href } from './api.js';
 import { h, update } from './dom.js';
 import { clock, day, fromField, shorten, toField } from './format.js';
-import { field, input, select, valuesOf } from './forms.js';
+import { check, field, input, select, valuesOf } from './forms.js';
 import { badge, button, card, empty, heading, live, muted } from './widgets.js';
 
 const tones = {
@@ -20,10 +20,11 @@ export function whyPage(view) {
   const apply = event => {
     event.preventDefault();
     const values = valuesOf(event.currentTarget);
-    view.change({ ...values, since: fromField(values.since), until: fromField(values.until), take: null });
+    view.change({ internal: null, ...values, since: fromField(values.since), until: fromField(values.until), take: null });
   };
+  const withInternal = () => !!query.internal || [query.topic, query.group].some(name => name?.startsWith('__'));
   return [
-    heading(view, 'Why', { about: 'What has happened in this cluster, and what has caused it.' }),
+    heading(view, 'History', { about: 'What has happened in this cluster, and what has caused it.' }),
     h('form.fields', { role: 'search', onchange: apply, onsubmit: apply },
       field('Topic', input('topic', { value: query.topic, 'data-find': true })),
       field('Group', input('group', { value: query.group })),
@@ -31,8 +32,9 @@ export function whyPage(view) {
       field('Kind', kinds),
       field('Since', input('since', { type: 'datetime-local', step: 1, value: toField(query.since) })),
       field('Until', input('until', { type: 'datetime-local', step: 1, value: toField(query.until) })),
+      check('Internal groups and topics', { name: 'internal', checked: !!query.internal }),
       h('button', { hidden: true }, 'Filter')),
-    live(view, () => get('events', query, view.signal), told => {
+    live(view, () => get('events', { ...query, internal: String(withInternal()) }, view.signal), told => {
       if (kinds.length <= 2) update(kinds, [...select('kind', [['', 'All kinds'], ...told.kinds.map(kind => [kind, wordsOf(kind)])], query.kind).options]);
       return told.events.length ? days(view, told) : card(null, empty('No matching events.', 'Elections, rebalances, reassignments and rejected requests appear here.'));
     }, 3000),

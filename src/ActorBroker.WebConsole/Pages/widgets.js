@@ -27,10 +27,28 @@ export const topicLink = name => h('a', { href: href(path`topics/${name}`) }, na
 export const groupLink = name => h('a', { href: href(path`groups/${name}`) }, shorten(name, 200) || '(no name)');
 export const listed = items => items.flatMap((item, i) => i ? [', ', item] : [item]);
 
+/** A measurement that may be unavailable. */
+export const known = (value, format) => value == null ? muted('unknown') : format(value);
+
+export const lagOf = ({ lag, isStale }) => [
+  isStale && lag != null && [h('span.badge.warning', { title: 'The last known value: it cannot be measured now.' }, 'stale'), ' '],
+  known(lag, number),
+];
+
+/** links: [title, page, isCurrent]. */
+export const tabBar = (label, links) => h('nav.tabs', { 'aria-label': label },
+  links.map(([title, page, isCurrent]) => h('a', { href: href(page), 'aria-current': isCurrent && 'page' }, title)));
+
 /** Figures side by side: [name, value], or nothing. */
 export const facts = (...pairs) => h('dl.facts', pairs.filter(Boolean).map(([name, value]) => h('div', h('dt', name), h('dd', value))));
 
 export const bar = (label, value, max, tone) => h('progress', { value, max: max || 1, 'aria-label': label, class: tone });
+
+/** A click on a row follows the link in its first cell, unless it selects text or hits a control. */
+function openRow(event) {
+  if (event.target.closest('a, button, input, label') || !getSelection().isCollapsed) return;
+  event.currentTarget.querySelector('td:first-child > a')?.click();
+}
 
 /**
  * columns: { title, cell(row), look, sort }. Looks: number (to the right), wide (left out on a phone), grow (takes the rest of the width).
@@ -43,7 +61,7 @@ export function table(label, columns, rows, sorting) {
     sort ? button(title, () => sorting.change(sort), 'sort') : title || h('span.unseen', 'Actions'));
   return h('div.table', { role: 'group', 'aria-label': label, tabindex: 0 }, h('table',
     h('thead', h('tr', columns.map(head))),
-    h('tbody', rows.map(row => h('tr', columns.map(column => h('td', { class: column.look }, column.cell(row))))))));
+    h('tbody', rows.map(row => h('tr', { onclick: openRow }, columns.map(column => h('td', { class: column.look }, column.cell(row))))))));
 }
 
 /** Below a part of a list: where it is in the whole, and the way to the others. */

@@ -6,9 +6,9 @@ namespace ActorBroker.WebConsole.Records;
 
 /// <summary>What the partitions of one search share: what is looked for, and what it has cost so far.</summary>
 /// <remarks>One thread at a time.</remarks>
-internal sealed class SearchWork(SearchQuery query)
+internal sealed class SearchWork(SearchQuery query, RecordFilter filter)
 {
-    public RecordFilter Filter { get; } = new(query);
+    public RecordFilter Filter => filter;
 
     public bool IsBackward => query.Order == SearchOrder.Newest;
 

@@ -1,85 +1,85 @@
-using System.Numerics;
 using System.Text;
 using ActorBroker.Log;
+using Microsoft.AspNetCore.Http;
 
 namespace ActorBroker.WebConsole.Records;
 
-/// <summary>Says whether a record is one that a query wants. Allocates nothing for a record.</summary>
-/// <remarks>One thread at a time.</remarks>
-internal sealed class RecordFilter
+/// <summary>Decides whether a record matches a query, as stored or as shown. Allocates only to decode, and for field filters.</summary>
+/// <remarks>Not thread-safe.</remarks>
+/// <param name="query">Its texts have at most <see cref="LettersMax"/> characters.</param>
+internal sealed class RecordFilter(SearchQuery query, RegisteredSchemas schemas, CancellationToken ct)
 {
-    private const int FoldedBytesMax = 16 * ByteSizes.KiB;
-    private readonly byte[]? _key;
-    private readonly byte[]? _text;
-    private readonly byte[]? _headerName;
-    private readonly byte[]? _headerText;
-    private readonly long _sinceMs;
-    private readonly long _untilMs;
-    private readonly byte[] _folded = new byte[FoldedBytesMax];
-
-    /// <param name="query">Its texts have at most <see cref="LettersMax"/> letters.</param>
-    public RecordFilter(SearchQuery query)
-    {
-        var header = query.Header?.Split('=', 2);
-        (_key, _text) = (BytesOf(query.Key), Folded(query.Text));
-        (_headerName, _headerText) = (BytesOf(header?[0]), Folded(header?.ElementAtOrDefault(1)));
-        _sinceMs = query.Since?.ToUnixTimeMilliseconds() ?? long.MinValue;
-        _untilMs = query.Until?.ToUnixTimeMilliseconds() ?? long.MaxValue;
-    }
-
-    /// <summary>Its bytes fit several times into what is folded at a time.</summary>
+    /// <summary>Its bytes fit several times into the buffer of a <see cref="TextFinder"/>.</summary>
     public const int LettersMax = 1000;
 
-    /// <summary>False: none of its records fits, as its bytes show without being taken apart.</summary>
-    public bool MayBeIn(BatchView batch) => batch.Codec != CompressionCodec.None
-        || ((_key is null || batch.Payload.IndexOf(_key) >= 0)
-            && (_headerName is null || batch.Payload.IndexOf(_headerName) >= 0)
-            && (_text is null || Has(batch.Payload, _text)));
+    private readonly byte[]? _key = BytesOf(query.Key);
+    private readonly byte[]? _binaryKey = TextFinder.BinaryOf(query.Key);
+    private readonly TextFinder? _text = FinderOf(query.Text);
+    private readonly byte[]? _headerName = BytesOf(query.Header?.Split('=', 2)[0]);
+    private readonly TextFinder? _headerText = FinderOf(query.Header?.Split('=', 2).ElementAtOrDefault(1));
+    private readonly FieldFilter? _fields = string.IsNullOrWhiteSpace(query.Where) ? null : new(query.Where);
+    private readonly long _sinceMs = query.Since?.ToUnixTimeMilliseconds() ?? long.MinValue;
+    private readonly long _untilMs = query.Until?.ToUnixTimeMilliseconds() ?? long.MaxValue;
 
-    public bool Fits(in Record record) =>
-        record.Timestamp >= _sinceMs && record.Timestamp < _untilMs
-        && (_key is null || (!record.Key.IsNull && record.Key.Span.SequenceEqual(_key)))
-        && (_text is null || Has(record.Value.Span, _text) || Has(record.Key.Span, _text))
-        && (_headerName is null || HasHeader(record));
+    /// <summary>False if the batch's bytes show that none of its records matches.</summary>
+    public bool MayBeIn(BatchView batch) => batch.Codec != CompressionCodec.None
+        || ((_headerName is null || batch.Payload.IndexOf(_headerName) >= 0)
+            && (((_key is null || _binaryKey is not null || batch.Payload.IndexOf(_key) >= 0)
+                && _text?.MayBeIn(batch.Payload) != false) || NeedsDecoding(batch)));
+
+    public bool Fits(in Record record)
+    {
+        if (record.Timestamp < _sinceMs || record.Timestamp >= _untilMs || (_headerName is not null && !HasHeader(record))) return false;
+        if (_key is null && _text is null && _fields is null) return true;
+        var key = Decoded(record.Key.Span, query.KeyDecoder);
+        if (_key is not null && (record.Key.IsNull || !IsKey(record.Key.Span, key))) return false;
+        if (_text is null && _fields is null) return true;
+        var value = Decoded(record.Value.Span, query.ValueDecoder);
+        return (_text is null || Has(_text, record.Value.Span, value) || Has(_text, record.Key.Span, key))
+            && _fields?.Matches(key ?? record.Key.Span, value ?? record.Value.Span) != false;
+    }
 
     private static byte[]? BytesOf(string? text) => text is null ? null : Encoding.UTF8.GetBytes(text);
 
-    private static byte[]? Folded(string? text)
-    {
-        if (string.IsNullOrEmpty(text)) return null;
-        var bytes = Encoding.UTF8.GetBytes(text);
-        Fold(bytes, bytes);
-        return bytes;
-    }
+    private static TextFinder? FinderOf(string? text) => string.IsNullOrEmpty(text) ? null : new(text);
 
-    /// <summary>A to Z become small, and all other bytes stay. The base library does this only up to the first byte that is no ASCII.</summary>
-    private static void Fold(ReadOnlySpan<byte> from, Span<byte> to)
+    private static bool Has(TextFinder text, ReadOnlySpan<byte> stored, byte[]? decoded) =>
+        text.IsIn(stored) || (decoded is not null && text.IsIn(decoded));
+
+    private bool IsKey(ReadOnlySpan<byte> stored, byte[]? decoded) =>
+        stored.SequenceEqual(_key) || decoded?.SequenceEqual(_key) == true || (_binaryKey is not null && stored.SequenceEqual(_binaryKey));
+
+    private bool NeedsDecoding(BatchView batch)
     {
-        const byte First = (byte)'A', Letters = 26, Small = 0x20;
-        var at = 0;
-        for (; at <= from.Length - Vector<byte>.Count; at += Vector<byte>.Count)
+        if (query is not { KeyDecoder: DecoderChoice.Auto, ValueDecoder: DecoderChoice.Auto }) return true;
+        if (schemas == RegisteredSchemas.None) return false;
+        using var records = new RecordReader(batch);
+        while (records.MoveNext())
         {
-            var bytes = new Vector<byte>(from[at..]);
-            var isCapital = Vector.LessThan(bytes - new Vector<byte>(First), new Vector<byte>(Letters));
-            (bytes | (isCapital & new Vector<byte>(Small))).CopyTo(to[at..]);
+            if (schemas.MayDescribe(records.Current.Value.Span) || schemas.MayDescribe(records.Current.Key.Span)) return true;
         }
 
-        for (; at < from.Length; at++)
-        {
-            to[at] = (byte)(from[at] - First) < Letters ? (byte)(from[at] | Small) : from[at];
-        }
+        return false;
     }
 
-    /// <summary>In pieces that overlap by the length of what is looked for.</summary>
-    private bool Has(ReadOnlySpan<byte> bytes, byte[] wanted)
+    /// <returns>Null if the payload is shown as it is stored.</returns>
+    private byte[]? Decoded(ReadOnlySpan<byte> payload, DecoderChoice decoder)
     {
-        while (true)
+        if (decoder == DecoderChoice.Text) return null;
+        if (decoder != DecoderChoice.Auto) return BytesOf(PlainDecoders.Decode(decoder, payload, RecordViewer.ExportedBytesMax)?.Text);
+        if (!schemas.MayDescribe(payload)) return null;
+
+        // A few bytes can decode to megabytes, so the search's byte limit does not bound this work.
+        ct.ThrowIfCancellationRequested();
+        var snapshot = schemas.Snapshot ?? throw new Refusal(
+            StatusCodes.Status503ServiceUnavailable, $"{schemas.Failure} Choose the text decoder to search the stored bytes.");
+        try
         {
-            var piece = _folded.AsSpan(0, Math.Min(bytes.Length, FoldedBytesMax));
-            Fold(bytes[..piece.Length], piece);
-            if (piece.IndexOf(wanted) >= 0) return true;
-            if (piece.Length == bytes.Length) return false;
-            bytes = bytes[(piece.Length - wanted.Length + 1)..];
+            return BytesOf(snapshot.Decode(payload.ToArray(), RecordViewer.ExportedBytesMax).Json);
+        }
+        catch (FormatException)
+        {
+            return null;
         }
     }
 
@@ -87,7 +87,7 @@ internal sealed class RecordFilter
     {
         foreach (var header in record.Headers)
         {
-            if (header.KeyUtf8.SequenceEqual(_headerName) && (_headerText is null || Has(header.Value.Span, _headerText))) return true;
+            if (header.KeyUtf8.SequenceEqual(_headerName) && _headerText?.IsIn(header.Value.Span) != false) return true;
         }
 
         return false;

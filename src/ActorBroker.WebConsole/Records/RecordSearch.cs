@@ -24,8 +24,8 @@ internal sealed class RecordSearch
     private long _total;
     private int _found;
 
-    private RecordSearch(BrokerAdmin admin, TimeProvider clock, string topic, SearchQuery query) =>
-        (_admin, _clock, _topic, _query, _work) = (admin, clock, topic, query, new SearchWork(query));
+    private RecordSearch(BrokerAdmin admin, TimeProvider clock, string topic, SearchQuery query, RecordFilter filter) =>
+        (_admin, _clock, _topic, _query, _work) = (admin, clock, topic, query, new SearchWork(query, filter));
 
     public SearchProgress Progress => new(_work.Records, _total, _work.Bytes, _found);
 
@@ -47,11 +47,12 @@ internal sealed class RecordSearch
     /// <summary>Finds out which offsets there are to look at. What is written afterwards is not found.</summary>
     /// <param name="limitMax">Of the query's limit.</param>
     /// <exception cref="Refusal">The query cannot be used.</exception>
-    public static async Task<RecordSearch> BeginAsync(ConsoleHost host, TopicImage topic, SearchQuery query, int limitMax, CancellationToken ct)
+    public static async Task<RecordSearch> BeginAsync(Call call, TopicImage topic, SearchQuery query, int limitMax)
     {
+        var (host, ct) = (call.Services.Host, call.Ct);
         if (query.Limit < 1 || query.Limit > limitMax) throw Refusal.BadRequest($"limit = {query.Limit}: use 1 to {limitMax}.");
         if (query.WorkBytes is < 1 or > SearchQuery.WorkBytesMax) throw Refusal.BadRequest($"workBytes = {query.WorkBytes}: use 1 to {SearchQuery.WorkBytesMax}.");
-        if (new[] { query.Key, query.Text, query.Header }.Max(text => text?.Length) is > RecordFilter.LettersMax and var letters)
+        if (new[] { query.Key, query.Text, query.Header, query.Where }.Max(text => text?.Length) is > RecordFilter.LettersMax and var letters)
         {
             throw Refusal.BadRequest($"The search text has {letters} characters, and the limit is {RecordFilter.LettersMax}. Search for a part of it.");
         }
@@ -61,7 +62,8 @@ internal sealed class RecordSearch
             throw Refusal.BadRequest($"Topic {topic.Name} has no partition {number}. Use 0 to {topic.Partitions.Length - 1}, or name none.");
         }
 
-        var (search, image) = (new RecordSearch(host.Client().Admin, host.Clock, topic.Name, query), host.Node.Metadata.Current);
+        var schemas = (query.Key ?? query.Text ?? query.Where) is null ? RegisteredSchemas.None : await RegisteredSchemas.ReadAsync(call);
+        var (search, image) = (new RecordSearch(call.Admin, host.Clock, topic.Name, query, new(query, schemas, ct)), call.Image);
         var isLed = topic.Partitions.Where(each => (query.Partition ?? each.Number) == each.Number).ToLookup(each => image.LeaderOf(each) != NodeId.None, each => each.Number);
         search._offline.AddRange(isLed[false]);
         await search.BoundAsync([.. isLed[true].Select(each => new TopicPartition(topic.Name, each))], ct);

@@ -3,10 +3,9 @@ using System.ComponentModel;
 using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
+using ActorBroker.Connect.Codecs;
 using ActorBroker.Connect.Schemas;
 using ActorBroker.Log;
-using ActorBroker.Messages;
-using ActorBroker.Sessions.Rights;
 using ActorBroker.WebConsole.Http;
 
 namespace ActorBroker.WebConsole.Records;
@@ -19,6 +18,9 @@ internal enum PayloadFormat
     Avro,
     Protobuf,
     JsonSchema,
+    Integer,
+    Float,
+    Uuid,
 }
 
 /// <summary>A key, a value or the value of a header, made readable.</summary>
@@ -30,7 +32,10 @@ internal sealed record Payload(
 {
     public int? SchemaId { get; init; }
 
-    [Description("Why it is not shown by the schema that it seems to name.")]
+    [Description("For a single record: JSON that its schema encodes to exactly these bytes, if there is any.")]
+    public string? Input { get; init; }
+
+    [Description("Why its schema or the chosen decoder could not decode it.")]
     public string? Problem { get; init; }
 }
 
@@ -56,14 +61,17 @@ internal sealed class RecordViewer(Call call, int bytesMax)
     /// <summary>For one by itself.</summary>
     public const int WholeBytesMax = 256 * ByteSizes.KiB;
 
+    public const int ExportedBytesMax = 8 * ByteSizes.MiB;
+
     private const int HeadersMax = 50;
     private const int NameLettersMax = 200;
 
-    /// <summary>Each is parsed anew for a request.</summary>
-    private const int SchemasMax = 20;
-
     private static readonly SearchValues<byte> Unprintable = SearchValues.Create([.. Enumerable.Range(0, 32).Except([9, 10, 13, 27]).Select(code => (byte)code)]);
-    private readonly Dictionary<int, Task<PayloadDecoder>> _decoders = [];
+    private RegisteredSchemas? _schemas;
+
+    public DecoderChoice KeyDecoder { get; init; }
+
+    public DecoderChoice ValueDecoder { get; init; }
 
     public async Task<RecordView> ShowAsync(StoredRecord record) => new(
         record.Partition,
@@ -71,15 +79,14 @@ internal sealed class RecordViewer(Call call, int bytesMax)
         record.TimestampMs,
         [.. record.Headers.Take(HeadersMax).Select(Show)],
         record.Headers.Count,
-        await ShowAsync(record.Key),
-        await ShowAsync(record.Value));
+        await ShowAsync(record.Key, KeyDecoder),
+        await ShowAsync(record.Value, ValueDecoder));
 
     private static Payload Plain(byte[] bytes, int bytesMax)
     {
         if (!Utf8.IsValid(bytes) || bytes.AsSpan().ContainsAny(Unprintable))
         {
-            var shown = Math.Min(bytes.Length, bytesMax / 4);
-            return new Payload(PayloadFormat.Bytes, Convert.ToHexStringLower(bytes, 0, shown), bytes.Length, shown < bytes.Length);
+            return PlainDecoders.Decode(DecoderChoice.Bytes, bytes, bytesMax)!;
         }
 
         var text = Encoding.UTF8.GetString(bytes, 0, Math.Min(bytes.Length, bytesMax));
@@ -103,18 +110,24 @@ internal sealed class RecordViewer(Call call, int bytesMax)
 
     private HeaderView Show(RecordHeader header) => new(Words.Cut(header.Key, NameLettersMax), header.Value is null ? null : Plain(header.Value, bytesMax / 8));
 
-    private async Task<Payload?> ShowAsync(byte[]? bytes)
+    private async Task<Payload?> ShowAsync(byte[]? bytes, DecoderChoice decoder)
     {
         if (bytes is null) return null;
+        if (decoder != DecoderChoice.Auto)
+        {
+            return PlainDecoders.Decode(decoder, bytes, bytesMax)
+                ?? Plain(bytes, bytesMax) with { Problem = $"The {decoder} decoder does not take {Words.Count(bytes.Length, "byte")}." };
+        }
 
-        // Who asks the registry makes its topic: a cluster that has none is not given one for bytes that begin with a zero.
-        if (PayloadDecoder.SchemaIdOf(bytes) is not { } id || call.Image.Topic(SchemaRegistry.Topic) is null) return Plain(bytes, bytesMax);
+        if (PayloadDecoder.SchemaIdOf(bytes) is not { } id) return Plain(bytes, bytesMax);
+        _schemas ??= await RegisteredSchemas.ReadAsync(call);
+        if (_schemas.Snapshot is not { } schemas) return Plain(bytes, bytesMax) with { Problem = _schemas.Failure };
         try
         {
-            var decoder = await DecoderOfAsync(id);
-            var (json, isCut) = decoder.Decode(bytes, bytesMax);
-            var format = decoder.SchemaType switch { "AVRO" => PayloadFormat.Avro, "PROTOBUF" => PayloadFormat.Protobuf, _ => PayloadFormat.JsonSchema };
-            return new Payload(format, json, bytes.Length, isCut) { SchemaId = id };
+            var (type, json, isCut) = schemas.Decode(bytes, bytesMax);
+            var format = type switch { "AVRO" => PayloadFormat.Avro, "PROTOBUF" => PayloadFormat.Protobuf, _ => PayloadFormat.JsonSchema };
+            var input = bytesMax == WholeBytesMax && !isCut ? InputOf(schemas, id, bytes) : null;
+            return new Payload(format, json, bytes.Length, isCut) { SchemaId = id, Input = input };
         }
         catch (FormatException cause)
         {
@@ -122,12 +135,17 @@ internal sealed class RecordViewer(Call call, int bytesMax)
         }
     }
 
-    private Task<PayloadDecoder> DecoderOfAsync(int id)
+    /// <returns>Null if editing would silently change something else, such as dropping unknown fields.</returns>
+    private static string? InputOf(SchemaSnapshot schemas, int id, byte[] bytes)
     {
-        if (_decoders.TryGetValue(id, out var known)) return known;
-        if (_decoders.Count == SchemasMax) throw new FormatException($"These records name more than {SchemasMax} schemas. Open this one by itself.");
-        return _decoders[id] = call.Services.Host.Registry().FindDecoderAsync(id, Allows, call.Ct);
-
-        bool Allows(AccessOperation operation, string? topic) => call.Caller.Has(topic is null ? Need.OnCluster(operation) : new Need(operation, ResourceKind.Topic, topic));
+        try
+        {
+            var json = schemas.DecodeForEditing(bytes);
+            return json.Length <= WholeBytesMax && schemas.Encode(id, json, message: null).SequenceEqual(bytes) ? json : null;
+        }
+        catch (FormatException)
+        {
+            return null;
+        }
     }
 }

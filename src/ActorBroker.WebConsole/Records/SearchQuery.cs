@@ -13,11 +13,21 @@ internal sealed record SearchQuery
 {
     public const long WorkBytesMax = 2L * ByteSizes.GiB;
 
-    [Description("The whole key, as UTF-8.")]
+    [Description("The whole key, as UTF-8 or as decoded.")]
     public string? Key { get; init; }
 
-    [Description("A part of the key or the value, as UTF-8. A to Z are found in either case.")]
+    [Description("A part of the key or the value, as stored or as decoded. Ignores ASCII case, and whitespace around JSON punctuation.")]
     public string? Text { get; init; }
+
+    [Description("Conditions on decoded fields, such as: status = placed and $key.id > 7. Operators: = != < <= > >= ~ (contains).")]
+    public string? Where { get; init; }
+
+    public DecoderChoice KeyDecoder { get; init; }
+
+    public DecoderChoice ValueDecoder { get; init; }
+
+    [Description("Return up to 8 MiB of each key and value, instead of 2 KiB.")]
+    public bool IsExport { get; init; }
 
     [Description("NAME: it has this header. NAME=TEXT: and that is a part of its value.")]
     public string? Header { get; init; }

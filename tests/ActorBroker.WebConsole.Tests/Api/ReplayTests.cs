@@ -8,6 +8,25 @@ namespace ActorBroker.WebConsole.Tests.Api;
 public sealed class ReplayTests(Stage stage)
 {
     [Fact]
+    public async Task Reasons_that_differ_in_an_ID_are_counted_and_replayed_together()
+    {
+        var cluster = await stage.OpenAsync();
+        await cluster.CreateAsync("refunds");
+        await cluster.CreateAsync("refunds-dead-letters");
+        string[] reasons = ["no order 17", "no order 18", "no order a-9f", "HTTP 404", "HTTP 500"];
+        await cluster.SendAsync(reasons.Select(reason => Record("refunds-dead-letters", null, reason) with
+        {
+            Headers = DeadLetter.HeadersFor([], reason, "refunds-0@0", DateTimeOffset.UtcNow),
+        }));
+
+        var counted = (await cluster.Api.GetAsync("dead-letters/refunds-dead-letters"))["reasons"]!.AsArray();
+        await cluster.Api.SendAsync("POST", "dead-letters/refunds-dead-letters/replay/refunds", new { reason = "no order <id>" });
+
+        Assert.Equal(["3 no order <id>", "1 HTTP 404", "1 HTTP 500"], counted.Select(each => $"{each!["count"]} {each["reason"]}"));
+        Assert.Equal(reasons[..3], await cluster.ValuesAsync("refunds"));
+    }
+
+    [Fact]
     public async Task Just_the_letters_of_a_reason_are_replayed_and_none_twice_unless_that_is_asked_for()
     {
         var cluster = await stage.OpenAsync();

@@ -17,6 +17,9 @@ public sealed class RightsTests(Stage stage)
     private const string Letters = "w-dead-letters";
     private const string Connectors = "Read Topic __connect.main.descriptions, Write Topic __connect.main.descriptions, Alter Cluster";
     private const string Replay = $"Read Topic {Letters}, Write Topic w2, Write Topic {Letters}.replayed";
+    private const string Schema = """{"schema": "\"string\""}""";
+    private const string Acls = """[{"principal": "walked", "resource": "Topic", "name": "w", "operation": "Read"}]""";
+    private const string Quota = """{"entity": {"user": "walked"}, "limits": {"producer_byte_rate": 100000}}""";
 
     /// <summary>Each route with a request that it can do, and the rights that this is to take: said here a second time, on purpose.</summary>
     private static readonly (string Route, string Path, string? Body, string Rights)[] Walk =
@@ -46,11 +49,24 @@ public sealed class RightsTests(Stage stage)
         ("DrainNode", "nodes/1/drain", """{"isDrained": false}""", "AlterConfigs Cluster"),
         ("MovePartition", "topics/w/partitions/0/replicas", """{"nodes": [1]}""", "Alter Cluster"),
         ("CancelMove", "topics/w/partitions/0/replicas", null, "Alter Cluster"),
+        ("DownloadRecord", "topics/w/partitions/0/records/0/raw", null, "Read Topic w"),
+        ("RegisterSchema", "schemas/w-value", Schema, "Write Topic w"),
+        ("DescribeSubject", "schemas/w-value", null, "Describe Topic w"),
+        ("CheckSchema", "schemas/w-value/check", Schema, "Describe Topic w"),
+        ("SetPassword", "users/walked", """{"password": "secret"}""", "Alter Cluster"),
+        ("ListUsers", "users", null, "Describe Cluster"),
+        ("DeleteUser", "users/walked", null, "Alter Cluster"),
+        ("CreateAcls", "acls", Acls, "Alter Cluster"),
+        ("DescribeAcls", "acls", null, "Describe Cluster"),
+        ("DeleteAcls", "acls/delete", Acls, "Alter Cluster"),
+        ("AlterClientQuotas", "quotas", Quota, "AlterConfigs Cluster"),
+        ("DescribeClientQuotas", "quotas", null, "DescribeConfigs Cluster"),
         ("DeleteTopics", "topics/w", null, "Delete Topic w"),
     ];
 
     /// <summary>They need no right, and show only what the caller may see.</summary>
-    private static readonly string[] Lists = ["session", "overview", "topics", "groups", "dead-letters", "streams", "connectors", "events"];
+    private static readonly string[] Lists =
+        ["session", "overview", "health", "topics", "groups", "dead-letters", "streams", "connectors", "events", "links", "schemas"];
 
     [Fact]
     public void No_route_is_left_out_here()
@@ -91,7 +107,7 @@ public sealed class RightsTests(Stage stage)
         }
 
         var audit = await Eventually.GetAsync(() => AuditOfAsync(cluster, "walker"), entries => entries.Any(entry => entry is ("DeleteTopics", true, "topic w: done")));
-        string[] reading = ["SearchRecords", "PlanOffsets"];
+        string[] reading = ["SearchRecords", "PlanOffsets", "CheckSchema"];
         Assert.Equal(
             Walk.Select(step => step.Route).Where(name => routes[name].Method != "GET").Except(reading),
             audit.Where(entry => entry.IsAllowed && entry.What.EndsWith(": done", StringComparison.Ordinal)).Select(entry => entry.Action));
@@ -109,10 +125,11 @@ public sealed class RightsTests(Stage stage)
         Dictionary<TopicPartition, Offset> offsets = new() { [new("shown", 0)] = Offset.Zero, [new("hidden", 0)] = Offset.Zero };
         await cluster.Admin.AlterGroupOffsetsAsync("shown", offsets);
         await cluster.Admin.AlterGroupOffsetsAsync("hidden", offsets);
-        await new ConnectorCatalog(cluster.Client, "others").PutAsync(new("hidden", "files", new Dictionary<string, string>()));
+        await new ConnectorCatalog(cluster.Client, "others").PutAsync(new("hidden", "link", new Dictionary<string, string>()));
         await using var consumer = cluster.Client.CreateConsumer<string, string>(new() { GroupId = "hidden-reader" });
         consumer.Subscribe("hidden");
         using var administrator = new ConsoleClient(cluster.Address, Administrator);
+        await administrator.SendAsync("POST", "schemas/hidden-value", Schema);
         using var user = await UserAsync(cluster, "narrow", "Describe Topic shown", "Describe Group shown", "Describe Cluster");
 
         foreach (var list in Lists.Except(["session"]).Concat(["placement", "groups/shown", "groups?topic=shown"]))
@@ -121,7 +138,7 @@ public sealed class RightsTests(Stage stage)
             Assert.DoesNotContain("hidden", (await user.GetAsync(list)).ToJsonString(), StringComparison.Ordinal);
         }
 
-        Assert.Equal(1, (int)(await user.GetAsync("groups/shown"))["group"]!["lag"]!);
+        await Eventually.GetAsync(() => user.GetAsync("groups/shown"), view => (int?)view["group"]!["lag"] == 1);
         Assert.Equal(0, (int)(await user.GetAsync("groups?topic=hidden"))["total"]!);
     }
 

@@ -110,6 +110,11 @@ public sealed class SearchTests(Stage stage)
     [InlineData("GET", "topics/asked/partitions/x/records/0", null, 400, "partition=x")]
     [InlineData("GET", "topics?take=100000", null, 400, "take=100000")]
     [InlineData("GET", "groups/nobody", null, 404, "no such group")]
+    [InlineData("POST", "acls", """[{"principal": "a", "resource": "Topic", "name": "t", "operation": "Read, Write"}]""", 400, "not one of")]
+    [InlineData("POST", "acls", """[{"principal": "a", "resource": "Topic", "name": "t*", "operation": "Read"}]""", 400, "wildcard")]
+    [InlineData("POST", "acls/delete", """[{"principal": "a", "resource": "Topic", "name": "t", "operation": "Any"}]""", 400, "invalid")]
+    [InlineData("PUT", "users/nobody", """{"password": ""}""", 400, "empty")]
+    [InlineData("PATCH", "quotas", """{"entity": {"user": "a"}, "limits": {"speed": 1}}""", 400, "speed")]
     [InlineData("PUT", "overview", "{}", 405, "GET")]
     [InlineData("GET", "nothing", null, 404, "openapi.json")]
     public async Task What_cannot_be_done_is_refused_with_the_reason(string method, string route, string? body, int status, string reason)

@@ -19,7 +19,7 @@ public sealed class ShareGroupTests(Stage stage)
         await cluster.Admin.AlterShareGroupOffsetsAsync("chores", new Dictionary<TopicPartition, Offset> { [new("chores", 0)] = new(0) });
 
         await cluster.Api.SendAsync("PUT", "groups/chores/offsets/chores", new Dictionary<int, long> { [0] = 1 });
-        var view = await Eventually.GetAsync(() => cluster.Api.GetAsync("groups/chores"), shown => (long)shown["group"]!["lag"]! == 1);
+        var view = await Eventually.GetAsync(() => cluster.Api.GetAsync("groups/chores"), shown => (long?)shown["group"]!["lag"] == 1);
         Assert.Equal((true, 1), ((bool)view["isShare"]!, (int)view["partitions"]!["items"]![0]!["committed"]!));
 
         await using (var consumer = cluster.Client.CreateShareConsumer<string, string>(new() { GroupId = "chores", Topics = ["chores"] }))

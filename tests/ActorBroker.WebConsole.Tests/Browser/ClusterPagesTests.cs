@@ -38,7 +38,10 @@ public sealed partial class ClusterPagesTests(Stage stage)
         {
             Headers = DeadLetter.HeadersFor([], letter.Reason, $"prices-0@{i}", DateTimeOffset.UtcNow, new FormatException(letter.Reason)),
         }));
-        await using var tab = await browser.OpenAsync(cluster, "dead-letters");
+        await using var tab = await browser.OpenAsync(cluster, "");
+        await tab.SeeAsync("pricing-dead-letters has 3 letters not yet replayed");
+        await Expect(tab.Page.Locator(".tally .badge")).ToBeVisibleAsync();
+        await tab.FollowAsync("Dead letters");
         await tab.SeeAsync("pricing-dead-letters");
         await tab.InspectAsync("dead-letter-topics");
         await tab.FollowAsync("pricing-dead-letters");
@@ -54,6 +57,7 @@ public sealed partial class ClusterPagesTests(Stage stage)
         await tab.SeeRowsAsync("Letters", "1,50");
         await tab.FollowAsync("0@0");
         await tab.SeeAsync("System.FormatException");
+        await Expect(tab.Page.Locator("dialog dd a")).ToHaveAttributeAsync("href", "/console/topics/prices?record=0%400");
         await tab.InspectAsync("dead-letter");
         await tab.PressAsync("Edit and replay");
         await tab.FillAsync("Value", """{"price":1.5}""");
@@ -67,11 +71,12 @@ public sealed partial class ClusterPagesTests(Stage stage)
     {
         // Pictures need charts with something in them.
         var points = Tab.Screenshots is null ? 1 : 20;
-        await shop.SellUntilAsync(() => shop.Cluster.Api.GetAsync("overview"), overview => overview["rates"]!["recordsIn"]!.AsArray().Count(rate => (double)rate! > 0) >= points);
-        await tab.SeeAsync("All is well");
+        await shop.SellUntilAsync(() => shop.Cluster.Api.GetAsync("overview"), overview => overview["rates"]!["recordsIn"]!.AsArray().Count(rate => (double?)rate > 0) >= points);
+        await tab.SeeAsync("No problems or warnings");
+        await tab.SeeAsync("group billing has no members");
         await Expect(tab.Rows("Worst lags").First).ToContainTextAsync("billing");
         await Expect(tab.Rows("Nodes")).ToContainTextAsync([DiskLeft(), DiskLeft(), DiskLeft()]);
-        await shop.SellUntilAsync(() => tab.Page.Locator(".figure .value").First.TextContentAsync(), rate => rate != "0/s");
+        await shop.SellUntilAsync(() => tab.Page.Locator(".figure .value").First.TextContentAsync(), rate => rate is not ("0/s" or "unknown"));
         await tab.InspectAsync("overview");
 
         await tab.FollowAsync("Streams");
@@ -164,6 +169,9 @@ public sealed partial class ClusterPagesTests(Stage stage)
 
     private static async Task LoseANodeAsync(Tab tab, TestCluster cluster)
     {
+        await cluster.SendAsync(Enumerable.Repeat(Record("alone", null, "x"), 21));
+        await cluster.Admin.AlterGroupOffsetsAsync("lonely", new Dictionary<TopicPartition, Log.Offset> { [new("alone", 0)] = new(0) });
+        await Eventually.GetAsync(() => cluster.Api.GetAsync("groups/lonely"), view => (int?)view["group"]!["lag"] == 21);
         await tab.FollowAsync("Overview");
         await cluster.Nodes[2].StopAsync();
         await tab.SeeAsync("Node 3 is offline.");
@@ -171,6 +179,12 @@ public sealed partial class ClusterPagesTests(Stage stage)
         await tab.SeeAsync("are under-replicated");
         await tab.InspectAsync("overview-trouble");
 
+        await tab.Page.GotoAsync("groups?filter=lonely");
+        await tab.SeeRowsAsync("Groups", "stale 21");
+        await tab.Page.GotoAsync("topics?filter=alone");
+        await tab.SeeRowsAsync("Topics", "deleteunknownunknown");
+
+        await tab.FollowAsync("Overview");
         await tab.FollowAsync("See why");
         await Expect(tab.Page.Locator(".events li").First).ToBeVisibleAsync();
         await tab.InspectAsync("why");

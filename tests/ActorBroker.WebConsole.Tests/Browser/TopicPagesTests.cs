@@ -25,6 +25,7 @@ public sealed class TopicPagesTests(Stage stage)
         await tab.SeeAsync("No records here.");
 
         await tab.PressAsync("Produce");
+        await tab.SeeAsync("Produce to parcels");
         await tab.FillAsync("Key", "alice");
         await tab.FillAsync("Value", """{"id":9007199254740993,"items":["tea","milk"],"paid":true}""");
         await tab.FillAsync("Headers", "from=shop");
@@ -113,7 +114,8 @@ public sealed class TopicPagesTests(Stage stage)
     private static async Task ChangeAndDeleteAsync(Tab tab, TestCluster cluster)
     {
         await tab.FollowAsync("Settings");
-        await Expect(tab.Rows("Settings").First).ToContainTextAsync("retention.ms86400000 · 1 daythis topic");
+        await Expect(tab.Rows("Settings").First).ToContainTextAsync("86400000 · 1 daythis topic");
+        await Expect(tab.Rows("Settings").First).ToContainTextAsync("retention.msRecords older than this are deleted");
         await tab.InspectAsync("settings");
         await tab.PressAsync("Change retention.ms");
         await tab.FillAsync("Value", "soon");

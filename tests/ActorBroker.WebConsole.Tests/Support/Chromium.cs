@@ -81,6 +81,9 @@ internal sealed class Tab : IAsyncDisposable
 
     public Task PressAsync(string button) => Button(button).ClickAsync();
 
+    public async Task<byte[]> DownloadAsync(string button) =>
+        await File.ReadAllBytesAsync(await (await Page.RunAndWaitForDownloadAsync(() => PressAsync(button))).PathAsync());
+
     public Task FillAsync(string label, string text) => Field(label).FillAsync(text);
 
     public Task SeeAsync(string text) => Assertions.Expect(Page.Locator("body")).ToContainTextAsync(text);

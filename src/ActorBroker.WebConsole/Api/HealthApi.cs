@@ -1,0 +1,56 @@
+using System.ComponentModel;
+using ActorBroker.Cli.Doctor;
+using ActorBroker.Messages;
+using ActorBroker.Sessions.Rights;
+using ActorBroker.WebConsole.Figures;
+using ActorBroker.WebConsole.Http;
+using FindingSeverity = ActorBroker.Cli.Doctor.Severity;
+
+namespace ActorBroker.WebConsole.Api;
+
+internal sealed record FindingView(FindingSeverity Severity, string Check, string Subject, string Text, string Remedy, string Command);
+
+internal sealed record HealthView(
+    [property: Description("The most severe first, at most 20 per check. Absent until the checks have run.")] FindingView[]? Findings,
+    [property: Description("The number of findings of each check.")] Dictionary<string, int> Counts);
+
+/// <summary>The findings of <c>actorbroker doctor</c>, without those that name what the caller may not describe.</summary>
+internal static class HealthApi
+{
+    private const int PerCheckMax = 20;
+    private static readonly char[] Separators = [' ', ',', ':', ';', '='];
+
+    public static async Task<HealthView> DescribeAsync(Call call)
+    {
+        if (call.Services.Health.Latest() is not { } findings) return new(null, []);
+        var sample = call.Caller.BoundUser is null ? null : await call.SampleAsync();
+        var checks = findings.Where(each => sample is null || MaySee(call, sample, each)).OrderBy(each => each.Severity)
+            .ToLookup(each => each.Check);
+        return new(
+            [.. checks.SelectMany(check => check.Take(PerCheckMax)).Select(ViewOf).OrderBy(each => each.Severity)],
+            checks.ToDictionary(check => check.Key, check => check.Count()));
+    }
+
+    private static FindingView ViewOf(Finding finding) =>
+        new(finding.Severity, finding.Check, finding.Subject, finding.Text, finding.Remedy, finding.CommandLine([]));
+
+    /// <summary>The checks run with the node's permissions. A subject must be visible as each kind of resource that has its name.</summary>
+    private static bool MaySee(Call call, Sample sample, Finding finding)
+    {
+        var (caller, image, subject) = (call.Caller, call.Image, finding.Subject);
+        var (isTopic, isGroup) = (image.Topic(subject) is not null, sample.States.ContainsKey(subject) || sample.Positions.Contains(subject));
+        var named = finding.Text.Split(Separators).Concat(finding.Command).Append(subject).Where(image.Topics.ContainsKey);
+        return named.All(caller.SeesTopic) && finding.Check switch
+        {
+            "dead-letters" => caller.MayRead(subject),
+            "long-transaction" => caller.Has(new Need(AccessOperation.Describe, ResourceKind.TransactionalId, subject)),
+
+            // Its text is an error message, which can name anything.
+            Diagnosis.NotChecked => caller.SeesCluster && image.Topics.Keys.All(caller.SeesTopic) && sample.Groups.All(caller.SeesGroup),
+            _ when subject.Length == 0 || image.Nodes.Keys.Any(node => $"{node}" == subject) => caller.SeesCluster && (!isGroup || SeesGroup()),
+            _ => isGroup ? SeesGroup() : isTopic,
+        };
+
+        bool SeesGroup() => caller.SeesGroup(subject) && sample.Positions[subject].All(each => caller.SeesTopic(each.Partition.Topic));
+    }
+}

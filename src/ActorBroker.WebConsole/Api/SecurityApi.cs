@@ -1,0 +1,112 @@
+using System.ComponentModel;
+using ActorBroker.Client;
+using ActorBroker.Messages;
+using ActorBroker.Security.Access;
+using ActorBroker.WebConsole.Http;
+
+namespace ActorBroker.WebConsole.Api;
+
+internal sealed record UserRow(
+    string Name, [property: Description("Empty for a super-user without a stored password.")] IReadOnlyList<string> Mechanisms, bool IsSuperUser);
+
+internal sealed record NewPassword(string Password)
+{
+    public override string ToString() => nameof(NewPassword);
+}
+
+internal sealed record Acl(
+    [property: Description("NAME or User:NAME; * for all users.")] string Principal,
+    [property: Description("Topic, Group, Cluster or TransactionalId.")] string Resource,
+    string Name,
+    [property: Description("Kafka's name, such as Read, DescribeConfigs or All.")] string Operation,
+    bool IsPrefix = false,
+    bool IsAllowed = true,
+    string Host = AccessRule.Everything);
+
+internal sealed record AclRow(Acl Acl, [property: Description("Why it may not do what it seems to.")] string? Warning);
+
+internal sealed record AclsView([property: Description("Authorization is on at this node.")] bool IsEnforced, Page<AclRow> Acls);
+
+/// <summary>Users and ACLs.</summary>
+internal static class SecurityApi
+{
+    private const int AclsAtOnceMax = 100;
+
+    public static async Task<Page<UserRow>> ListUsersAsync(Call call)
+    {
+        var users = await call.Admin.ListUsersAsync(ct: call.Ct);
+        var superUsers = AccessOf(call).SuperUsers.Select(NameOf).ToHashSet();
+        return call.PageOf(
+            users.Keys.Union(superUsers).Where(call.Filter()).Order(StringComparer.Ordinal),
+            name => new UserRow(name, users.GetValueOrDefault(name) ?? [], superUsers.Contains(name)));
+    }
+
+    public static Task SetPasswordAsync(Call call, NewPassword given) =>
+        given.Password.Length == 0 ? throw Refusal.BadRequest("The password is empty.")
+        : NameOf(call["user"]) != call["user"] ? throw Refusal.BadRequest($"Give the user's name without {AccessRule.UserPrefix}")
+        : call.Admin.SetPasswordAsync(call["user"], given.Password, ct: call.Ct);
+
+    public static Task DeleteUserAsync(Call call) => call.Admin.RemoveUserAsync(call["user"], ct: call.Ct);
+
+    public static async Task<AclsView> ListAclsAsync(Call call)
+    {
+        var (access, isWanted) = (AccessOf(call), call.Filter());
+        var rules = (await call.Admin.ListAccessAsync(ct: call.Ct)).Where(rule => isWanted(rule.Principal) || isWanted(rule.Name))
+            .OrderBy(rule => rule.Principal, StringComparer.Ordinal).ThenBy(rule => rule.Resource)
+            .ThenBy(rule => rule.Name, StringComparer.Ordinal).ThenBy(rule => rule.Operation);
+        return new(access.IsOn, call.PageOf(rules, rule => new AclRow(
+            new(rule.Principal, $"{rule.Resource}", rule.Name, $"{rule.Operation}", rule.IsPrefix, rule.IsAllowed, rule.Host),
+            (access with { IsOn = true }).WhyIneffective(rule) ?? WarningAbout(rule.Principal))));
+
+        string? WarningAbout(string principal) => NameOf(principal) is AccessRule.Everything or ClientRights.Anonymous
+            || call.Image.Users.ContainsKey(NameOf(principal)) || access.SuperUsers.Contains(principal)
+            ? null
+            : "no such SCRAM user: it matches only a certificate or token of that name";
+    }
+
+    public static Task CreateAclsAsync(Call call, Acl[] acls)
+    {
+        var rules = RulesOf(call, acls);
+        return rules.Select(rule => rule.FindProblem() ?? WildcardIn(rule)).OfType<string>().FirstOrDefault() is { } problem
+            ? throw Refusal.BadRequest($"No ACL was added: {problem}.")
+            : call.Admin.AddAccessAsync(rules, ct: call.Ct);
+
+        static string? WildcardIn(AccessRule rule) => rule.Name.EndsWith('*') && (rule.IsPrefix || rule.Name != AccessRule.Everything)
+            ? "* is a wildcard only as a whole literal name. Give a prefix without it"
+            : null;
+    }
+
+    public static async Task DeleteAclsAsync(Call call, Acl[] acls)
+    {
+        if (await call.Admin.RemoveAccessAsync(RulesOf(call, acls), ct: call.Ct) == 0) throw Refusal.NotFound("There is no such ACL.");
+    }
+
+    private static AccessSettings AccessOf(Call call) => call.Services.Host.Node.Clients.Access;
+
+    private static string NameOf(string principal) =>
+        principal.StartsWith(AccessRule.UserPrefix, StringComparison.Ordinal) ? principal[AccessRule.UserPrefix.Length..] : principal;
+
+    private static AccessRule[] RulesOf(Call call, Acl[] acls)
+    {
+        if (acls.Length is 0 or > AclsAtOnceMax || acls.Contains(null)) throw Refusal.BadRequest($"Give 1 to {AclsAtOnceMax} ACLs.");
+        var rules = Array.ConvertAll(acls, RuleOf);
+        call.Details = string.Join("; ", rules.AsEnumerable());
+        return rules;
+    }
+
+    private static AccessRule RuleOf(Acl acl)
+    {
+        var principal = acl.Principal.Contains(':', StringComparison.Ordinal) ? acl.Principal : AccessRule.UserPrefix + acl.Principal;
+        var rule = new AccessRule(
+            Parse<ResourceKind>(acl.Resource), acl.Name, acl.IsPrefix, principal, acl.Host, Parse<AccessOperation>(acl.Operation), acl.IsAllowed);
+
+        // This refuses Any too, which would make a deletion match other ACLs.
+        return AclValidation.WhyInvalid(rule) is { } problem ? throw Refusal.BadRequest($"The ACL is invalid: {problem}.") : rule;
+    }
+
+    /// <summary>Enum.TryParse would combine "Read, Write" into Alter.</summary>
+    private static T Parse<T>(string name)
+        where T : struct, Enum => name.All(char.IsAsciiLetterOrDigit) && Enum.TryParse<T>(name, ignoreCase: true, out var value)
+            ? value
+            : throw Refusal.BadRequest($"'{Words.Cut(name, 40)}' is not one of {string.Join(", ", Enum.GetNames<T>().Skip(1))}.");
+}

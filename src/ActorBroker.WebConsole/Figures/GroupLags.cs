@@ -1,0 +1,36 @@
+using ActorBroker.Client;
+using ActorBroker.Messages;
+
+namespace ActorBroker.WebConsole.Figures;
+
+/// <param name="Lag">Null if it has never been known.</param>
+/// <param name="IsStale">The lag is unknown now, and <paramref name="Lag"/> is the last known one.</param>
+internal readonly record struct PartitionLag(string GroupId, TopicPartition Partition, long Offset, long? Lag, bool IsStale);
+
+/// <summary>Computes lags, and keeps the last known ones while a leader or a coordinator is unavailable.</summary>
+internal static class GroupLags
+{
+    /// <param name="endOf">Null if a partition's end offset is unknown.</param>
+    /// <param name="lastEndOf">Its last known end offset, for a group that was missing from the previous sample.</param>
+    /// <param name="mayStillExist">Whether an offset that no node reports may be with an unavailable coordinator.</param>
+    /// <returns>By group.</returns>
+    public static ILookup<string, PartitionLag> Of(
+        IEnumerable<PositionFigures> reported,
+        Func<TopicPartition, long?> endOf,
+        ILookup<string, PartitionLag>? before,
+        Func<PartitionLag, bool> mayStillExist,
+        Func<TopicPartition, long?>? lastEndOf = null)
+    {
+        var last = (before?.SelectMany(group => group) ?? []).ToDictionary(each => (each.GroupId, each.Partition));
+        List<PartitionLag> lags = [];
+        foreach (var (group, partition, offset) in reported.DistinctBy(each => (each.GroupId, each.Partition)))
+        {
+            last.Remove((group, partition), out var previous);
+            var end = endOf(partition);
+            var lag = (end - offset) ?? previous.Lag ?? (lastEndOf?.Invoke(partition) - offset);
+            lags.Add(new(group, partition, offset, lag < 0 ? 0 : lag, IsStale: end is null));
+        }
+
+        return lags.Concat(last.Values.Where(mayStillExist).Select(each => each with { IsStale = true })).ToLookup(each => each.GroupId);
+    }
+}

@@ -1,0 +1,58 @@
+// The overview's banner and the badge on "Dead letters": live faults, and the findings of `actorbroker doctor`.
+import { get, href, path } from './api.js';
+import { h, update } from './dom.js';
+import { count, number, shorten } from './format.js';
+import { listed, muted, notice, topicLink } from './widgets.js';
+
+// The overview reports these itself, sooner and summed over all topics.
+const liveChecks = ['no-metadata-leader', 'node-away', 'node-silent', 'storage-error', 'disk-full', 'disk-nearly-full', 'offline', 'under-replicated'];
+const sections = { 'dead-letters': 'dead-letters', 'nobody-reads': 'groups', 'records-missed': 'groups', 'retries-unread': 'groups', 'idle-members': 'groups' };
+const perCheckMax = 3;
+const badgeMs = 15_000;
+
+export async function loadHealth(signal) {
+  const health = await get('health', {}, signal);
+  const topics = health.counts['dead-letters'];
+  const place = document.querySelector('.sections [href$="/dead-letters"] .tally');
+  if (place) {
+    update(place, topics && h('span.badge.warning', number(topics)));
+    place.parentNode.title = topics ? `${count(topics, 'topic')} with dead letters to replay` : '';
+  }
+  return health;
+}
+
+/** Keeps the badge current. The page itself reports an unreachable node. */
+export async function watchHealth(signal) {
+  if (signal.aborted) return;
+  const health = document.hidden ? null : await loadHealth(signal).catch(() => null);
+  setTimeout(() => watchHealth(signal), health && !health.findings ? 2000 : badgeMs);
+}
+
+const findingItem = ({ check, subject, text, remedy, command }) => h('li',
+  shorten(text, 500), '. ', sections[check] && h('a', { href: href(path`${sections[check]}/${subject}`) }, 'Open'),
+  h('small.below', shorten(remedy, 500), ': ', h('code', command)));
+
+const findingItems = (findings, counts) => [...Map.groupBy(findings, each => each.check)].map(([check, alike]) => [
+  alike.slice(0, perCheckMax).map(findingItem),
+  alike.length > perCheckMax && h('li', muted(`and ${number(counts[check] - perCheckMax)} more of this kind: `, h('code', 'actorbroker doctor --all'))),
+]);
+
+const troubleItem = ({ text, topics, moreTopics }) => h('li', text, ' ', listed(topics.map(topicLink)), moreTopics > 0 && ` and ${number(moreTopics)} more`);
+
+export function banner(troubles, { findings, counts }, totals) {
+  const { problem = [], warning = [], advice = [] } = Object.groupBy(findings?.filter(each => !liveChecks.includes(each.check)) ?? [], each => each.severity);
+  const [tone, title] = problem.length || troubles[0]?.severity === 'error' ? ['error', 'The cluster has problems']
+    : warning.length || troubles.length ? ['warning', 'The cluster has warnings']
+    : !findings ? ['accent', 'Checking the cluster …']
+    : counts['not-checked'] ? ['accent', 'Some checks could not run']
+    : advice.length ? ['accent', 'No problems or warnings']
+    : ['ok', 'All is well'];
+  const items = [...troubles.map(troubleItem), ...findingItems([...problem, ...warning], counts)];
+  return notice(tone,
+    h('p.strong', title),
+    h('p', totals, troubles.length > 0 && [' · ', h('a', { href: href('why') }, 'See why')]),
+    h('div', items.length > 0 && h('ul', items)),
+    advice.length > 0 && (items.length
+      ? h('details', h('summary', 'Advice'), h('ul', findingItems(advice, counts)))
+      : h('ul', findingItems(advice, counts))));
+}

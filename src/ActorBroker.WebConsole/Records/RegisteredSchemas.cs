@@ -1,0 +1,41 @@
+using ActorBroker.Client;
+using ActorBroker.Connect.Codecs;
+using ActorBroker.Connect.Schemas;
+using ActorBroker.Messages;
+using ActorBroker.Sessions.Rights;
+using ActorBroker.WebConsole.Http;
+
+namespace ActorBroker.WebConsole.Records;
+
+/// <summary>The schema registry as one request sees it.</summary>
+/// <param name="Snapshot">Null if the cluster has no registry, or it is unavailable.</param>
+/// <param name="Failure">Why it is unavailable.</param>
+internal sealed record RegisteredSchemas(SchemaSnapshot? Snapshot = null, string? Failure = null)
+{
+    public static readonly RegisteredSchemas None = new();
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+
+    public static Func<AccessOperation, string?, bool> PermissionsOf(Call call) => (operation, topic) =>
+        call.Caller.Has(topic is null ? Need.OnCluster(operation) : new Need(operation, ResourceKind.Topic, topic));
+
+    public static async Task<RegisteredSchemas> ReadAsync(Call call)
+    {
+        // The first request to the registry would create its topic.
+        if (call.Image.Topic(SchemaRegistry.Topic) is null) return None;
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(call.Ct);
+        limit.CancelAfter(Patience);
+        try
+        {
+            return new(await SchemaSnapshot.ReadAsync(call.Services.Host.Registry(), PermissionsOf(call), limit.Token));
+        }
+        catch (Exception cause) when (cause is BrokerException or FormatException or OperationCanceledException)
+        {
+            var why = cause is OperationCanceledException ? $"no response within {Patience.TotalSeconds} s." : cause.Message;
+            return new(Failure: $"The schema registry is unavailable: {why}");
+        }
+    }
+
+    /// <summary>Whether the payload begins with the ID of a schema that is, or may be, registered.</summary>
+    public bool MayDescribe(ReadOnlySpan<byte> payload) =>
+        PayloadDecoder.SchemaIdOf(payload) is { } id && (Snapshot?.Contains(id) ?? Failure is not null);
+}
