@@ -23,6 +23,11 @@ internal static class ParquetFile
         {
             await WriteAsync(group, field, column.Type, [.. valuesOf(column).Select(value => Cell.Of(value, 0, 0))], 0, ct);
         }
+
+        // The library writes the bounds of timestamps in milliseconds whatever their unit, and those of UUIDs in another byte order.
+        var leaves = schema.GetDataFields();
+        ParquetFooter.RemoveBounds(
+            ParquetFooter.Of(writer), index => leaves[index].ClrType == typeof(DateTime) || leaves[index].ClrType == typeof(Guid));
     }
 
     private static Field FieldOf(DataField field)

@@ -35,6 +35,17 @@ public sealed class LakeReaderTests(SinkServers servers) : IDisposable
         Assert.Equal("4|true", await SelectAsync($"count(*), {condition}"));
     }
 
+    [SkippableFact]
+    public async Task Filters_on_timestamps_find_their_rows()
+    {
+        await Sink("to=.").WriteAsync(Row(1, """
+            {"schema":{"type":"struct","fields":[{"field":"paid","type":"int64","name":"io.debezium.time.MicroTimestamp"}]},
+             "payload":{"paid":1700000000000000}}
+            """));
+
+        Assert.Equal("1", await SinkServers.DuckDbAsync($"SELECT count(*) FROM '{_folder.Path}/**/*.parquet' WHERE paid > '2023-01-01'"));
+    }
+
     private SinkDriver Sink(params string[] settings) => new(() => new LakeSink(Batches.Context(_folder.Path, settings)));
 
     private Task<string> SelectAsync(string what) => SinkServers.DuckDbAsync($"SELECT {what} FROM '{_folder.Path}/items/**/*.parquet'");
