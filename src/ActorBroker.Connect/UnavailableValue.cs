@@ -13,6 +13,28 @@ internal static class UnavailableValue
     /// <summary>In a UUID array: the name-based UUID of the text.</summary>
     private const string Uuid = "b68a35a7-17ad-35b3-af2a-ae46edb4545a";
 
+    private static readonly byte[][] JsonForms =
+        Array.ConvertAll([Text, Base64, Uuid, string.Join(',', Text.Select(code => (int)code))], Encoding.ASCII.GetBytes);
+
+    /// <summary>A quick test of a row's JSON, before <see cref="Is"/>.</summary>
+    public static bool MayBeIn(ReadOnlySpan<byte> json)
+    {
+        foreach (var form in JsonForms)
+        {
+            if (json.IndexOf(form) >= 0) return true;
+        }
+
+        return false;
+    }
+
+    /// <summary>A quick test of a typed value, before <see cref="Is"/>.</summary>
+    public static bool MayBe(object? value) => value switch
+    {
+        string text => text.Contains(Text, StringComparison.Ordinal),
+        object?[] and [var only] => only is Guid || MayBe(only),
+        _ => (value as Array)?.Length == Text.Length,
+    };
+
     /// <summary>Recognizes its form for text, JSON, bytes, arrays and hstore.</summary>
     public static bool Is(JsonNode? value) => value switch
     {

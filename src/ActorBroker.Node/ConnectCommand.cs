@@ -1,7 +1,12 @@
+extern alias Connect;
+
 using System.CommandLine;
-using ActorBroker.Connect;
 using ActorBroker.Messages.Configuration;
+using ActorBroker.Objects;
+using ActorBroker.Storage;
 using Akka.Configuration;
+using Connect::ActorBroker.Connect;
+using Connect::ActorBroker.Connect.Tables;
 
 namespace ActorBroker.Node;
 
@@ -34,7 +39,10 @@ internal static class ConnectCommand
     {
         using var end = new EndSignal();
         var config = NodeConfig.Build(options with { Set = [.. options.Set, OwnClient.ContactPoints(bootstrap)] });
-        var connect = ConnectSettings.Read(config).ToOptions();
+        var bucket = ObjectStoreSettings.Read(new SettingsReader(config, ObjectStoreSettings.Section)).Options;
+        using var store = bucket.Url.Length > 0 ? ObjectStores.Open(bucket) : null;
+        var tables = store is null ? null : new TableSite(store, Environment.ProcessorCount);
+        var connect = TableConnector.AddTo(ConnectSettings.Read(config).ToOptions(), tables);
         await using (var client = new OwnClient(config, bootstrap, "connect"))
         await using (ConnectWorker.Start(client.System, connect))
         {

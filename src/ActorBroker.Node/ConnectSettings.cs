@@ -1,7 +1,9 @@
+extern alias Connect;
+
 using ActorBroker.Client.Connectors;
-using ActorBroker.Connect;
 using ActorBroker.Messages.Configuration;
 using Akka.Configuration;
+using Connect::ActorBroker.Connect;
 
 namespace ActorBroker.Node;
 

@@ -1,5 +1,9 @@
-using ActorBroker.Connect;
+extern alias Connect;
+
+using ActorBroker.Storage;
 using Akka.Event;
+using Connect::ActorBroker.Connect;
+using Connect::ActorBroker.Connect.Tables;
 
 namespace ActorBroker.Node;
 
@@ -10,10 +14,9 @@ internal sealed class NodeWorker : IAsyncDisposable
     private readonly Task _started;
     private IAsyncDisposable? _worker;
 
-    public NodeWorker(BrokerNode node, OwnClient client, ConnectSettings settings) =>
-        _started = settings.IsEnabled
-            ? StartWhenNeededAsync(node, settings.Group, () => ConnectWorker.Start(client.System, settings.ToOptions() with { Worker = $"node {node.NodeId}" }))
-            : Task.CompletedTask;
+    public NodeWorker(BrokerNode node, OwnClient client, ConnectSettings settings) => _started = Task.WhenAll(
+        TableWatch.RunAsync(node, client, settings.Group, _end.Token),
+        settings.IsEnabled ? StartWhenNeededAsync(node, settings.Group, () => Start(node, client, settings)) : Task.CompletedTask);
 
     public async ValueTask DisposeAsync()
     {
@@ -21,6 +24,17 @@ internal sealed class NodeWorker : IAsyncDisposable
         await _started.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (_worker is not null) await _worker.DisposeAsync().ConfigureAwait(false);
         _end.Dispose();
+    }
+
+    private static ConnectWorker Start(BrokerNode node, OwnClient client, ConnectSettings settings)
+    {
+        // Tables leave at least half of the cores to the broker.
+        var tables = new TableSite(node.Bucket.Store, Math.Clamp(Environment.ProcessorCount / 2, 1, 4))
+        {
+            WhyUnusable = () => node.Bucket.IsShared || node.Metadata.Current.Nodes.Count <= 1 ? null : NodeBucket.NotShared,
+        };
+        var options = settings.ToOptions() with { Worker = $"node {node.NodeId}" };
+        return ConnectWorker.Start(client.System, TableConnector.AddTo(options, tables));
     }
 
     private async Task StartWhenNeededAsync(BrokerNode node, string group, Func<IAsyncDisposable> start)

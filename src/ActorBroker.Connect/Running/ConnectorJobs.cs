@@ -25,7 +25,8 @@ internal sealed class ConnectorJobs(WorkerSite site, ConnectorDescription descri
             var positions = await _resources.AddToAsync(await site.Catalog.ReadPositionsAsync(description, ct: ct), ct);
             if (!positions.IsEmpty)
             {
-                await WithConnectorAsync((connector, _) => (connector as SourceConnector)?.RemoveAsync(positions, ct) ?? Task.CompletedTask);
+                await WithConnectorAsync((connector, _) => (connector as SourceConnector)?.RemoveAsync(positions, ct)
+                    ?? (connector as SelfRunningConnector)?.RemoveAsync(ct) ?? Task.CompletedTask);
             }
 
             if (positions.ContainsKey(SourceResources.Name)) await _resources.StoreAsync(null, ct);
@@ -39,6 +40,7 @@ internal sealed class ConnectorJobs(WorkerSite site, ConnectorDescription descri
             await log.TakeOverAsync(ct);
             await (connector is SourceConnector source
                 ? new SourceRun(source, common.Transforms, log, _resources).RunAsync(ct)
+                : connector is SelfRunningConnector own ? own.RunAsync(log, ct)
                 : new SinkRun(site, (SinkConnector)connector, common, log).RunAsync(ct));
         });
     }
@@ -55,6 +57,7 @@ internal sealed class ConnectorJobs(WorkerSite site, ConnectorDescription descri
         Measured measured = null!;
         await WithConnectorAsync(async (connector, common) => measured = connector is SinkConnector sink
             ? new(await SinkRun.MeasureAsync(site.Client.Admin, common, task, positions, limit.Token), positions, sink.Batching.Linger)
+            : connector is SelfRunningConnector own ? await own.MeasureAsync(positions, limit.Token)
             : new(await ((SourceConnector)connector).MeasureAsync(positions, limit.Token), positions));
         return measured;
     }

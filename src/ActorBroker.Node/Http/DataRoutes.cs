@@ -1,4 +1,6 @@
-using ActorBroker.Connect.Schemas;
+extern alias Connect;
+
+using Connect::ActorBroker.Connect.Schemas;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorBroker.Node;

@@ -1,6 +1,9 @@
+extern alias Connect;
+
 using ActorBroker.Messages;
 using ActorBroker.Security.Access;
 using ActorBroker.Sessions.Rights;
+using Connect::ActorBroker.Connect;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorBroker.Node;
@@ -10,7 +13,7 @@ namespace ActorBroker.Node;
 /// <param name="authorizes">ACLs are on: details need Describe on the cluster.</param>
 internal sealed class HealthRoutes(Func<BrokerNode?> current, bool authorizes) : IDisposable
 {
-    private readonly MetricsPage _metrics = new(BrokerNode.MeterName, Connect.ConnectWorker.MeterName, "System.Runtime");
+    private readonly MetricsPage _metrics = new(BrokerNode.MeterName, ConnectWorker.MeterName, "System.Runtime");
 
     /// <summary>200 also during a long recovery, which a restart would not shorten.</summary>
     public static Task LiveAsync(HttpContext context) => SendAsync(context, new { status = "live" }, isWell: true);

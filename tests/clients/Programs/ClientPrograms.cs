@@ -41,6 +41,12 @@ internal static class ClientPrograms
         "micromamba create -y -p artifacts/clients/sinks -c conda-forge opensearch=3 seaweedfs=4.18 duckdb-cli",
         () => SucceedsAsync(SinkTarget("bin/duckdb"), "--version"));
 
+    public static ClientProgram PyIceberg { get; } = new("PyIceberg",
+        "micromamba create -y -p artifacts/clients/iceberg -c conda-forge pyiceberg=0.11 pyarrow",
+        () => SucceedsAsync(IcebergPython, "-c", "import pyiceberg"));
+
+    public static string IcebergPython => Path.Combine(Installed.Value, "iceberg", "bin", "python");
+
     /// <summary>Comes with the repository.</summary>
     public static ClientProgram Native { get; } = new("native", "nothing", () => Task.FromResult(true));
 

@@ -1,0 +1,15 @@
+using System.Collections.Immutable;
+
+namespace ActorBroker.Connect.Running;
+
+/// <summary>A connector that consumes and commits by itself, because its target's state is committed together with its offsets.</summary>
+internal abstract class SelfRunningConnector : Connector
+{
+    /// <param name="log">Has fenced all earlier runs.</param>
+    public abstract Task RunAsync(ConnectorLog log, CancellationToken ct);
+
+    public abstract Task<Measured> MeasureAsync(ImmutableDictionary<string, string> positions, CancellationToken ct);
+
+    /// <summary>Deletes what the connector has written.</summary>
+    public abstract Task RemoveAsync(CancellationToken ct);
+}

@@ -1,0 +1,67 @@
+using ActorBroker.Connect.Rows;
+using Parquet.Meta;
+using Parquet.Schema;
+using Leaf = Parquet.Schema.DataField;
+
+namespace ActorBroker.Connect.Tables;
+
+/// <summary>Iceberg's mapping to Parquet. The library sees only physical types; logical types and field IDs go into the footer.</summary>
+/// <remarks>That keeps text in UTF-8 and times in microseconds, and gives IDs to structs and lists, which the library cannot.</remarks>
+internal static class ParquetTypes
+{
+    public static Field PhysicalField(Column column) => column.Type switch
+    {
+        { Kind: DataKind.Row } => new StructField(column.Name, [.. column.Children.Select(PhysicalField)]),
+        { Kind: DataKind.Array } => new ListField(column.Name, PhysicalField(column.Children[0])),
+        { Kind: DataKind.Decimal, Precision: > 18 } wide => new BigDecimalDataField(column.Name, wide.Precision, wide.Scale, true),
+        var scalar => new Leaf(column.Name, PhysicalType(scalar), isNullable: true, isArray: false),
+    };
+
+    /// <summary>Annotates the elements from <paramref name="at"/> on, which are in depth-first order.</summary>
+    public static void Annotate(IEnumerable<Column> columns, List<SchemaElement> elements, ref int at)
+    {
+        foreach (var column in columns)
+        {
+            var element = elements[at];
+            at += column.Type.Kind == DataKind.Array ? 2 : 1;
+            element.FieldId = column.Id;
+            if (column.Children.Count == 0) (element.LogicalType, element.ConvertedType) = LogicalTypeOf(column.Type);
+            if (column.Type.Kind == DataKind.Decimal) (element.Precision, element.Scale) = (column.Type.Precision, column.Type.Scale);
+            Annotate(column.Children, elements, ref at);
+        }
+    }
+
+    /// <summary>Makes the library read the physical types again.</summary>
+    public static void RemoveAnnotations(List<SchemaElement> elements)
+    {
+        foreach (var element in elements.Where(element => element.Type is not (null or Parquet.Meta.Type.FIXED_LEN_BYTE_ARRAY)))
+        {
+            (element.LogicalType, element.ConvertedType) = (null, null);
+        }
+    }
+
+    private static System.Type PhysicalType(DataType type) => type.Kind switch
+    {
+        DataKind.Boolean => typeof(bool),
+        DataKind.Int32 or DataKind.Date => typeof(int),
+        DataKind.Decimal when type.Precision <= 9 => typeof(int),
+        DataKind.Float32 => typeof(float),
+        DataKind.Float64 => typeof(double),
+        DataKind.String or DataKind.Bytes => typeof(byte[]),
+        DataKind.Uuid => typeof(Guid),
+        _ => typeof(long),
+    };
+
+    private static (LogicalType?, ConvertedType?) LogicalTypeOf(DataType type) => type.Kind switch
+    {
+        DataKind.String => (new() { STRING = new() }, ConvertedType.UTF8),
+        DataKind.Uuid => (new() { UUID = new() }, null),
+        DataKind.Date => (new() { DATE = new() }, ConvertedType.DATE),
+        DataKind.Time => (new() { TIME = new() { Unit = new() { MICROS = new() } } }, ConvertedType.TIME_MICROS),
+        DataKind.Timestamp or DataKind.TimestampTz => (
+            new() { TIMESTAMP = new() { IsAdjustedToUTC = type.Kind == DataKind.TimestampTz, Unit = new() { MICROS = new() } } },
+            ConvertedType.TIMESTAMP_MICROS),
+        DataKind.Decimal => (new() { DECIMAL = new() { Precision = type.Precision, Scale = type.Scale } }, ConvertedType.DECIMAL),
+        _ => (null, null),
+    };
+}

@@ -1,0 +1,96 @@
+using ActorBroker.Objects;
+
+namespace ActorBroker.Connect.Tests.Tables;
+
+public sealed class ColumnTests
+{
+    [Fact]
+    public async Task Json_types_are_settled_by_the_first_commit()
+    {
+        var table = new TableDriver(new MemoryObjectStore());
+
+        await table.WriteAsync("""{"n":1,"x":2,"s":"a\n\u00e9","late":null}""", """{"x":2.5,"n":2,"o":{"a":[1]},"b":true}""", null);
+        await table.WriteAsync("""{"n":3.0,"x":7,"s":12,"late":99999999999999999999}""");
+
+        Assert.Equal("n long, x double, s string, o string, b boolean, late decimal(38, 0)", await table.ColumnsAsync());
+        Assert.Equal(["1|2|a\né|||", """2|2.5||{"a":[1]}|1|""", "|||||", "3|7|12|||99999999999999999999"], await table.RowsAsync());
+    }
+
+    [Theory]
+    [InlineData("""{"new":1,"n":1.5}""", "field n: '1.5'")]
+    [InlineData("""{"new":1,"x":9007199254740993}""", "field x: '9007199254740993' does not fit")]
+    [InlineData("""{"x":1e999}""", "field x"), InlineData("""{"n":[1]}""", "field n")]
+    [InlineData("""{"new":1""", "not valid JSON"), InlineData("""{"new":1} 2""", "not valid JSON")]
+    [InlineData("""{"new":"\ud800"}""", "not valid JSON"), InlineData("text", "table.format=bytes"), InlineData("", "not a JSON object")]
+    public async Task Rejected_record_leaves_neither_row_nor_column(string value, string reason)
+    {
+        var table = new TableDriver(new MemoryObjectStore());
+        await table.WriteAsync("""{"n":1,"x":0.5}""");
+
+        var rejected = await table.WriteAsync(value, """{"new":"text"}""");
+
+        Assert.Contains(reason, Assert.Single(rejected), StringComparison.Ordinal);
+        Assert.Equal(["1|0.5|", "||text"], await table.RowsAsync());
+    }
+
+    [Fact]
+    public async Task Record_with_too_many_fields_is_rejected()
+    {
+        var table = new TableDriver(new MemoryObjectStore());
+        var fields = string.Join(',', Enumerable.Range(0, 5000).Select(number => $"\"f{number}\":1"));
+
+        var rejected = await table.WriteAsync($"{{{fields}}}", """{"n":1}""");
+
+        Assert.Contains("at most 1000 columns", Assert.Single(rejected), StringComparison.Ordinal);
+        Assert.Equal("n long", await table.ColumnsAsync());
+    }
+
+    [Fact]
+    public async Task Fields_whose_names_are_taken_keep_their_own_columns()
+    {
+        var table = new TableDriver(new MemoryObjectStore());
+
+        await table.WriteAsync("""{"a":1,"A":2,"_offset":3,"":4,"A_":5,"b.c d":6}""");
+        await table.WriteAsync("""{"b.c d":6,"A_":5,"":4,"_offset":3,"A":2,"a":1}""");
+
+        Assert.Equal("a long, A_ long, _offset_ long, _ long, A__ long, b.c d long", await table.ColumnsAsync());
+        Assert.Equal(["1|2|3|4|5|6", "1|2|3|4|5|6"], await table.RowsAsync());
+    }
+
+    [Fact]
+    public async Task Declared_columns_decide_the_types()
+    {
+        var table = new TableDriver(new MemoryObjectStore(), new(Columns: "amount:decimal(4,2); day:date"));
+
+        var rejected = await table.WriteAsync("""{"amount":100}""", """{"amount":10,"day":"1970-01-03"}""", """{"amount":0.125}""");
+
+        Assert.Equal(2, rejected.Length);
+        Assert.Equal(["10.00|2"], await table.RowsAsync());
+    }
+
+    [Fact]
+    public async Task Bytes_format_takes_any_value()
+    {
+        var table = new TableDriver(new MemoryObjectStore(), new(Format: "bytes"));
+
+        await table.WriteAsync("text", "\0\0\0\0\u0001data");
+
+        Assert.Equal("_value binary", await table.ColumnsAsync());
+        Assert.Equal(["text", "\0\0\0\0\u0001data"], await table.RowsAsync());
+    }
+
+    [Fact]
+    public async Task Schema_change_promotes_a_column_or_adds_another()
+    {
+        var table = new TableDriver(new MemoryObjectStore());
+
+        foreach (var (type, value) in new[] { ("int32", 1), ("int64", 5e9), ("double", 0.5), ("int32", 2) })
+        {
+            await table.WriteAsync(
+                $$"""{"schema":{"type":"struct","fields":[{"field":"n","type":"{{type}}"}]},"payload":{"n":{{value}} } }""");
+        }
+
+        Assert.Equal("n long, n_double double", await table.ColumnsAsync());
+        Assert.Equal(["1|", "5000000000|", "|0.5", "2|"], await table.RowsAsync());
+    }
+}

@@ -1,0 +1,39 @@
+using System.Text;
+using ActorBroker.Client;
+using ActorBroker.Client.Connectors;
+using ActorBroker.Connect.Tables;
+using ActorBroker.Log;
+using ActorBroker.Objects;
+
+namespace ActorBroker.Connect.Tests.Tables;
+
+public sealed class TableConnectorTests
+{
+    [Fact]
+    public async Task Table_takes_history_reports_what_it_lacks_and_is_dropped_with_its_connector()
+    {
+        var store = new MemoryObjectStore();
+        await using var bed = await ConnectBed.StartAsync(options => TableConnector.AddTo(options, new(store)));
+        var topic = await bed.CreateTableTopicAsync("orders", 1);
+        await bed.ProduceAsync("orders", (null, """{"n":0}"""), (null, """{"n":"many"}"""));
+        await TableConnector.EnsureAsync(bed.Catalog, [(topic.Name, topic.Id)], default);
+        await bed.AwaitEntryAsync("orders", "offsets", "2");
+
+        var paused = await bed.PauseAsync(await bed.TableOfAsync("orders"));
+        await bed.ProduceAsync("orders", (null, """{"n":2}"""), (null, """{"n":3}"""));
+        await bed.StatusAsync(paused, status => status.Lag?.Amount == 2);
+        await bed.Client.Admin.DeleteRecordsAsync(new("orders", 0), new Offset(3));
+        await bed.Catalog.PutAsync(paused with { Goal = ConnectorGoal.Run });
+
+        var entries = await bed.AwaitEntryAsync("orders", "offsets", "4");
+        Assert.Equal(["0", "3"], await new TableDriver(store) { Url = entries["metadata"] }.RowsAsync());
+        Assert.Collection(
+            (await bed.ReadAsync($"{paused.Name}-dead-letters", 2))
+                .Select(letter => string.Concat(letter.Headers.Select(header => Encoding.UTF8.GetString(header.Value ?? [])))),
+            headers => Assert.Contains("field n: 'many'", headers, StringComparison.Ordinal),
+            headers => Assert.Contains("offsets 2 to 2 were deleted", headers, StringComparison.Ordinal));
+
+        await bed.Catalog.PutAsync(paused with { Goal = ConnectorGoal.Delete });
+        await Eventually.TrueAsync(() => store.Objects.Count == 0, ConnectBed.Patience);
+    }
+}
