@@ -1,0 +1,95 @@
+{{- $name := include "actorbroker.name" . }}
+{{- $scheme := empty .Values.tls.secret | ternary "HTTP" "HTTPS" -}}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ $name }}
+  labels: {{- include "actorbroker.labels" . | nindent 4 }}
+spec:
+  replicas: {{ .Values.replicas }}
+  serviceName: {{ $name }}-nodes
+  # No node is ready without a quorum, so pods cannot wait for each other.
+  podManagementPolicy: Parallel
+  # Time for a restarted node's replicas to catch up before the next one stops.
+  minReadySeconds: 15
+  selector:
+    matchLabels: {{- include "actorbroker.selector" . | nindent 6 }}
+  template:
+    metadata:
+      labels: {{ merge (include "actorbroker.selector" . | fromYaml) .Values.podLabels | toJson }}
+      annotations:
+        {{- $advertised := pick .Values.external "type" "domain" "port" "firstNodePort" | toJson }}
+        checksum/settings: {{ print (include "actorbroker.settings" .) $advertised | sha256sum | quote }}
+        {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
+    spec:
+      {{- include "actorbroker.pod" . | nindent 6 }}
+        - { name: config, configMap: { name: {{ $name }} } }
+        {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
+      serviceAccountName: {{ $name }}
+      terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
+      priorityClassName: {{ quote .Values.priorityClassName }}
+      affinity: {{ toJson .Values.affinity }}
+      topologySpreadConstraints:
+        {{- range list "topology.kubernetes.io/zone" "kubernetes.io/hostname" }}
+        - topologyKey: {{ . }}
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {{- include "actorbroker.selector" $ | nindent 14 }}
+        {{- end }}
+      containers:
+        - name: node
+          {{- include "actorbroker.container" . | nindent 10 }}
+          args: [--config, "/etc/actorbroker/config/{{ .Values.external.enabled | ternary "$(POD_NAME)" "broker" }}.hocon"]
+          # The connectors' directories are relative to it.
+          workingDir: /var/lib/actorbroker
+          resources: {{ toJson .Values.resources }}
+          env:
+            {{- include "actorbroker.env" . | nindent 12 }}
+            - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+            - { name: HOST_IP, valueFrom: { fieldRef: { fieldPath: status.hostIP } } }
+            {{- with .Values.rackLabel }}
+            - { name: RACK, valueFrom: { fieldRef: { fieldPath: "metadata.labels['{{ . }}']" } } }
+            {{- end }}
+            {{- if .Values.bucket.secret }}
+            {{- range list "access-key" "secret-key" "connection-string" }}
+            - name: BUCKET_{{ upper . | replace "-" "_" }}
+              valueFrom: { secretKeyRef: { name: {{ quote $.Values.bucket.secret }}, key: {{ . }}, optional: true } }
+            {{- end }}
+            {{- end }}
+            {{- with .Values.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
+          ports:
+            - { name: kafka, containerPort: 9092 }
+            - { name: http, containerPort: 9644 }
+            - { name: akka, containerPort: 2551 }
+            {{- if .Values.external.enabled }}
+            - { name: external, containerPort: 9094 }
+            {{- end }}
+          startupProbe:
+            httpGet: { path: /health/live, port: http, scheme: {{ $scheme }} }
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 60
+          # Also passes during log recovery and without a quorum, where a restart would not help.
+          livenessProbe:
+            httpGet: { path: /health/live, port: http, scheme: {{ $scheme }} }
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: { path: /health/ready, port: http, scheme: {{ $scheme }} }
+            periodSeconds: 5
+            timeoutSeconds: 5
+          volumeMounts:
+            {{- include "actorbroker.mounts" . | nindent 12 }}
+            - { name: config, mountPath: /etc/actorbroker/config, readOnly: true }
+            - { name: data, mountPath: /var/lib/actorbroker }
+            {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.storage.className }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources: { requests: { storage: {{ quote .Values.storage.size }} } }

@@ -1,0 +1,104 @@
+# Number of nodes. Change it with `helm upgrade`, which drains the nodes that it removes; `kubectl scale` does not.
+replicas: 3
+
+image:
+  # Required: where you pushed the image that .ci/release builds.
+  repository: ""
+  # Empty: the chart's appVersion.
+  tag: ""
+  pullPolicy: IfNotPresent
+  # [{ name: SECRET }]
+  pullSecrets: []
+
+# One volume per node. Kubernetes does not allow changing these after the installation.
+storage:
+  size: 20Gi
+  # Empty: the default storage class.
+  className: ""
+
+resources:
+  requests: { cpu: 500m, memory: 1Gi }
+  limits: { memory: 2Gi }
+
+# The pod label that becomes broker.rack. Kubernetes 1.35 and later copy the zone from the machine to the pod. Empty: no racks.
+rackLabel: topology.kubernetes.io/zone
+
+tls:
+  # A secret with tls.crt, tls.key and ca.crt. Enables TLS on all ports.
+  secret: ""
+  # Common name of that certificate; only this name may join the cluster. Empty: the release name.
+  commonName: ""
+
+auth:
+  # A secret whose key `password` is that of the super user `admin`. Enables SCRAM, ACLs and the audit log.
+  adminSecret: ""
+  # A secret with one key per user, whose value is the password. Applied by each install and upgrade; nothing is ever removed.
+  usersSecret: ""
+  # Arguments of `actorbroker acls`, applied likewise: [[allow, shop, writer, --topic, "orders*"]]
+  acls: []
+
+# A second listener for clients outside Kubernetes, with one Service per node.
+external:
+  enabled: false
+  # LoadBalancer or NodePort.
+  type: LoadBalancer
+  # Node N advertises RELEASE-N.DOMAIN. Optional for NodePort without TLS, which then advertises the machine's address.
+  domain: ""
+  # The port of each load balancer.
+  port: 9094
+  # With NodePort, node N uses this port plus N.
+  firstNodePort: 31090
+  annotations: {}
+  loadBalancerSourceRanges: []
+  # Permits this listener without TLS or authentication.
+  allowUnsecured: false
+
+# The object store for tiered storage and tables.
+bucket:
+  # s3://bucket/prefix or az://container/prefix. Empty: none.
+  url: ""
+  endpoint: ""
+  region: ""
+  # A secret with access-key and secret-key, or with connection-string.
+  secret: ""
+
+# Objects for the Prometheus Operator.
+prometheus:
+  serviceMonitor: false
+  # The alerts cover all ActorBroker clusters that a Prometheus scrapes, so enable them in one release.
+  rules: false
+  # Labels by which your Prometheus selects both.
+  labels: {}
+  # Required with auth: a secret with `username` and `password`. The chart creates that user, with Describe on the cluster.
+  basicAuthSecret: ""
+
+# Admits only the nodes to the Akka port, which grants full access.
+networkPolicy: true
+
+# An upgrade that removes nodes fails, and removes none, if draining takes longer. Raise helm's --timeout to match.
+drainTimeoutSeconds: 3600
+
+# Covers the transfer of leaderships and the final flush, which may take a minute each.
+terminationGracePeriodSeconds: 150
+
+# Further node settings in HOCON, which override the chart's.
+config: ""
+
+clusterDomain: cluster.local
+serviceAccountAnnotations: {}
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 1654
+  runAsGroup: 1654
+  fsGroup: 1654
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: { type: RuntimeDefault }
+podAnnotations: {}
+podLabels: {}
+nodeSelector: {}
+tolerations: []
+affinity: {}
+priorityClassName: ""
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
