@@ -8,8 +8,8 @@ namespace Aspire.Hosting;
 /// <summary>Adds ActorBroker to an Aspire app host.</summary>
 public static class ActorBrokerBuilderExtensions
 {
-    private static readonly string Version =
-        typeof(ActorBrokerResource).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion.Split('+')[0];
+    private static readonly string Version = typeof(ActorBrokerResource).Assembly
+        .GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion.Split('+')[0];
 
     /// <summary>Adds a node with a health check, a connection string and a link to its web console. It runs the tool package
     /// <c>ActorBroker.Node</c> of this package's version, from the app host's NuGet sources.</summary>
