@@ -34,12 +34,14 @@ internal sealed class ProducerSequences
             progress = new Progress(batch.ProducerId, batch.ProducerEpoch, batch.Sequence);
         }
 
-        if (progress.Unwritten is { } unwritten && batch.Sequence > unwritten)
+        // Producers retry in order. If a later batch returns first, the earlier ones were written through another node, or given up.
+        if (progress.Unwritten is { } unwritten && batch.Sequence > unwritten && batch.Sequence != progress.FirstBehind)
         {
+            progress = progress with { FirstBehind = Math.Min(progress.FirstBehind ?? int.MaxValue, batch.Sequence) };
             return true;
         }
 
-        progress = progress.Unwritten is null ? progress : progress with { Unwritten = batch.Sequence };
+        progress = progress with { Unwritten = progress.Unwritten is null ? null : batch.Sequence, FirstBehind = null };
         return false;
     }
 
@@ -78,6 +80,9 @@ internal sealed class ProducerSequences
     /// what is missing.</param>
     private readonly record struct Progress(long ProducerId, short ProducerEpoch, int? Unwritten)
     {
+        /// <summary>First sequence number of the earliest batch that has arrived behind the unwritten one, since that last came.</summary>
+        public int? FirstBehind { get; init; }
+
         /// <summary>First sequence number of the last batch that failed with a retriable error.</summary>
         public int Retriable { get; init; }
 
