@@ -17,6 +17,7 @@ internal sealed class OwnClient(Config config, string bootstrap, string name) : 
     private const string Small = $$"""
         {{SmallSystem.Settings}}
         akka { stdout-logger-class = "ActorBroker.Observability.NodeLogLines, ActorBroker", scheduler.tick-duration = 25ms }
+        akka.scheduler.implementation = "ActorBroker.Scheduling.TicklessScheduler, ActorBroker"
         """;
 
     private readonly Lock _lock = new();
