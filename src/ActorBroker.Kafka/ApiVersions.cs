@@ -12,7 +12,7 @@ public static class ApiVersions
     {
         [ApiKey.Produce] = (0, 12),
         [ApiKey.Fetch] = (4, 17),
-        [ApiKey.ListOffsets] = (1, 10),
+        [ApiKey.ListOffsets] = (1, 11),
         [ApiKey.Metadata] = (0, 13),
         [ApiKey.OffsetCommit] = (2, 10),
         [ApiKey.OffsetFetch] = (1, 10),

@@ -80,6 +80,9 @@ public sealed class PartitionLog : IDisposable
 
     public int SegmentCount => _segments.Count;
 
+    /// <summary>The base offset of the segment that is being written.</summary>
+    public Offset ActiveSegmentStart => _segments.Active.BaseOffset;
+
     /// <summary>What retention looks at first: the oldest segment's largest timestamp, in milliseconds since 1970, and its size; null when it
     /// holds nothing.</summary>
     public (long NewestMs, long Bytes)? Oldest => _segments.First.SizeInBytes == 0 ? null : (Retention.NewestMs(_segments.First), _segments.First.SizeInBytes);
@@ -243,19 +246,25 @@ public sealed class PartitionLog : IDisposable
     }
 
     /// <summary>The first record below <paramref name="end"/> whose timestamp is at least <paramref name="timestampMs"/>.</summary>
-    public TimestampHit? FindByTimestamp(long timestampMs, Offset end)
+    public TimestampHit? FindByTimestamp(long timestampMs, Offset end) => FindByTimestamp(timestampMs, Offsets.Start, end);
+
+    /// <summary>The same from an offset on, which must be in the log or at its end.</summary>
+    public TimestampHit? FindByTimestamp(long timestampMs, Offset start, Offset end)
     {
         EnsureReadable();
         Check.That(_staged.Count == 0);
-        return _search.FirstFrom(timestampMs, Offsets.Start, Offset.Min(end, Offsets.End));
+        return _search.FirstFrom(timestampMs, start, Offset.Min(end, Offsets.End));
     }
 
     /// <summary>The record below <paramref name="end"/> with the largest timestamp, the first of several; null when none has one.</summary>
-    public TimestampHit? FindMaxTimestamp(Offset end)
+    public TimestampHit? FindMaxTimestamp(Offset end) => FindMaxTimestamp(Offsets.Start, end);
+
+    /// <summary>The same from an offset on, which must be in the log or at its end.</summary>
+    public TimestampHit? FindMaxTimestamp(Offset start, Offset end)
     {
         EnsureReadable();
         Check.That(_staged.Count == 0);
-        return _search.Largest(Offsets.Start, Offset.Min(end, Offsets.End));
+        return _search.Largest(start, Offset.Min(end, Offsets.End));
     }
 
     /// <summary>Where an epoch ends here: OffsetForLeaderEpoch.</summary>
@@ -348,8 +357,7 @@ public sealed class PartitionLog : IDisposable
     {
         EnsureUsable();
         Check.That(_staged.Count == 0);
-        highWatermark = Offset.Min(Offset.Min(highWatermark, Offsets.HighWatermark), Waiting?.Kept ?? highWatermark);
-        var expired = Retention.CountExpired(_segments, Offsets.Start, age, bytes, highWatermark, NowMs());
+        var expired = CountExpired(age, bytes, highWatermark);
         if (expired == 0) return 0;
         Change(() =>
         {
@@ -372,6 +380,10 @@ public sealed class PartitionLog : IDisposable
         });
         return expired;
     }
+
+    /// <summary>Where the log would start after <see cref="ApplyRetention"/>.</summary>
+    public Offset RetentionStart(TimeSpan? age, long? bytes, Offset highWatermark) =>
+        CountExpired(age, bytes, highWatermark) is > 0 and var count ? Offset.Max(Offsets.Start, _segments[count - 1].End) : Offsets.Start;
 
     /// <summary>Compacted up to here: no record before it is superseded by another one before it. Survives a restart.</summary>
     public Offset CleanedTo => Offset.Min(Marks.To, Offsets.End);
@@ -423,7 +435,15 @@ public sealed class PartitionLog : IDisposable
 
     /// <summary>Deletes everything and begins again, empty, at a higher offset: for a follower that is behind the leader's start.</summary>
     /// <param name="before">Epoch of the record before <paramref name="at"/>; null: not known.</param>
-    public void StartOver(Offset at, LeaderEpoch? before = null)
+    public void StartOver(Offset at, LeaderEpoch? before = null) => StartOverWith(at, before, producers: null);
+
+    /// <summary>A snapshot of the producer state that the batches from <paramref name="start"/> on do not restore.</summary>
+    /// <param name="start">At most the last stable offset.</param>
+    public byte[] ProducersBefore(Offset start) => ProducerSnapshot.Encode(_producers.Before(start), start);
+
+    /// <summary>As <see cref="StartOver"/>, for a log whose earlier records live on elsewhere.</summary>
+    /// <param name="producers">The leader's <see cref="ProducersBefore"/> for this offset, or null.</param>
+    public void StartOverWith(Offset at, LeaderEpoch? before, byte[]? producers)
     {
         EnsureUsable();
         Check.That(_staged.Count == 0);
@@ -432,6 +452,8 @@ public sealed class PartitionLog : IDisposable
         {
             _checkpoints.LowerRecoveryPoint(Offset.Zero);
             _snapshots.Clear();
+            var earlier = new ProducerTable();
+            if (ProducerSnapshot.TryDecode(producers, at, earlier)) _snapshots.WriteDurably(earlier, at);
             _checkpoints.WriteLogStart(at);
             _segments.StartOver(at, Settings);
             Marks.Clear();
@@ -441,6 +463,7 @@ public sealed class PartitionLog : IDisposable
             if (before is { } epoch && at > Offset.Zero) _epochs.Assign(epoch, at + -1);
             _epochs.Save();
             _producers.Clear();
+            foreach (var producer in earlier.All) _producers.Add(producer);
             _producers.Aborted?.Clear();
             _flushes.FlushFolder();
             Offsets.StartedOverAt(at);
@@ -540,6 +563,12 @@ public sealed class PartitionLog : IDisposable
         _staged.Add(staged);
         (_stagedEnd, _stagedEpoch) = (staged.NextOffset, view.Epoch);
         return new AppendResult(AppendVerdict.Appended, staged.BaseOffset, staged.LastOffset, staged.MaxTimestamp);
+    }
+
+    private int CountExpired(TimeSpan? age, long? bytes, Offset end)
+    {
+        var kept = Waiting is null ? end : Offset.Max(Waiting.Kept, Offsets.Start);    // a follower's lags behind its leader's
+        return Retention.CountExpired(_segments, Offsets.Start, age, bytes, Offset.Min(Offset.Min(end, Offsets.HighWatermark), kept), NowMs());
     }
 
     private void MoveStart(Offset newStart)

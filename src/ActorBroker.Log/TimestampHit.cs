@@ -9,6 +9,11 @@ public readonly record struct TimestampHit(Offset Offset, long Timestamp, Leader
     /// <summary>Not null: the records of the batch cannot be read. Then the offset is the first one in question, and the time is the largest that the
     /// batch's header tells of.</summary>
     public UnreadableBatch? Unreadable { get; init; }
+
+    /// <summary>The first record in [start, end) with a timestamp of at least <paramref name="enough"/>, or else the newest.</summary>
+    /// <param name="batches">Whole batches.</param>
+    public static TimestampHit? Find(ReadOnlySpan<byte> batches, Offset start, Offset end, long enough) =>
+        TimestampSearch.In(batches, start, end, enough);
 }
 
 /// <summary>A batch that is stored as its producer wrote it but whose records cannot be decoded.</summary>

@@ -150,6 +150,16 @@ internal sealed class Leadership
         return new ProposeResult(ProposeOutcome.Accepted, baseOffset, _state.Epoch);
     }
 
+    public long ProposeNoOp()
+    {
+        Wake();
+        var index = _state.Log.End;
+        AppendControl(null);
+        _replication.SendNew();
+        AdvanceCommit();
+        return index;
+    }
+
     public void OnResponse(AppendResponse response)
     {
         _replication.OnResponse(response);

@@ -188,6 +188,20 @@ public sealed class RaftCore
         _state.IsQuiet = false;
     }
 
+    /// <summary>Appends a no-op, by which the caller can commit state that it sends with every request from now on.</summary>
+    /// <remarks>Only while it <see cref="TakesProposals"/>.</remarks>
+    /// <returns>The entry's index, for <see cref="HasCommitted"/> in the same epoch.</returns>
+    public long ProposeNoOp()
+    {
+        Check.That(Effects.IsEmpty && TakesProposals);
+        var index = Leadership.ProposeNoOp();
+        _state.FlushHardState();
+        return index;
+    }
+
+    /// <summary>Whether the entry at a Raft index is committed.</summary>
+    public bool HasCommitted(long index) => index < _state.Log.Commit;
+
     /// <summary>Changes the group by one replica.</summary>
     public ChangeOutcome Change(MembershipChange change)
     {

@@ -18,7 +18,7 @@ internal static class Program
           --minutes   of virtual time that each life lasts (1)
           --lives     how many there are (1)
           --seconds   of real time, after which no further life begins
-          --scenario  faults (the default); on 3 nodes or more also
+          --scenario  faults (the default), tiered (the same on tiered topics); on 3 nodes or more also
                       {string.Join(", ", Scenarios.Keys)}
           --then      begins another set of options, which runs in the same process
           --trace     writes all that happens to this file; of several lives, the last
@@ -29,7 +29,7 @@ internal static class Program
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
     private static readonly string[] Options = ["--seed", "--nodes", "--minutes", "--lives", "--seconds", "--trace", "--lie", "--scenario"];
 
-    /// <summary>The scenarios beside <c>faults</c>.</summary>
+    /// <summary>The scenarios beside <c>faults</c> and <c>tiered</c>.</summary>
     private static readonly Dictionary<string, Func<int, int, Trace, IScenario>> Scenarios = new()
     {
         ["time-limits"] = (seed, nodes, trace) => new TimeLimits(seed, nodes, trace),
@@ -42,6 +42,9 @@ internal static class Program
         ["sink-tasks"] = (seed, nodes, trace) => new SinkTasks(seed, nodes, trace),
         ["share-groups"] = (seed, nodes, trace) => new ShareGroups(seed, nodes, trace),
         ["linked-clusters"] = (seed, nodes, trace) => new LinkedClusters(seed, nodes, trace),
+        ["tiered-links"] = (seed, nodes, trace) => new LinkedClusters(seed, nodes, trace) { IsTiered = true },
+        ["tiered-shares"] = (seed, nodes, trace) => new ShareGroups(seed, nodes, trace) { IsTiered = true },
+        ["tiered-deletions"] = (seed, nodes, trace) => new RecordDeletions(seed, nodes, trace) { IsTiered = true },
         ["stale-markers"] = (seed, nodes, trace) => new StaleMarkers(seed, nodes, trace),
         ["controller-failure"] = (seed, nodes, trace) => new ControllerFailure(seed, nodes, trace),
         ["long-timeouts"] = (seed, nodes, trace) => new LongTimeouts(seed, nodes, trace),
@@ -73,7 +76,8 @@ internal static class Program
         return parts.Sum(part => Run(part.Chunk(2).ToDictionary(pair => pair[0], pair => pair[1]))) == 0 ? 0 : ExitFound;
     }
 
-    private static bool IsUnknownScenario(string[] option) => option is ["--scenario", not "faults"] && !Scenarios.ContainsKey(option[1]);
+    private static bool IsUnknownScenario(string[] option) =>
+        option is ["--scenario", not ("faults" or "tiered")] && !Scenarios.ContainsKey(option[1]);
 
     /// <returns>The number of problems found.</returns>
     private static int Run(Dictionary<string, string> words)
@@ -88,7 +92,7 @@ internal static class Program
             using var trace = new Trace(words.GetValueOrDefault("--trace"));
             var run = Scenarios.TryGetValue(words.GetValueOrDefault("--scenario", "faults"), out var create)
                 ? create(seed, nodes, trace)
-                : new Life(seed, nodes, length, lie, trace);
+                : new Life(seed, nodes, length, lie, trace) { IsTiered = words.GetValueOrDefault("--scenario") == "tiered" };
             run.Run(Patience + (length * 5));
             Console.WriteLine(lie == Lie.None ? $"{run}" : $"{lie} on {nodes}, {run}");
             foreach (var problem in run.Problems.Take(ProblemsShown))

@@ -82,6 +82,10 @@ public sealed class SimulationTests(ITestOutputHelper output)
             ("controller-failure", 3),
             ("controller-failure --nodes 5", 2),
             ("slow-disks", 2),
+            ("tiered --minutes 0.5", 2),
+            ("tiered-links", 1),
+            ("tiered-shares", 1),
+            ("tiered-deletions", 1),
         ];
 
         var (exitCode, lines) = await RunAsync([.. scenarios.Select(each => $"--scenario {each.Name} --lives {each.Seeds}")]);

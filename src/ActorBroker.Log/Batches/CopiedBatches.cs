@@ -44,7 +44,11 @@ public static class CopiedBatches
     /// <param name="batches">Whole, committed batches; disposed.</param>
     /// <param name="log">The log that they were read from.</param>
     /// <returns>Null if the first batch cannot be decided until more is committed.</returns>
-    public static BatchLease? WithDelayed(BatchLease batches, PartitionLog log)
+    public static BatchLease? WithDelayed(BatchLease batches, PartitionLog log) =>
+        WithDelayed(batches, log.Offsets.HighWatermark, log.EpochAt);
+
+    /// <summary>The same for batches that the local log no longer holds.</summary>
+    public static BatchLease? WithDelayed(BatchLease batches, Offset highWatermark, Func<Offset, LeaderEpoch> epochAt)
     {
         using var given = batches;
         using var output = new OutputBuffer(Array.MaxLength, given.Length);
@@ -54,12 +58,12 @@ public static class CopiedBatches
             var isDelayed = WaitingBatch.TryRead(batch, out var delayed);
             if (isDelayed && delayed.IsFollowed)
             {
-                if (batch.NextOffset >= log.Offsets.HighWatermark)
+                if (batch.NextOffset >= highWatermark)
                 {
                     break;
                 }
 
-                isDelayed = log.EpochAt(batch.NextOffset) == batch.Epoch;
+                isDelayed = epochAt(batch.NextOffset) == batch.Epoch;
                 MakeUnconditional(given.Bytes.Span.Slice(at, batch.SizeInBytes), delayed);
             }
 

@@ -116,6 +116,20 @@ internal sealed class ProducerState(long producerId, short epoch)
         for (var i = 0; i < batches.Length; i++) _batches[i] = batches[i];
     }
 
+    /// <summary>What the batches from an offset on do not tell; null if that is nothing.</summary>
+    /// <param name="offset">At most the last stable offset, so no transaction from before it is open.</param>
+    public ProducerState? Before(Offset offset)
+    {
+        var count = 0;
+        while (count < BatchCount && _batches[count].BaseOffset < offset) count++;
+        var hasEnd = LastEndAt != Offset.None && LastEndAt < offset;
+        if (count == 0 && !hasEnd) return null;
+        var state = new ProducerState(ProducerId, Epoch);
+        var lastSequence = count == 0 ? NoSequence : _batches[count - 1].LastSequence;
+        state.Restore(lastSequence, LastWriteMs, Offset.None, hasEnd ? (LastEnd, LastEndAt) : (-1, Offset.None), _batches[..count]);
+        return state;
+    }
+
     private static int Following(int sequence) => sequence == int.MaxValue ? 0 : sequence + 1;
 
     // Replicated batches are the leader's decision, so an epoch that goes back is taken over as well.

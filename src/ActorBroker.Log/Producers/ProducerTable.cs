@@ -80,6 +80,16 @@ internal sealed class ProducerTable(AbortedTransactions? aborted = null)
     public bool HasOpenTransaction(long producerId, short epoch) =>
         _producers.TryGetValue(producerId, out var state) && state.Epoch == epoch && state.TransactionStart != Offset.None;
 
+    /// <summary>See <see cref="ProducerState.Before"/>. Keeps the producers that wrote last, so that it fits one peer message.</summary>
+    public ProducerTable Before(Offset offset)
+    {
+        const int CountMax = 20_000;
+        var table = new ProducerTable();
+        var states = All.Select(producer => producer.Before(offset)).OfType<ProducerState>();
+        foreach (var state in states.OrderByDescending(each => each.LastWriteMs).Take(CountMax)) table.Add(state);
+        return table;
+    }
+
     public void Add(ProducerState state)
     {
         _producers.Add(state.ProducerId, state);

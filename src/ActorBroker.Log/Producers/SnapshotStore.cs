@@ -61,6 +61,15 @@ internal sealed class SnapshotStore(ILogFiles files, string folder)
         while (Found.Count > 0) Remove(Found.Count - 1);
     }
 
+    /// <summary>The log restarts at this offset, where a snapshot from the leader may be waiting.</summary>
+    public void KeepOnly(Offset offset)
+    {
+        for (var i = Found.Count - 1; i >= 0; i--)
+        {
+            if (Found[i] != offset) Remove(i);
+        }
+    }
+
     private string PathOf(Offset offset) => Path.Combine(folder, SegmentFileName.Of(offset, SegmentFileName.ProducerSnapshot));
 
     private void Added(Offset offset)

@@ -297,7 +297,7 @@ internal sealed class LogOpener
         if (end < start)
         {
             // The start had moved past what survived: nothing below it counts.
-            snapshots.Clear();
+            snapshots.KeepOnly(start);
             segments.StartOver(start, _settings);
             end = start;
         }

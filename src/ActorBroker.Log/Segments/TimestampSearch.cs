@@ -36,6 +36,20 @@ internal sealed class TimestampSearch(SegmentList segments)
         return best;
     }
 
+    /// <inheritdoc cref="TimestampHit.Find"/>
+    public static TimestampHit? In(ReadOnlySpan<byte> batches, Offset start, Offset end, long enough)
+    {
+        TimestampHit? best = null;
+        foreach (var batch in new BatchSequence(batches, int.MaxValue))
+        {
+            if (batch.BaseOffset >= end || best?.Timestamp >= enough) break;
+            if (batch.NextOffset <= start || OwnRecords.IsReplaced(batch) || batch.MaxTimestamp <= (best?.Timestamp ?? -1)) continue;
+            best = Younger(best, Youngest(batch, start, end, enough));
+        }
+
+        return best;
+    }
+
     /// <remarks>The index leads to the segment's largest timestamp, which may be out of bounds or belong to a replica's own record. Then
     /// any record near it gives a lower bound, from which the index leads on: the whole segment is seldom read.</remarks>
     private static TimestampHit? LargestIn(Segment segment, Offset start, Offset end)
@@ -76,19 +90,24 @@ internal sealed class TimestampSearch(SegmentList segments)
             segment.Read(buffer.AsSpan(0, size), position);
             var error = BatchView.Read(buffer.AsSpan(0, size), size, out var batch);
             if (error != BatchError.None) throw new LogCorruptException(segment.Path, position, BatchWalk.Describe(error));
-            var record = new YoungestRecord(batch, start, end, enough);
-            error = PayloadScan.Run(batch, RecordReader.DecompressedBytesMax, ref record);
-            return error == BatchError.None || record.IsFinal
-                ? new TimestampHit(record.Offset, record.Timestamp, batch.Epoch)
-                : new TimestampHit(Offset.Max(batch.BaseOffset, start), batch.MaxTimestamp, batch.Epoch)
-                {
-                    Unreadable = new UnreadableBatch(batch.BaseOffset, batch.ProducerId, error),
-                };
+            return Youngest(batch, start, end, enough);
         }
         finally
         {
             ArrayPool<byte>.Shared.Return(buffer);
         }
+    }
+
+    private static TimestampHit Youngest(BatchView batch, Offset start, Offset end, long enough)
+    {
+        var record = new YoungestRecord(batch, start, end, enough);
+        var error = PayloadScan.Run(batch, RecordReader.DecompressedBytesMax, ref record);
+        return error == BatchError.None || record.IsFinal
+            ? new TimestampHit(record.Offset, record.Timestamp, batch.Epoch)
+            : new TimestampHit(Offset.Max(batch.BaseOffset, start), batch.MaxTimestamp, batch.Epoch)
+            {
+                Unreadable = new UnreadableBatch(batch.BaseOffset, batch.ProducerId, error),
+            };
     }
 
     private static TimestampHit? Younger(TimestampHit? best, TimestampHit? other) =>

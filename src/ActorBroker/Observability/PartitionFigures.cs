@@ -10,6 +10,7 @@ internal sealed class PartitionFigures(TopicTraffic traffic)
     private long _highWatermark;
     private long _bytes;
     private long _waiting;
+    private long _remoteBytes;
     private long _replicaLag = -1;
 
     public TopicTraffic Traffic => traffic;
@@ -33,6 +34,13 @@ internal sealed class PartitionFigures(TopicTraffic traffic)
     {
         get => Volatile.Read(ref _waiting);
         set => Volatile.Write(ref _waiting, value);
+    }
+
+    /// <summary>Of the batches in the object store.</summary>
+    public long RemoteBytes
+    {
+        get => Volatile.Read(ref _remoteBytes);
+        set => Volatile.Write(ref _remoteBytes, value);
     }
 
     public void Show(PartitionLog log) => Show(log.Offsets.End, log.Offsets.HighWatermark, log.SizeInBytes);

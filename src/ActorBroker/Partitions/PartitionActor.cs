@@ -5,6 +5,7 @@ using ActorBroker.Partitions.Hosting;
 using ActorBroker.Partitions.Passivation;
 using ActorBroker.Partitions.Replicas;
 using ActorBroker.Partitions.States;
+using ActorBroker.Partitions.Tiering;
 using ActorBroker.Partitions.Upkeep;
 using ActorBroker.Replication;
 using ActorBroker.Storage;
@@ -195,7 +196,7 @@ internal sealed class PartitionActor : UntypedPersistentActor
     private static bool IsIgnorable(object message) =>
         message is TransactionChecked or CompleteFetch or AbandonFetch or RoomFree or DrainTick or FlushTick or Flushed or FlushFailed
             or ApplyRetention or CleaningTick or DeliveryTick or DeadLettersWritten or Assign or ReplicaTick or HandOverLeadership
-            or CleaningCancelled;
+            or CleaningCancelled or TierTick;
 
     /// <summary>A group of one stores only its term, because the journal keeps the state of every passivated partition in memory.</summary>
     private ReplicaState Decode(object stored) =>

@@ -4,6 +4,7 @@ using ActorBroker.Partitions.Disk;
 using ActorBroker.Partitions.Hosting;
 using ActorBroker.Partitions.Passivation;
 using ActorBroker.Partitions.Replicas;
+using ActorBroker.Partitions.Tiering;
 using ActorBroker.Replication;
 using ActorBroker.Storage;
 using ActorBroker.Topics;
@@ -38,7 +39,8 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
         PartitionDirectory directory, Func<NodeId, NodeThrottle?> throttleOf, IReplicaPeers peers, IActorRef watch)
     {
         var workers = new DiskWorkers(Context, flushThreads, storage, cleaning);
-        _node = new HostedNode(node, defaults, settings, storage, directory, workers);
+        var tiering = new TierResources(settings.UploadsMax, cleaning, storage.Clock);
+        _node = new HostedNode(node, defaults, settings, storage, directory, workers, tiering);
         _routes = new RoutePublisher(directory);
         _known = new KnownLogs(storage, settings);
         _journal = new SummaryJournal(Context, storage);

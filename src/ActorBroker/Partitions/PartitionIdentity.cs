@@ -2,6 +2,7 @@ using ActorBroker.Messages;
 using ActorBroker.Observability;
 using ActorBroker.Partitions.Reads;
 using ActorBroker.Partitions.Replicas;
+using ActorBroker.Partitions.Tiering;
 using ActorBroker.Partitions.Upkeep;
 using ActorBroker.Replication;
 using ActorBroker.Storage;
@@ -25,4 +26,6 @@ internal sealed record PartitionIdentity(
 
     /// <summary>Kept up to date by the partition's actor.</summary>
     public required PartitionFigures Figures { get; init; }
+
+    public required TierResources Tiering { get; init; }
 }

@@ -54,6 +54,9 @@ public enum FetchError
     UnknownLeaderEpoch,
     Overloaded,
     DiskFailed,
+
+    /// <summary>An object of the remote tier is missing or damaged.</summary>
+    RemoteDataLost,
 }
 
 /// <summary>Command: put one checked batch at the end of the log.
@@ -117,6 +120,9 @@ public sealed record Fetch(RequestId Id, Offset From, int BytesMax, int BytesMin
 
     /// <summary>The client cannot take an answer whose batches have no record: such batches are passed over, and no news for it.</summary>
     public bool NeedsRecords { get; init; }
+
+    /// <summary>The client polls, or has other partitions in its request: a slow object store yields an empty answer.</summary>
+    internal bool IsImpatient { get; init; }
 
     /// <summary>A first batch above the byte limit is not read: the response already has records of another partition.</summary>
     internal bool IsLimitHard { get; init; }
@@ -197,6 +203,15 @@ public enum OffsetQuestion
 
     /// <summary>The record with the largest timestamp.</summary>
     MaxTimestamp,
+
+    /// <summary>The first offset on the leader's disk.</summary>
+    EarliestLocal,
+
+    /// <summary>The last offset in the object store.</summary>
+    LastTiered,
+
+    /// <summary>The first offset that is not uploaded yet.</summary>
+    EarliestPendingUpload,
 }
 
 /// <summary>Command: find an offset. Answered by <see cref="OffsetFound"/> or <see cref="FetchRefused"/>.</summary>

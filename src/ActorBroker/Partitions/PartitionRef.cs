@@ -269,7 +269,7 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
         if (parks)
         {
             // Sent first, so that it cannot overtake the response of an actor that is activated meanwhile.
-            consumer?.Tell(new FetchParked(id, 0, log.End, log.Start) { LastStable = log.End }, this);
+            consumer?.Tell(new FetchParked(id, 0, log.End, log.WholeStart) { LastStable = log.End }, this);
             next = new Waiting(log, next, (Fetch)message with { WasParked = true }, consumer);
         }
 
@@ -280,7 +280,7 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
 
         if (message is Fetch ? !parks : message is CompleteFetch && next.Count < waiting.Count)
         {
-            consumer?.Tell(new Fetched(id, null, log.End, log.End, log.Start) { LastStable = log.End }, this);
+            consumer?.Tell(new Fetched(id, null, log.End, log.End, log.WholeStart) { LastStable = log.End }, this);
         }
 
         return true;

@@ -18,6 +18,9 @@ public sealed record PartitionSettings(
     /// <summary>broker.raft.*</summary>
     internal RaftTiming Timing { get; init; } = RaftTiming.Default;
 
+    /// <summary>Concurrent uploads to the object store.</summary>
+    internal int UploadsMax { get; init; } = 4;
+
     public static PartitionSettings Read(SettingsReader at)
     {
         ArgumentNullException.ThrowIfNull(at);
@@ -27,6 +30,9 @@ public sealed record PartitionSettings(
             ParkedFetchesMax: at.Count("parked-fetches-max", min: 1, max: 1_000_000),
             OpeningMax: at.Count("opening-max", min: 1, max: 100_000),
             IdleTimeout: at.Text("idle-timeout") is "off" or "false" or "infinite" ? null : at.Duration("idle-timeout", TimeSpan.FromMilliseconds(10), TimeSpan.FromDays(1)),
-            AwakeMax: at.Count("awake-max", min: 1, max: 1_000_000));
+            AwakeMax: at.Count("awake-max", min: 1, max: 1_000_000))
+        {
+            UploadsMax = at.Count("uploads-max", min: 1, max: 256),
+        };
     }
 }

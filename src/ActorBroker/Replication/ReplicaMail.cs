@@ -4,7 +4,7 @@ using ActorBroker.Raft;
 namespace ActorBroker.Replication;
 
 /// <summary>A message from one replica of a partition to another.</summary>
-/// <param name="LogStart">Where the sender's log begins for readers; of use with an <see cref="AppendRequest"/>.</param>
+/// <param name="LogStart">Where the sender's local log begins; of use with an <see cref="AppendRequest"/>.</param>
 /// <param name="Records">Batches of an <see cref="AppendRequest"/>, null with everything else: about a megabyte, or one batch of any size that a topic allows.
 /// Whoever has the mail disposes them.</param>
 internal sealed record ReplicaMail(Guid TopicId, int Partition, long LogStart, RaftMessage Message, BatchLease? Records)
@@ -15,4 +15,10 @@ internal sealed record ReplicaMail(Guid TopicId, int Partition, long LogStart, R
     /// <summary>With an <see cref="AppendRequest"/>, all replicas of the group have compacted their logs up to this offset; with everything else, the sender has. 0 where
     /// nothing is compacted.</summary>
     public long CleanedTo { get; init; }
+
+    /// <summary>With a leader's requests in a tiered partition: the state of the remote tier.</summary>
+    public byte[]? RemoteRoot { get; init; }
+
+    /// <summary>With an <see cref="InstallRequest"/> in a tiered partition: the producer state before its start.</summary>
+    public byte[]? Producers { get; init; }
 }

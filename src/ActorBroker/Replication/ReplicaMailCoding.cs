@@ -13,7 +13,7 @@ internal static class ReplicaMailCoding
     private const int MessageBytes = 128;
 
     /// <summary>What the mail counts with against limits.</summary>
-    public static int BytesOf(ReplicaMail mail) => MessageBytes + (mail.Records?.Length ?? 0);
+    public static int BytesOf(ReplicaMail mail) => MessageBytes + (mail.Records?.Length ?? 0) + (mail.Producers?.Length ?? 0);
 
     /// <returns>It holds the records' bytes where they are: their lease has to live as long.</returns>
     public static Wire Write(ReplicaMail mail)
@@ -25,6 +25,8 @@ internal static class ReplicaMailCoding
             Partition = mail.Partition,
             LogStart = mail.LogStart,
             CleanedTo = mail.CleanedTo,
+            RemoteRoot = mail.RemoteRoot,
+            Producers = mail.Producers,
             Message = writer.ToArray(),
             Records = mail.Records is { } records ? records.Bytes : (ReadOnlyMemory<byte>?)null,
             SenderNumber = mail.Session.Own,

@@ -165,6 +165,16 @@ internal sealed class ReplicatedLog
         CarryOut();
     }
 
+    /// <inheritdoc cref="RaftCore.ProposeNoOp"/>
+    public long ProposeNoOp()
+    {
+        long index = -1;
+        Act(core => index = core.ProposeNoOp());
+        return index;
+    }
+
+    public bool HasCommitted(long index) => _core.HasCommitted(index);
+
     public ChangeOutcome Change(MembershipChange change)
     {
         var outcome = ChangeOutcome.NotLeader;

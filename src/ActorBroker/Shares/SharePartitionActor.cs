@@ -278,7 +278,9 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
     {
         if (_reader.IsFatal(refused))
         {
-            Unload(refused.Error == FetchError.DiskFailed ? new ShareError(ErrorCode.KafkaStorageError) : NotLeader);
+            Unload(refused.Error == FetchError.DiskFailed ? new ShareError(ErrorCode.KafkaStorageError)
+                : refused.Error == FetchError.RemoteDataLost ? new ShareError(ErrorCode.CorruptMessage)
+                : NotLeader);
         }
 
         BeginRound();

@@ -6,13 +6,9 @@ namespace ActorBroker.Topics;
 /// for is what is done anyway.</summary>
 internal static class IdleTopicSettings
 {
-    private const string NoTiers = "All data is on the nodes: there is no other storage.";
-
     public static IEnumerable<TopicSetting> All() =>
     [
         Any("file.delete.delay.ms", TopicSettingType.Long, "60000", 0, "Without effect: files are deleted at once, and reads in progress complete."),
-        Any("local.retention.bytes", TopicSettingType.Long, "-2", -2, $"Without effect. {NoTiers}"),
-        Any("local.retention.ms", TopicSettingType.Long, "-2", -2, $"Without effect. {NoTiers}"),
         Any("message.downconversion.enable", TopicSettingType.Boolean, "true", 0, "Without effect, as in Kafka since 4.0: there is one record format."),
         new(
             "message.format.version", TopicSettingType.Text, "it must be 0.11 or later, such as 3.0-IV1: there is one record format, which came with that version",
@@ -28,9 +24,6 @@ internal static class IdleTopicSettings
         },
         Any("preallocate", TopicSettingType.Boolean, "false", 0, "Without effect: files grow as they are written."),
         Any("segment.jitter.ms", TopicSettingType.Long, "0", 0, "Without effect: segments roll at segment.ms with no jitter."),
-        Any("remote.log.copy.disable", TopicSettingType.Boolean, "false", 0, $"Without effect. {NoTiers}"),
-        Any("remote.log.delete.on.disable", TopicSettingType.Boolean, "false", 0, $"Without effect. {NoTiers}"),
-        Only("remote.storage.enable", "false", NoTiers),
         Any(
             "unclean.leader.election.enable", TopicSettingType.Boolean, "false", 0,
             "Without effect: unclean leader election is never automatic. "
@@ -45,12 +38,6 @@ internal static class IdleTopicSettings
         documentation,
         (settings, text) => IsOf(type, text, min) ? settings : null,
         _ => value)
-    {
-        IsIdle = true,
-    };
-
-    private static TopicSetting Only(string name, string value, string reason) => new(
-        name, TopicSettingType.Boolean, $"it must be {value}. {reason.TrimEnd('.')}", reason, (settings, text) => string.Equals(text, value, StringComparison.OrdinalIgnoreCase) ? settings : null, _ => value)
     {
         IsIdle = true,
     };

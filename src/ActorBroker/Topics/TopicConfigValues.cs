@@ -38,7 +38,8 @@ internal static class TopicConfigValues
             "flush.messages" => value is not ("1" or "9223372036854775807"),
             "min.insync.replicas" => number > short.MaxValue,
             "cleanup.policy" => value.Length == 0,
-            "remote.log.copy.disable" or "remote.log.delete.on.disable" => bool.TryParse(value, out var isSet) && isSet,
+            TieringSettings.Enable or "remote.log.copy.disable" or "remote.log.delete.on.disable" =>
+                bool.TryParse(value, out var isSet) && isSet,
             _ => false,
         };
     }

@@ -34,7 +34,7 @@ public sealed record TopicSetting(
     /// <summary>All settings by name.</summary>
     public static readonly FrozenDictionary<string, TopicSetting> All = Sizes().Concat(Flushing()).Concat(Define())
         .Concat(IdleTopicSettings.All()).Concat(DeliverySettings.All()).Concat(LinkSettings.All()).Concat(TableSettings.All())
-        .ToFrozenDictionary(setting => setting.Name, StringComparer.Ordinal);
+        .Concat(TieringSettings.All()).ToFrozenDictionary(setting => setting.Name, StringComparer.Ordinal);
 
     /// <summary>It has no effect, whatever its value: see <see cref="IdleTopicSettings"/>.</summary>
     public bool IsIdle { get; init; }
@@ -188,7 +188,7 @@ public sealed record TopicSetting(
         _ => "compact,delete",
     };
 
-    private const long MillisecondsMax = 100L * 365 * 24 * 3600 * 1000;
+    internal const long MillisecondsMax = 100L * 365 * 24 * 3600 * 1000;
 
     internal static TopicSetting Number(
         string name, TopicSettingType type, long min, long max, string documentation, Func<TopicSettings, long, TopicSettings> apply, Func<TopicSettings, long> show)

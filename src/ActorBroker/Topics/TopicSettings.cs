@@ -102,6 +102,8 @@ public sealed record TopicSettings(
 
     internal LinkSettings Link { get; init; } = LinkSettings.None;
 
+    internal TieringSettings Tiering { get; init; } = TieringSettings.Off;
+
     internal TableSettings Table { get; init; } = TableSettings.None;
 
     /// <summary>A segment.bytes below the smallest <see cref="SegmentBytes"/>, which also limits the broker's own batches.</summary>
@@ -170,7 +172,8 @@ public sealed record TopicSettings(
 
         var (least, most) = (TopicSetting.All["min.compaction.lag.ms"], TopicSetting.All["max.compaction.lag.ms"]);
         var all = With(configs);
-        return all.CompactionLagMin <= (all.CompactionLagMax ?? TimeSpan.MaxValue) ? all.Delivery.WhatIsWrong(configs, all.IsCompacted)
+        return all.CompactionLagMin <= (all.CompactionLagMax ?? TimeSpan.MaxValue)
+            ? all.Delivery.WhatIsWrong(configs, all.IsCompacted) ?? TieringSettings.WhatIsWrong(all)
             : $"{least.Name}={least.ValueOf(configs, all)} cannot be used with {most.Name}={most.ValueOf(configs, all)}: the minimum must not exceed the maximum.";
     }
 
@@ -178,7 +181,7 @@ public sealed record TopicSettings(
     public LogSettings ToLogSettings() => new(SegmentBytes, IsCompacted && CompactionLagMax < SegmentAge ? CompactionLagMax.Value : SegmentAge, IndexIntervalBytes, BatchBytesMax, ProducerExpiry)
     {
         IndexBytesMax = IndexBytesMax,
-        RollBytes = RollBytes,
+        RollBytes = Tiering.IsEnabled ? Math.Min(RollBytes, TieringSettings.RollBytesMax) : RollBytes,
         SmallLogBytes = 64 * ByteSizes.KiB,
     };
 

@@ -428,7 +428,7 @@ internal sealed class MessageGenerator(MessageDefinition message)
 
         return field.ElementType switch
         {
-            "string" => $"{field.Name}.Length > 0",
+            "string" or "bytes" => $"{field.Name}.Length > 0",
             "bool" => field.Default == "true" ? $"!{field.Name}" : field.Name,
             "uuid" => $"{field.Name} != Guid.Empty",
             _ => $"{field.Name} != {field.Default ?? "0"}",

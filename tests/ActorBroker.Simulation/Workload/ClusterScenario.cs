@@ -15,6 +15,9 @@ internal abstract class ClusterScenario(int seed, int nodeCount, Trace trace, st
 
     public IReadOnlyList<string> Problems => _problems;
 
+    /// <summary>Every topic is tiered.</summary>
+    public bool IsTiered { get; init; }
+
     protected VirtualWorld World { get; } = new(seed, trace);
 
     protected VirtualNetwork Network { get; private set; } = null!;
@@ -93,9 +96,10 @@ internal abstract class ClusterScenario(int seed, int nodeCount, Trace trace, st
     private async Task StartAsync()
     {
         Network = new VirtualNetwork(World);
+        var bucket = IsTiered ? new VirtualBucket(World) : null;
         var gossip = new Gossip(World, Network);
         Nodes = [.. Enumerable.Range(1, nodeCount)
-            .Select(id => new Node(World, Network, gossip, new NodeId(id), settings, Lie.None) { Rack = RackOf(id) })];
+            .Select(id => new Node(World, Network, gossip, new NodeId(id), settings, Lie.None) { Rack = RackOf(id), Bucket = bucket })];
         var started = Nodes[..InitialNodes];
         Array.ForEach(started, node => node.Start());
         gossip.Begin(Nodes);

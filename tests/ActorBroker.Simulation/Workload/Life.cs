@@ -30,6 +30,7 @@ internal sealed class Life(int seed, int nodeCount, TimeSpan length, Lie lie, Tr
     private readonly History _history = new();
     private readonly List<string> _problems = [];
     private Faults? _faults;
+    private VirtualBucket? _bucket;
     private NearReader? _near;
     private KeyedState _state = null!;
     private Accounts _accounts = null!;
@@ -43,6 +44,9 @@ internal sealed class Life(int seed, int nodeCount, TimeSpan length, Lie lie, Tr
     private TimeSpan? _wasWritten;
 
     public IReadOnlyList<string> Problems => _problems;
+
+    /// <summary>All workloads run on tiered topics.</summary>
+    public bool IsTiered { get; init; }
 
     public void Run(TimeSpan patience) => _world.Run(ServeAsync, _problems, patience);
 
@@ -68,16 +72,7 @@ internal sealed class Life(int seed, int nodeCount, TimeSpan length, Lie lie, Tr
 
         var network = new VirtualNetwork(_world);
         var isFlushed = _world.Random.Next(2) == 0 || lie is Lie.UnflushedRecords or Lie.UnflushedVotes;
-        var policy = isFlushed ? "before-ack" : "os";
-        var gossip = new Gossip(_world, network);
-        var nodes = Enumerable.Range(1, nodeCount)
-            .Select(id => new Node(_world, network, gossip, new NodeId(id), $"broker.log {{ flush-policy = {policy}, segment-age = 10s, index-interval-bytes = 1k }}, broker.storage.retention-check-interval = 1s, {Events}, {Tuning}, {Workers.Settings}", lie)).ToArray();
-        foreach (var node in nodes)
-        {
-            node.Start();
-        }
-
-        gossip.Begin(nodes);
+        var nodes = StartNodes(network, isFlushed);
         await Task.WhenAll(nodes.Select(node => node.ReadyAsync()));
 
         // Impatient producers give records up while nodes are away, and go on with the next ones.
@@ -100,6 +95,7 @@ internal sealed class Life(int seed, int nodeCount, TimeSpan length, Lie lie, Tr
             _ = FollowAsync();
         }
 
+        _ = IsTiered ? ReplayAsync() : null;
         _ = _accounts.WatchAsync();
         _ = _ledger.WriteAsync(patience);
         var calls = new NodeCalls(_world, new HostNetwork(network, clients), nodeCount);
@@ -116,6 +112,7 @@ internal sealed class Life(int seed, int nodeCount, TimeSpan length, Lie lie, Tr
         var changing = isChanged ? new Changes(_world, _client, (await _client.Admin.DescribeTopicsAsync([Topic]))[0], nodeCount, _history).HappenAsync(length) : Task.CompletedTask;
         await _faults.HappenAsync(length);
         (_isEnding, _wasMended) = (true, _world.Now);
+        _bucket?.IsFaulty = false;
 
         await Soon("the last change is not answered", changing);
         await Soon("the last sends are not answered", Task.WhenAll(writing));
@@ -128,6 +125,25 @@ internal sealed class Life(int seed, int nodeCount, TimeSpan length, Lie lie, Tr
         await AgreeAsync(nodes);
 
         _problems.AddRange(nodes.Where(node => node.Refusal is not null).Select(node => $"node {node.Id} was refused: {node.Refusal}"));
+    }
+
+    private Node[] StartNodes(VirtualNetwork network, bool isFlushed)
+    {
+        var policy = isFlushed ? "before-ack" : "os";
+        _bucket = IsTiered ? new VirtualBucket(_world) : null;
+        var gossip = new Gossip(_world, network);
+        var nodes = Enumerable.Range(1, nodeCount)
+            .Select(id => new Node(_world, network, gossip, new NodeId(id), $"broker.log {{ flush-policy = {policy}, segment-age = 10s, index-interval-bytes = 1k }}, broker.storage.retention-check-interval = 1s, {Events}, {Tuning}, {Workers.Settings}", lie)
+            {
+                Bucket = _bucket,
+            }).ToArray();
+        foreach (var node in nodes)
+        {
+            node.Start();
+        }
+
+        gossip.Begin(nodes);
+        return nodes;
     }
 
     private async Task<int> CountVotesAsync()
@@ -176,6 +192,16 @@ internal sealed class Life(int seed, int nodeCount, TimeSpan length, Lie lie, Tr
 
     private async Task<T?> Soon<T>(string problem, Task<T> task)
         where T : class => await Soon(problem, (Task)task) ? await task : null;
+
+    /// <summary>Readers that start during the faults, and so have to cross from one tier to the other.</summary>
+    private async Task ReplayAsync()
+    {
+        for (var reader = 0; reader < Readers; reader++)
+        {
+            await _world.Pause(_world.UpTo(length / Readers));
+            _ = FollowAsync();
+        }
+    }
 
     private async Task FollowAsync()
     {
@@ -284,7 +310,8 @@ internal sealed class Life(int seed, int nodeCount, TimeSpan length, Lie lie, Tr
             var left = nodes.Select(node => (node.Id, Folders: node.Folders.Except(held.Where(each => each.Replicas.Contains(node.Id)).Select(each => PartitionFolder.NameOf(each.Name))).ToArray()))
                 .Where(each => each.Folders.Length > 0)
                 .Select(each => $"node {each.Id} has what it should not have: {string.Join(", ", each.Folders)}");
-            var problems = different.Concat(left).Concat(LeaderInvariant.Violations(nodes)).ToArray();
+            var problems = different.Concat(left).Concat(LeaderInvariant.Violations(nodes))
+                .Concat(_bucket is null ? [] : BucketInvariants.Violations(_bucket, nodes)).ToArray();
             if (problems.Length == 0 || _world.Now > _wasMended + RecoveryMax)
             {
                 _problems.AddRange(problems);

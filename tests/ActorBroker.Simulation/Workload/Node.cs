@@ -32,6 +32,9 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
 
     public Host Host { get; } = network.Add($"node-{id}");
 
+    /// <summary>With one, every topic is tiered.</summary>
+    public VirtualBucket? Bucket { get; init; }
+
     public MemoryDisk Disk { get; } = new();
 
     /// <summary>The metadata of its latest process.</summary>
@@ -57,7 +60,8 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
             return;
         }
 
-        var config = NodeConfig.Build(new BrokerNodeOptions { Config = settings, NodeId = Id.Value });
+        var hocon = Bucket is null ? settings : $"{settings}\n{VirtualBucket.Settings}";
+        var config = NodeConfig.Build(new BrokerNodeOptions { Config = hocon, NodeId = Id.Value });
         var read = BrokerSettings.Read(config);
         var machine = Machine.Start(
             world, $"{Host}.{++_lives}", NodeConfig.SystemName, config, typeof(RemoteProvider).AssemblyQualifiedName!, _ => [new RemoteSetup(world, network, Host)]);
@@ -66,7 +70,10 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
         Disk.Clock = machine.Clock;
         _lies ??= new LyingDisk(Disk, DataFolder, lie);
         _lies.Begin();
-        var storage = new NodeStorage(Disk, DataFolder, machine.Clock);
+        var storage = new NodeStorage(Disk, DataFolder, machine.Clock)
+        {
+            Bucket = new NodeBucket(read.ObjectStore, Disk, DataFolder, machine.Clock, Bucket?.For(machine)),
+        };
         try
         {
             Disk.CreateFolder(DataFolder);

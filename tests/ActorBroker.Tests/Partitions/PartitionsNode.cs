@@ -1,6 +1,7 @@
 using System.Threading.Channels;
 using ActorBroker.Cluster;
 using ActorBroker.Messages;
+using ActorBroker.Objects;
 using ActorBroker.Partitions;
 using ActorBroker.Replication;
 using ActorBroker.Storage;
@@ -39,7 +40,7 @@ internal sealed class PartitionsNode : IAsyncDisposable
     /// <param name="time">Null: the real clock.</param>
     public static async Task<PartitionsNode> StartAsync(
         int id, string folder, Func<NodeId, NodeThrottle?> throttles, IReplicaPeers peers, int boot = 0, PacedTime? time = null,
-        params string[] settings)
+        IObjectStore? bucket = null, params string[] settings)
     {
         var config = NodeConfig.Build(new BrokerNodeOptions
         {
@@ -48,7 +49,8 @@ internal sealed class PartitionsNode : IAsyncDisposable
         var read = BrokerSettings.Read(config);
         var system = time?.CreateSystem($"node{id}", config) ?? ActorSystem.Create($"node{id}", config);
         var files = new FailingFiles { Boot = $"boot {boot}" };
-        var storage = new NodeStorage(files, folder, time?.Clock ?? TimeProvider.System);
+        var clock = time?.Clock ?? TimeProvider.System;
+        var storage = new NodeStorage(files, folder, clock) { Bucket = new(read.ObjectStore, files, folder, clock, bucket) };
         NodeStorage.Register(system, storage);
         var directory = new PartitionDirectory();
         var events = Channel.CreateUnbounded<object>();

@@ -5,6 +5,7 @@ using System.Text;
 using ActorBroker.Cluster;
 using ActorBroker.Log;
 using ActorBroker.Messages;
+using ActorBroker.Objects;
 using ActorBroker.Partitions;
 using ActorBroker.Partitions.Hosting;
 using ActorBroker.Replication;
@@ -37,6 +38,8 @@ internal sealed class ReplicaTrio : IAsyncDisposable
 
     /// <summary>Of all three nodes.</summary>
     public TimeProvider Clock => _time.Clock;
+
+    public MemoryObjectStore Bucket => field ??= new(Clock);
 
     public PartitionImage Partition => Topic.Partitions[0];
 
@@ -77,7 +80,8 @@ internal sealed class ReplicaTrio : IAsyncDisposable
 
     public async Task StartNodeAsync(int id)
     {
-        var node = await PartitionsNode.StartAsync(id, Path.Combine(_folder.Path, $"node{id}"), throttled => ThrottleOf(throttled), new Peers(this, id), _boots.GetValueOrDefault(id), _time, _settings);
+        var node = await PartitionsNode.StartAsync(id, Path.Combine(_folder.Path, $"node{id}"), throttled => ThrottleOf(throttled), new Peers(this, id), _boots.GetValueOrDefault(id), _time,
+            Bucket, _settings);
         _nodes[id] = node;
         node.Seen = seen =>
         {

@@ -207,7 +207,7 @@ public sealed class SettingTests(PlainNode shared) : IClassFixture<PlainNode>
     [InlineData("preallocate", "perhaps", "it must be true or false")]
     [InlineData("delete.retention.ms", "long", "it must be a whole number")]
     [InlineData("compression.gzip.level", "10", "it must be a whole number from 1 to 9, or -1")]
-    [InlineData("remote.storage.enable", "true", "it must be false. All data is on the nodes")]
+    [InlineData("remote.storage.enable", "yes", "it must be true or false")]
     [InlineData("flush.messages", "0", "it must be a whole number from 1")]
     public async Task A_setting_of_Kafka_that_asks_for_something_else_is_refused(string name, string value, string rule)
     {

@@ -1,4 +1,4 @@
-request ListOffsetsRequest key=2 versions=0-10 flexible=6+
+request ListOffsetsRequest key=2 versions=0-11 flexible=6+
   ReplicaId int32 0+
   IsolationLevel int8 2+
   Topics []ListOffsetsTopic 0+
@@ -11,7 +11,7 @@ request ListOffsetsRequest key=2 versions=0-10 flexible=6+
   TimeoutMs int32 10+
   ConfirmsLeader bool 6+ tag=1000:6+ default=false
 
-response ListOffsetsResponse key=2 versions=0-10 flexible=6+
+response ListOffsetsResponse key=2 versions=0-11 flexible=6+
   ThrottleTimeMs int32 2+
   Topics []ListOffsetsTopicResponse 0+
     Name string 0+

@@ -8,7 +8,7 @@ using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
 
-/// <summary>ListOffsetsRequest, versions 0 to 10.</summary>
+/// <summary>ListOffsetsRequest, versions 0 to 11.</summary>
 public sealed class ListOffsetsRequest : IRequest
 {
     public ApiKey Api => ApiKey.ListOffsets;
@@ -25,7 +25,7 @@ public sealed class ListOffsetsRequest : IRequest
 
     public static ListOffsetsRequest Read(ref WireReader reader, short version)
     {
-        if (version < 0 || version > 10)
+        if (version < 0 || version > 11)
         {
             reader.Fail(WireError.UnknownVersion);
         }

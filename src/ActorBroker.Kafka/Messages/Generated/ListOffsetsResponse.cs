@@ -8,7 +8,7 @@ using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
 
-/// <summary>ListOffsetsResponse, versions 0 to 10.</summary>
+/// <summary>ListOffsetsResponse, versions 0 to 11.</summary>
 public sealed class ListOffsetsResponse : IResponse
 {
     public ApiKey Api => ApiKey.ListOffsets;
@@ -19,7 +19,7 @@ public sealed class ListOffsetsResponse : IResponse
 
     public static ListOffsetsResponse Read(ref WireReader reader, short version)
     {
-        if (version < 0 || version > 10)
+        if (version < 0 || version > 11)
         {
             reader.Fail(WireError.UnknownVersion);
         }

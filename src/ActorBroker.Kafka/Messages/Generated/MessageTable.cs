@@ -14,7 +14,7 @@ internal static class MessageTable
     {
         ApiKey.Produce => (0, 12, 9),
         ApiKey.Fetch => (0, 17, 12),
-        ApiKey.ListOffsets => (0, 10, 6),
+        ApiKey.ListOffsets => (0, 11, 6),
         ApiKey.Metadata => (0, 13, 9),
         ApiKey.OffsetCommit => (0, 10, 8),
         ApiKey.OffsetFetch => (0, 10, 6),

@@ -171,6 +171,10 @@ public sealed class PeerMessagesRequest : IRequest
 
         public long CleanedTo { get; set; }
 
+        public ReadOnlyMemory<byte> RemoteRoot { get; set; }
+
+        public ReadOnlyMemory<byte> Producers { get; set; }
+
         public static PartitionMail Read(ref WireReader reader, short version)
         {
             var message = new PartitionMail();
@@ -209,7 +213,26 @@ public sealed class PeerMessagesRequest : IRequest
                 message.CleanedTo = reader.ReadInt64();
             }
 
-            reader.SkipTags();
+            var tags = reader.ReadTagCount();
+            var tag = -1;
+            for (var i = 0; i < tags && reader.Error == WireError.None; i++)
+            {
+                tag = reader.ReadTag(tag, out var end);
+                switch (tag)
+                {
+                    case 0 when version >= 3:
+                        message.RemoteRoot = reader.ReadBytes(true);
+                        reader.ExpectAt(end);
+                        break;
+                    case 1 when version >= 3:
+                        message.Producers = reader.ReadBytes(true);
+                        reader.ExpectAt(end);
+                        break;
+                    default:
+                        reader.SkipTo(end);
+                        break;
+                }
+            }
 
             return message;
         }
@@ -258,7 +281,34 @@ public sealed class PeerMessagesRequest : IRequest
                 writer.WriteInt64(CleanedTo);
             }
 
-            writer.WriteUnsignedVarInt(0);
+            var tags = 0u;
+            if (version >= 3 && RemoteRoot.Length > 0)
+            {
+                tags++;
+            }
+
+            if (version >= 3 && Producers.Length > 0)
+            {
+                tags++;
+            }
+
+            writer.WriteUnsignedVarInt(tags);
+            if (version >= 3 && RemoteRoot.Length > 0)
+            {
+                writer.WriteTag(0, (Message: this, Version: version), static (inner, state) =>
+                {
+                    inner.WriteBytes(state.Message.RemoteRoot, true);
+                });
+            }
+
+            if (version >= 3 && Producers.Length > 0)
+            {
+                writer.WriteTag(1, (Message: this, Version: version), static (inner, state) =>
+                {
+                    inner.WriteBytes(state.Message.Producers, true);
+                });
+            }
+
 
         }
     }

@@ -18,6 +18,7 @@ internal static class Assignments
         {
             CleanupPolicy = topic.Name == TopicNames.ClusterEvents ? CleanupPolicy.Delete : CleanupPolicy.Compact,
             SegmentBytes = Math.Min(settings.SegmentBytes, OwnSegmentBytesMax),
+            Tiering = TieringSettings.Off,
         };
     }
 

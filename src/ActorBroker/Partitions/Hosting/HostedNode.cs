@@ -1,5 +1,6 @@
 using ActorBroker.Messages;
 using ActorBroker.Partitions.Disk;
+using ActorBroker.Partitions.Tiering;
 using ActorBroker.Storage;
 using ActorBroker.Topics;
 
@@ -7,4 +8,5 @@ namespace ActorBroker.Partitions.Hosting;
 
 /// <summary>The node's settings and resources that the parts of <see cref="PartitionHostActor"/> share.</summary>
 internal sealed record HostedNode(
-    NodeId Id, TopicSettings Defaults, PartitionSettings Settings, NodeStorage Storage, PartitionDirectory Directory, DiskWorkers Workers);
+    NodeId Id, TopicSettings Defaults, PartitionSettings Settings, NodeStorage Storage, PartitionDirectory Directory, DiskWorkers Workers,
+    TierResources Tiering);

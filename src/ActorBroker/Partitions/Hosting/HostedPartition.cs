@@ -81,6 +81,7 @@ internal sealed class HostedPartition(TopicPartition name, Guid topicId, TopicSe
     public PassivatedReplica Passivate(ReplicaSummary summary, byte[] encoded, SuspendedRole role)
     {
         (Closed, Passivation, IsGroup, Route.HostRunsRaft) = (summary.Log with { HasPeers = true }, null, true, true);
+        Route.Figures.RemoteBytes = summary.Log.Remote?.Summary.Bytes ?? 0;
         return Replica = new PassivatedReplica(this, encoded, role)
         {
             LastLeader = (role.Leader ?? summary.Hard.Vote) is { } leader ? new NodeId(leader.Node) : NodeId.None,
@@ -98,7 +99,7 @@ internal sealed class HostedPartition(TopicPartition name, Guid topicId, TopicSe
         {
             actor.Tell(command);
         }
-        else if (!IsLeaving && Closed is { } log && log.IsRetentionDue(Settings, nowMs))
+        else if (!IsLeaving && Closed is { } log && (log.IsRetentionDue(Settings, nowMs) || log.IsTieringDue(Settings, nowMs)))
         {
             Route.Tell(command, host);
         }

@@ -46,6 +46,7 @@ internal sealed class PartitionActivator(IActorContext host, HostedNode node, Ca
             node.Workers.FlusherOf(partition.Name), node.Workers.Cleaner, pace, _unreadable, peers, host.Parent)
         {
             Figures = partition.Route.Figures,
+            Tiering = node.Tiering,
         };
         var actor = host.ActorOf(PartitionActor.Props(identity), partition.Name.ToString());
         host.Watch(actor);

@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
 using ActorBroker.Cluster;
+using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Observability;
 using ActorBroker.Partitions.Passivation;
+using ActorBroker.Partitions.Tiering;
 using ActorBroker.Topics;
 using Akka.Actor;
 
@@ -185,6 +187,11 @@ internal sealed class PartitionRegistry(
             log = null;    // it has lost its peers, and an actor must replace any membership that is still in the journal
         }
 
+        if (log is not null && log.AwaitsRestore(settings))
+        {
+            log = null;
+        }
+
         if (log is null && !activator.Turns.HasRoom)
         {
             activator.Turns.Wait(topicId, name.Partition, isUrgent: TopicNames.IsInternal(name.Topic));
@@ -217,7 +224,7 @@ internal sealed class PartitionRegistry(
 
         var summary = stored is null ? ReplicaSummary.OfNew(assigned) : ReplicaSummary.Decode(stored);
         if (node.Settings.IdleTimeout is null || TopicNames.IsInternal(name.Topic) || !summary.IsSettled(assigned)
-            || summary.MissedCompaction(settings) || !(summary.IsEmpty || known.HadFolder(name)))
+            || summary.MissedCompaction(settings) || summary.Log.AwaitsRestore(settings) || !(summary.IsEmpty || known.HadFolder(name)))
         {
             if (!isNew)
             {
@@ -260,6 +267,8 @@ internal sealed class PartitionRegistry(
         };
         var isReassigned = before.Move != wanted.Move || !before.Replicas.AsSpan().SequenceEqual(wanted.Replicas.AsSpan());
         var startsCompaction = settings.IsCompacted && !partition.Settings.IsCompacted && partition.Closed is { Bytes: > 0 };
+        var changesTiering = settings.Tiering != partition.Settings.Tiering && partition.Closed is { } log && log.Epoch != LeaderEpoch.None
+            && TierLeader.IsNeeded(settings, log.Remote) && (log.End > Offset.Zero || log.AwaitsRestore(settings));
         groups.MayHaveFewerPeers |= isReassigned;
         if (partition.Settings != settings)
         {
@@ -270,7 +279,7 @@ internal sealed class PartitionRegistry(
 
         if (partition.Actor is null)
         {
-            if (startsCompaction || (isReassigned && partition.NeedsActor))
+            if (startsCompaction || changesTiering || (isReassigned && partition.NeedsActor))
             {
                 activator.Activate(partition);
             }

@@ -1,5 +1,7 @@
 using ActorBroker.Log;
 using ActorBroker.Messages;
+using ActorBroker.Partitions.Reads;
+using ActorBroker.Partitions.Tiering;
 using ActorBroker.Topics;
 
 namespace ActorBroker.Partitions.Passivation;
@@ -22,24 +24,43 @@ internal sealed record PassivatedLog(
     /// <summary>The replica has peers, so it needs them to confirm that it still leads.</summary>
     public bool HasPeers { get; init; }
 
+    /// <summary>Null if the log was never tiered.</summary>
+    public RemoteRoot? Remote { get; init; }
+
+    /// <summary>The log start that clients see; <see cref="Start"/> is the local one.</summary>
+    public Offset WholeStart => Remote?.StartWith(Start) ?? Start;
+
     /// <summary>A partition that nobody has used.</summary>
     public static PassivatedLog New(LeaderEpoch epoch) => new(epoch, Offset.Zero, LeaderEpoch.None, Offset.Zero, -1, 0, 0, IsNew: true);
 
     /// <summary>Of a leader's log, with nothing staged and all of it committed; before it is closed.</summary>
-    public static PassivatedLog Of(PartitionLog log, LeaderEpoch epoch)
+    public static PassivatedLog Of(PartitionLog log, LeaderEpoch epoch, RemoteRoot? remote)
     {
         var oldest = log.Oldest;
         return new PassivatedLog(
             epoch, log.Offsets.Start, log.EpochAt(log.Offsets.Start), log.Offsets.End, oldest?.NewestMs ?? -1, oldest?.Bytes ?? 0, log.SizeInBytes, IsNew: false)
         {
             HasWaiting = log.Waiting is not null,
+            Remote = remote,
         };
     }
 
     /// <summary>Whether retention would delete the oldest segment, or might: opening the log tells.</summary>
     public bool IsRetentionDue(TopicSettings topic, long nowMs) =>
-        OldestBytes > 0 && Epoch != LeaderEpoch.None && !topic.Link.IsLinked
-        && ((topic.AgeMax is { } age && nowMs - OldestMs > age.TotalMilliseconds) || (topic.BytesMax is { } kept && Bytes - OldestBytes >= kept));
+        OldestBytes > 0 && Epoch != LeaderEpoch.None && TieringSettings.LocalRetention(topic) is var (age, bytes)
+        && (nowMs - OldestMs > age?.TotalMilliseconds || Bytes - OldestBytes >= bytes);
+
+    /// <summary>Whether this leader has work in the object store, or might have.</summary>
+    public bool IsTieringDue(TopicSettings topic, long nowMs) => Epoch != LeaderEpoch.None && Remote switch
+    {
+        { HasGarbage: true } => true,
+        { IsOff: false } root => (topic.Tiering.Uploads && root.End < End) || topic.Tiering.DeletesAll
+            || root.IsExpiryDue(topic, root.End < End ? Bytes : 0, End.Value, nowMs)
+            || root.Summary.IsCompactionDue(topic, End.Value, nowMs),
+        _ => topic.Tiering.Uploads && End > Offset.Zero,
+    };
+
+    public bool AwaitsRestore(TopicSettings topic) => topic.Tiering.Restores && Remote is null && End == Offset.Zero;
 
     /// <summary>Whether a fetch has nothing to read from this leader. A used single replica may hide an open transaction.</summary>
     public bool IsCaughtUp(Fetch fetch) =>
@@ -61,7 +82,9 @@ internal sealed record PassivatedLog(
         question.CurrentEpoch != LeaderEpoch.None && question.CurrentEpoch != Epoch ? null
         : question is { Question: OffsetQuestion.Latest, IsCommittedOnly: true } && !HasPeers && !IsNew ? null    // open transactions
         : question.Question == OffsetQuestion.Latest ? new OffsetFound(question.Id, End, -1, Epoch)
-        : question.Question == OffsetQuestion.Earliest ? new OffsetFound(question.Id, Start, -1, StartEpoch)
-        : Start == End ? new OffsetFound(question.Id, Offset.None, -1, LeaderEpoch.None)
+        : question.Question == OffsetQuestion.Earliest && WholeStart != Start ? new OffsetFound(question.Id, WholeStart, -1, LeaderEpoch.None)
+        : question.Question is OffsetQuestion.Earliest or OffsetQuestion.EarliestLocal ? new OffsetFound(question.Id, Start, -1, StartEpoch)
+        : question.Question is OffsetQuestion.LastTiered or OffsetQuestion.EarliestPendingUpload ? OffsetAnswers.FindTiered(question, Remote)
+        : WholeStart == End ? new OffsetFound(question.Id, Offset.None, -1, LeaderEpoch.None)
         : null;
 }

@@ -54,10 +54,11 @@ internal static class PassivatedLogsFile
         return [];
     }
 
-    /// <summary>Notes partitions that have closed their logs, but for those of internal topics and those in which records wait, which are always opened.</summary>
+    /// <summary>Notes partitions that have closed their logs, except internal and tiered ones and those with delayed records.</summary>
     public static void Write(NodeStorage storage, IEnumerable<HostedPartition> partitions, ILoggingAdapter log)
     {
-        var asleep = partitions.Where(partition => !TopicNames.IsInternal(partition.Name.Topic) && !partition.Closed!.HasWaiting).ToArray();
+        var asleep = partitions.Where(partition => !TopicNames.IsInternal(partition.Name.Topic)
+            && partition.Closed is { HasWaiting: false, Remote: null }).ToArray();
         var bytes = new byte[HeaderBytes + (asleep.Length * EntryBytes) + CrcBytes];
         Magic.CopyTo(bytes);
         BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(Magic.Length), asleep.Length);

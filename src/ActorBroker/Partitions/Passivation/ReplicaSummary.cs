@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Partitions.Hosting;
+using ActorBroker.Partitions.Tiering;
 using ActorBroker.Raft;
 using ActorBroker.Topics;
 
@@ -11,7 +12,7 @@ namespace ActorBroker.Partitions.Passivation;
 /// All that a passivated replica needs to vote and to answer heartbeats. It is the replica's state in the journal from after its log is
 /// closed until before that log changes again, so it is also valid after a crash.
 /// <code>
-/// summary     incarnation | hard state | Raft log | log | cleaned to | tombstones max
+/// summary     incarnation | hard state | Raft log | log | cleaned to | tombstones max | the remote root, if there is one
 /// hard state  epoch | count (0 or 1), vote | commit | count, memberships | power cuts | loss epoch | controls
 /// controls    start offset | dropped | count, (offset | epoch)
 /// membership  offset | epoch | count, voters | count, learners
@@ -77,7 +78,7 @@ internal sealed record ReplicaSummary(
         }
 
         Write(Log.Start.Value, Log.StartEpoch.Value, Log.End.Value, Log.OldestMs, Log.OldestBytes, Log.Bytes, CleanedTo, TombstonesMax);
-        return [.. bytes];
+        return [.. bytes, .. Log.Remote?.Encode() ?? []];
 
         void WriteReplicas(ReadOnlySpan<ReplicaId> replicas)
         {
@@ -130,7 +131,9 @@ internal sealed record ReplicaSummary(
         }
 
         var log = new PassivatedLog(new(epoch), new(Long()), new(Int()), new Offset(Long()), Long(), Long(), Long(), IsNew: false);
-        return new(incarnation, hard, new LogState(start, end, epochs.MoveToImmutable()), log, Long(), Long());
+        var (cleanedTo, tombstonesMax) = (Long(), Long());
+        log = at == bytes.Length ? log : log with { Remote = RemoteRoot.Decode(bytes[at..]) };
+        return new(incarnation, hard, new LogState(start, end, epochs.MoveToImmutable()), log, cleanedTo, tombstonesMax);
 
         ReplicaId[] Replicas()
         {

@@ -22,7 +22,7 @@ internal readonly record struct CopiedHistory(int EpochEnd, Offset End)
     /// <summary>Every epoch of the source ends where the copy does. A consumer that switches over therefore sees a truncation (KIP-320)
     /// only if it has read records that were not copied.</summary>
     /// <returns>Null for an epoch after the promotion.</returns>
-    public EpochEndFound? Find(FindEpochEnd request, PartitionLog log) => request.Epoch.Value >= 0 && request.Epoch.Value < EpochEnd
-        ? new EpochEndFound(request.Id, new EpochEnd(request.Epoch, Offset.Max(Offset.Min(End, log.Offsets.End), log.Offsets.Start)))
+    public EpochEndFound? Find(FindEpochEnd request, Offset start, Offset end) => request.Epoch.Value >= 0 && request.Epoch.Value < EpochEnd
+        ? new EpochEndFound(request.Id, new EpochEnd(request.Epoch, Offset.Max(Offset.Min(End, end), start)))
         : null;
 }

@@ -1,4 +1,5 @@
 using ActorBroker.Log;
+using ActorBroker.Partitions.Tiering;
 
 namespace ActorBroker.Partitions.Reads;
 
@@ -7,17 +8,31 @@ namespace ActorBroker.Partitions.Reads;
 internal static class OffsetAnswers
 {
     /// <param name="unreadable">Not null: the answer is what the header of this batch tells.</param>
-    public static OffsetFound Find(FindOffset command, PartitionLog log, LeaderEpoch epoch, out UnreadableBatch? unreadable)
+    public static OffsetFound Find(FindOffset command, PartitionLog log, TieredLog tier, LeaderEpoch epoch, out UnreadableBatch? unreadable)
     {
         var end = command.IsCommittedOnly ? log.LastStable : log.Offsets.HighWatermark;
+        var localStart = Offset.Min(tier.LocalStart, log.Offsets.End);
+        var startEpoch = tier.Start < localStart ? LeaderEpoch.None : log.EpochAt(localStart);
         unreadable = null;
         return command.Question switch
         {
             OffsetQuestion.Latest => new OffsetFound(command.Id, end, -1, epoch),
-            OffsetQuestion.Earliest => new OffsetFound(command.Id, log.Offsets.Start, -1, log.EpochAt(log.Offsets.Start)),
-            OffsetQuestion.AtTimestamp => Hit(command, log.FindByTimestamp(command.Timestamp, end), out unreadable),
-            OffsetQuestion.MaxTimestamp => Hit(command, log.FindMaxTimestamp(end), out unreadable),
+            OffsetQuestion.Earliest => new OffsetFound(command.Id, tier.Start, -1, startEpoch),
+            OffsetQuestion.EarliestLocal => new OffsetFound(command.Id, localStart, -1, log.EpochAt(localStart)),
+            OffsetQuestion.LastTiered or OffsetQuestion.EarliestPendingUpload => FindTiered(command, tier.Root),
+            OffsetQuestion.AtTimestamp => Hit(command, log.FindByTimestamp(command.Timestamp, localStart, end), out unreadable),
+            OffsetQuestion.MaxTimestamp => Hit(command, log.FindMaxTimestamp(localStart, end), out unreadable),
         };
+    }
+
+    /// <summary>The last uploaded offset, or the next one to upload; −1 if there is none.</summary>
+    public static OffsetFound FindTiered(FindOffset command, RemoteRoot? root)
+    {
+        var offset = root is not { IsOff: false } ? Offset.None
+            : command.Question == OffsetQuestion.EarliestPendingUpload ? root.End
+            : root.Summary.End > root.Start ? root.End + -1
+            : Offset.None;
+        return new OffsetFound(command.Id, offset, -1, LeaderEpoch.None);
     }
 
     /// <summary>The present epoch begins at the log's end, even before its first batch: so those between the log's last one and it end there.</summary>

@@ -46,14 +46,14 @@ internal sealed class ParkedFetch(IActorRef consumer, Fetch fetch)
     public long? UnconfirmedSince { get; set; }
 
     /// <summary>Whether the consumer would learn something from <see cref="Tell"/>. Once there is enough for it, more is nothing new.</summary>
-    public bool IsNews(long available, PartitionLog log) =>
+    public bool IsNews(long available, PartitionLog log, Offset start) =>
         (available > _available && _available < Fetch.BytesMin)
         || (available == 0 && (log.Offsets.HighWatermark != _highWatermark || log.LastStable != _lastStable))
-        || log.Offsets.Start != _logStart;
+        || start != _logStart;
 
-    public void Tell(long available, PartitionLog log, IActorRef self)
+    public void Tell(long available, PartitionLog log, Offset start, IActorRef self)
     {
-        (_available, _highWatermark, _logStart, _lastStable) = (available, log.Offsets.HighWatermark, log.Offsets.Start, log.LastStable);
+        (_available, _highWatermark, _logStart, _lastStable) = (available, log.Offsets.HighWatermark, start, log.LastStable);
         consumer.Tell(new FetchParked(Fetch.Id, available, _highWatermark, _logStart) { LastStable = _lastStable }, self);
     }
 }

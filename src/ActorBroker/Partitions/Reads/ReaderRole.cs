@@ -1,6 +1,7 @@
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Partitions.States;
+using ActorBroker.Partitions.Tiering;
 using ActorBroker.Replication;
 using Akka.Actor;
 
@@ -9,7 +10,8 @@ namespace ActorBroker.Partitions.Reads;
 /// <summary>Serves fetches from the committed log, and parks those that cannot be answered yet.</summary>
 /// <remarks>Owner and only caller: its partition's actor, or the <see cref="LeaderRole"/> of that.</remarks>
 /// <param name="beforeRead">Called before anything is read from the log.</param>
-internal sealed class ReaderRole(ReplicatedLog raft, PartitionLog log, PartitionIdentity identity, Action beforeRead, IActorRef self)
+internal sealed class ReaderRole(
+    ReplicatedLog raft, PartitionLog log, TieredLog tier, PartitionIdentity identity, Action beforeRead, IActorRef self)
 {
     private readonly ParkedFetches _parked = new();
     private readonly FetchMemoryQueue _memoryQueue = new(self);
@@ -25,7 +27,7 @@ internal sealed class ReaderRole(ReplicatedLog raft, PartitionLog log, Partition
         if (command.DelayedRecords == LinkNames.FromPending)
         {
             var pending = Offset.Min(log.Waiting?.Kept ?? EndFor(command), EndFor(command));
-            command = command with { From = Offset.Max(command.From, Offset.Max(pending, log.Offsets.Start)) };
+            command = command with { From = Offset.Max(command.From, Offset.Max(pending, tier.Start)) };
         }
 
         if (command.NeedsRecords)
@@ -39,9 +41,9 @@ internal sealed class ReaderRole(ReplicatedLog raft, PartitionLog log, Partition
         {
             Answer(command, consumer);
         }
-        else if (TryPark(command, consumer) is { } parked && (!command.WasParked || parked.IsNews(available, log)))
+        else if (TryPark(command, consumer) is { } parked && (!command.WasParked || parked.IsNews(available, log, tier.Start)))
         {
-            parked.Tell(available, log, self);
+            parked.Tell(available, log, tier.Start, self);
         }
     }
 
@@ -124,9 +126,9 @@ internal sealed class ReaderRole(ReplicatedLog raft, PartitionLog log, Partition
             {
                 Answer(fetch, consumer);
             }
-            else if (parked.IsNews(available, log))
+            else if (parked.IsNews(available, log, tier.Start))
             {
-                parked.Tell(available, log, self);
+                parked.Tell(available, log, tier.Start, self);
             }
         }
     }
@@ -158,7 +160,7 @@ internal sealed class ReaderRole(ReplicatedLog raft, PartitionLog log, Partition
     }
 
     public void Refuse(RequestId id, FetchError error, IActorRef client) =>
-        client.Tell(new FetchRefused(id, error, log.Offsets.HighWatermark, log.Offsets.Start), self);
+        client.Tell(new FetchRefused(id, error, log.Offsets.HighWatermark, tier.Start), self);
 
     private void Clear()
     {
@@ -170,17 +172,18 @@ internal sealed class ReaderRole(ReplicatedLog raft, PartitionLog log, Partition
     private long Available(Fetch fetch) =>
         fetch.From >= EndFor(fetch) ? 0
         : fetch.BytesMin <= 1 ? 1
-        : fetch.From < log.Offsets.Start ? 0
+        : fetch.From < tier.Start ? 0
+        : tier.IsRemote(fetch.From) ? fetch.BytesMin
         : log.BytesFrom(fetch.From);
 
     private Offset EndFor(Fetch fetch) => fetch.IsCommittedOnly ? log.LastStable : log.Offsets.HighWatermark;
 
     /// <summary>The fetch as it is for a client that needs records: from the first one on, or waiting for it at the end.</summary>
     private Fetch PastEmpty(Fetch fetch) =>
-        fetch.NeedsRecords && fetch.From >= log.Offsets.Start
+        fetch.NeedsRecords && fetch.From >= tier.LocalStart
         && log.SkipEmpty(fetch.From, EndFor(fetch)) is var from && from != fetch.From ? fetch with { From = from } : fetch;
 
-    private bool IsOutOfRange(Offset from) => from < log.Offsets.Start || from > log.Offsets.End;
+    private bool IsOutOfRange(Offset from) => from < tier.Start || from > log.Offsets.End;
 
     private bool IsEnough(Fetch fetch, long available) =>
         (available >= fetch.BytesMin && !fetch.WaitsForCompletion) || IsOutOfRange(fetch.From);
@@ -207,7 +210,7 @@ internal sealed class ReaderRole(ReplicatedLog raft, PartitionLog log, Partition
         }
         else if (TryPark(fetch, consumer) is not null)
         {
-            consumer.Tell(new FetchParked(fetch.Id, 0, log.Offsets.HighWatermark, log.Offsets.Start, IsShortOfMemory: true) { LastStable = log.LastStable }, self);
+            consumer.Tell(new FetchParked(fetch.Id, 0, log.Offsets.HighWatermark, tier.Start, IsShortOfMemory: true) { LastStable = log.LastStable }, self);
             _memoryQueue.Add(fetch.Memory!.Limit, consumer, fetch.Id);
         }
     }
@@ -219,7 +222,7 @@ internal sealed class ReaderRole(ReplicatedLog raft, PartitionLog log, Partition
         fetch = PastEmpty(fetch);
         if (IsOutOfRange(fetch.From))
         {
-            Refuse(fetch.Id, fetch.From < log.Offsets.Start ? FetchError.OffsetOutOfRange : BeyondEnd, consumer);
+            Refuse(fetch.Id, fetch.From < tier.Start ? FetchError.OffsetOutOfRange : BeyondEnd, consumer);
             return true;
         }
 
@@ -233,8 +236,14 @@ internal sealed class ReaderRole(ReplicatedLog raft, PartitionLog log, Partition
             }
         }
 
+        if (bytesMax > 0 && tier.IsRemote(fetch.From))
+        {
+            tier.Requests.Fetch(fetch, bytesMax, EndFor(fetch), raft.IsLeader, consumer, self);
+            return true;
+        }
+
         var (batches, next) = bytesMax == 0 ? (null, fetch.From) : Read(fetch, bytesMax);
-        var fetched = new Fetched(fetch.Id, batches, next, log.Offsets.HighWatermark, log.Offsets.Start)
+        var fetched = new Fetched(fetch.Id, batches, next, log.Offsets.HighWatermark, tier.Start)
         {
             BytesTaken = fetch.Memory is null ? 0 : batches?.Length ?? 0,
             LastStable = log.LastStable,

@@ -3,6 +3,7 @@ using ActorBroker.Messages;
 using ActorBroker.Partitions.Hosting;
 using ActorBroker.Partitions.Passivation;
 using ActorBroker.Partitions.States;
+using ActorBroker.Partitions.Tiering;
 using ActorBroker.Partitions.Upkeep;
 using ActorBroker.Raft;
 using ActorBroker.Replication;
@@ -21,6 +22,7 @@ internal sealed class Replica : IReplicatedLogHost
 
     private readonly PartitionActor _actor;
     private BatchLease? _received;
+    private byte[]? _receivedProducers;
     private FlushTicket? _pendingFlush;
     private string? _violation;
     private PreferredLeaderTimer _preferredLeader;
@@ -38,10 +40,16 @@ internal sealed class Replica : IReplicatedLogHost
             CountsOnlyFlushed = actor.Topic.FlushPolicy == FlushPolicy.BeforeAck,
         };
         Flushes = new FlushSchedule(Raft, log, actor.ActorContext);
-        Upkeep = new LogUpkeep(actor, Raft, log, Flushes);
+        Tier = new TieredLog(log, Identity, actor.Logger);
+        Upkeep = new LogUpkeep(actor, Raft, log, Tier, Flushes);
     }
 
     public PartitionLog Log { get; }
+
+    public TieredLog Tier { get; }
+
+    /// <summary>The log is empty, and has yet to adopt its records in the object store.</summary>
+    public bool AwaitsRestore => _actor.Topic.Tiering.Restores && Tier.Root is null && Log.Offsets.End == Offset.Zero;
 
     public ReplicatedLog Raft { get; }
 
@@ -145,6 +153,9 @@ internal sealed class Replica : IReplicatedLogHost
             case Reconfigure reconfigure:
                 Reconfigure(reconfigure.Settings);
                 return true;
+            case ApplyRetention when Log.Offsets.Start == Log.Offsets.End:
+                Log.ApplyRetention(age: null, bytes: null, Log.Offsets.End);    // in case a crash has kept it from rolling
+                return true;
             case HandOverLeadership command:
                 TransferLeadership(command.To);
                 return true;
@@ -228,6 +239,7 @@ internal sealed class Replica : IReplicatedLogHost
     {
         Flushes.End();
         Upkeep.Stop();
+        Tier.Stop();
         Log.Dispose();
         ReleaseReceived();
     }
@@ -260,6 +272,8 @@ internal sealed class Replica : IReplicatedLogHost
         {
             Session = session,
             CleanedTo = Upkeep.CompactionOffsetFor(message),
+            RemoteRoot = message is AppendRequest or InstallRequest ? Tier.Encoded : null,
+            Producers = Tier.ProducersFor(message),
         });
     }
 
@@ -280,7 +294,7 @@ internal sealed class Replica : IReplicatedLogHost
     void IReplicatedLogHost.StartOver(ReplicaId leader, long startOffset, int epochBefore)
     {
         _actor.Logger.Info("{0}: is behind the start of the leader's log, restarting the log at offset {1}", Identity.Name, startOffset);
-        Log.StartOver(new Offset(startOffset), new LeaderEpoch(epochBefore));
+        Log.StartOverWith(new Offset(startOffset), new LeaderEpoch(epochBefore), _receivedProducers);
         Raft.StartedOver();
     }
 
@@ -319,18 +333,19 @@ internal sealed class Replica : IReplicatedLogHost
     private void OnPeerMessage(ReplicaMail received)
     {
         State.BeforeRaftInput();
-        if (Raft.IsBusy || received.Session != SessionWith(received.Message.From) || received.Session == PeerSession.None)
+        if (Raft.IsBusy || received.Session != SessionWith(received.Message.From) || received.Session == PeerSession.None
+            || !Tier.TryAccept(received, Raft.Epoch))
         {
             received.Records?.Dispose();    // the sender retries
             return;
         }
 
-        _received = received.Records;
+        (_received, _receivedProducers) = (received.Records, received.Producers);
         Raft.Step(received.Message, received.Records?.Bytes ?? default);
         Upkeep.OnPeerMessage(received);
         State.OnPeerMessage(received);
 
-        var leaderStart = Offset.Min(new Offset(received.LogStart), Log.Offsets.HighWatermark);
+        var leaderStart = Tier.LimitDeletion(Offset.Min(new Offset(received.LogStart), Log.Offsets.HighWatermark));
         if (!Raft.IsBusy && Raft.IsOfLeader(received.Message) && leaderStart > Log.Offsets.Start)
         {
             Raft.DeleteBefore(leaderStart);
@@ -381,12 +396,12 @@ internal sealed class Replica : IReplicatedLogHost
     private bool TryPassivate()
     {
         if (!Raft.IsQuiet || !State.IsIdle || Raft.IsFlushing || Upkeep.IsCompactionPending || Log.Waiting is not null
-            || Log.FirstOpenTransaction != Offset.None || Assignment.Replicas.Length < 2)
+            || Log.FirstOpenTransaction != Offset.None || Assignment.Replicas.Length < 2 || Tier.IsReading || AwaitsRestore)
         {
             return false;
         }
 
-        var closed = PassivatedLog.Of(Log, Raft.IsLeader ? new LeaderEpoch(Raft.Epoch) : LeaderEpoch.None);
+        var closed = PassivatedLog.Of(Log, Raft.IsLeader ? new LeaderEpoch(Raft.Epoch) : LeaderEpoch.None, Tier.Root);
         var (cleanedTo, tombstonesMax) =
             _actor.Topic.IsCompacted ? (Log.CleanedTo.Value, Upkeep.TombstonesMax.Value) : (ReplicaSummary.NotCompacted, 0);
         var summary = new ReplicaSummary(Raft.Self.Incarnation, Raft.HardState, Raft.LogState, closed, cleanedTo, tombstonesMax);
@@ -426,6 +441,6 @@ internal sealed class Replica : IReplicatedLogHost
     private void ReleaseReceived()
     {
         _received?.Dispose();
-        _received = null;
+        (_received, _receivedProducers) = (null, null);
     }
 }

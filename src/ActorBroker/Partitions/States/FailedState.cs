@@ -37,6 +37,7 @@ internal sealed class FailedState : IPartitionState
             actor.Logger.Error("{0}: fenced, takes no more records; what it has can be read. {1}. {2}", name, cause.Message, Remedy);
             leader.Role.RefuseAppends(AppendError.DiskFailed);
             leader.Replica.Upkeep.Stop();
+            leader.Role.StopTiering();
             failed._readable = leader;
         }
         else

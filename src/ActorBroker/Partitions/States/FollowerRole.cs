@@ -1,6 +1,7 @@
 using ActorBroker.Limits;
 using ActorBroker.Log;
 using ActorBroker.Partitions.Reads;
+using ActorBroker.Partitions.Tiering;
 using ActorBroker.Replication;
 using Akka.Actor;
 
@@ -8,13 +9,14 @@ namespace ActorBroker.Partitions.States;
 
 /// <summary>What a replica does for consumers of its rack while it follows a leader (KIP-392): shows them what it knows to be committed.</summary>
 /// <remarks>Owner: the partition's actor; one for each leader. Questions about offsets are the leader's.</remarks>
-internal sealed class FollowerRole(ReplicatedLog raft, PartitionLog log, LeaderEpoch epoch, PartitionIdentity identity, IActorRef self)
+internal sealed class FollowerRole(
+    ReplicatedLog raft, PartitionLog log, TieredLog tier, LeaderEpoch epoch, PartitionIdentity identity, IActorRef self)
 {
     private ReaderRole? _readers;
 
     /// <summary>Made when the first consumer comes: most followers never have one.</summary>
     private ReaderRole Readers =>
-        _readers ??= new(raft, log, identity, static () => { }, self) { BeyondEnd = FetchError.OffsetNotAvailable };
+        _readers ??= new(raft, log, tier, identity, static () => { }, self) { BeyondEnd = FetchError.OffsetNotAvailable };
 
     public bool IsIdle => _readers is not { Count: > 0 };
 

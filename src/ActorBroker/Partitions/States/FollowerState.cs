@@ -105,7 +105,7 @@ internal sealed class FollowerState(PartitionActor actor, Replica replica, NodeI
         if (leader != NodeId.None)
         {
             _lastLeader = leader;
-            _reads = new FollowerRole(Raft, replica.Log, epoch, Identity, actor.ActorContext.Self);
+            _reads = new FollowerRole(Raft, replica.Log, replica.Tier, epoch, Identity, actor.ActorContext.Self);
         }
 
         actor.TellHost(new FollowerBegun(epoch, leader));
@@ -114,14 +114,14 @@ internal sealed class FollowerState(PartitionActor actor, Replica replica, NodeI
     private void Lead()
     {
         var (offsets, epoch) = (replica.Log.Offsets, new LeaderEpoch(Raft.Epoch));
-        var votersStart = new Offset(Math.Min(_votersStart.LogStart, _elected.LogEnd));
+        var votersStart = replica.Tier.LimitDeletion(new Offset(Math.Min(_votersStart.LogStart, _elected.LogEnd)));
         if (_votersStart.Epoch == Raft.Epoch && votersStart > offsets.Start)
         {
             Raft.DeleteBefore(votersStart);    // this replica has missed a deletion
         }
 
         _reads?.End();
-        actor.Enter(new LeaderState(actor, replica));
+        actor.Enter(new LeaderState(actor, replica)).UpdateTiering();
         actor.Logger.Debug("{0}: leader of epoch {1}, log {2}..{3}", Identity.Name, epoch, offsets.Start, offsets.End);
         actor.TellHost(new LeaderElected(Identity.Name, Identity.TopicId, Identity.Node, epoch)
         {

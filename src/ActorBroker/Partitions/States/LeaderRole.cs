@@ -4,6 +4,7 @@ using ActorBroker.Observability;
 using ActorBroker.Partitions.Appends;
 using ActorBroker.Partitions.Passivation;
 using ActorBroker.Partitions.Reads;
+using ActorBroker.Partitions.Tiering;
 using ActorBroker.Partitions.Upkeep;
 using ActorBroker.Raft;
 using ActorBroker.Replication;
@@ -15,7 +16,9 @@ namespace ActorBroker.Partitions.States;
 /// <summary>What a replica does while it leads: takes appends, serves fetches, answers producers when what they sent is as safe as they asked for.</summary>
 /// <remarks>Owner: <see cref="LeaderState"/>. A <see cref="LogIOException"/> takes the replica offline.</remarks>
 /// <param name="replica">Leads. Of the same log.</param>
-internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushSchedule flushes, PartitionIdentity identity, TopicSettings topic, IActorRef self)
+internal sealed class LeaderRole(
+    ReplicatedLog replica, PartitionLog log, TieredLog tier, FlushSchedule flushes, PartitionIdentity identity, TopicSettings topic,
+    IActorRef self)
 {
     private readonly List<BatchLease> _collected = [];
     private readonly PendingAcks _written = new();
@@ -40,6 +43,11 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
     /// <summary>Replicas that do not keep up. Below the minimum ISR, appends with <c>acks=all</c> are refused.</summary>
     public int OutOfSync { get; set; }
 
+    /// <summary>Null unless the log is tiered, or about to be.</summary>
+    public TierLeader? Tiering { get; set; }
+
+    public bool TakesProposals => !_isStopped && replica.TakesProposals && !replica.IsBusy;
+
     /// <summary>A DeleteRecords request waits for followers, so the group must not quiesce.</summary>
     public bool HasPendingDeletions => _deletions is { Count: > 0 };
 
@@ -48,10 +56,10 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
         && (_readers?.Count ?? 0) + _unconfirmedOffsets.Count == 0 && log.FirstOpenTransaction == Offset.None && log.Waiting is null;
 
     /// <summary>What it is given now will be written.</summary>
-    public bool TakesReleases => !_isStopped && !_topic.Link.IsLinked && replica.TakesProposals && !replica.IsBusy;
+    public bool TakesReleases => TakesProposals && !_topic.Link.IsLinked && Tiering?.ServesClients != false;
 
     /// <summary>Serves consumers. Made when the first comes.</summary>
-    public ReaderRole Readers => _readers ??= new ReaderRole(replica, log, identity, WriteCollected, self);
+    public ReaderRole Readers => _readers ??= new ReaderRole(replica, log, tier, identity, WriteCollected, self);
 
     private int Voters => replica.Membership.Voters.Length;
 
@@ -137,7 +145,7 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
         if (_topic.Link.IsLinked && !log.Producers.Any(each => each.ProducerId == command.ProducerId && each.TransactionStart != Offset.None))
         {
             // The transaction's records were refused here, and its marker would take an offset that belongs to the source.
-            coordinator.Tell(new Appended(command.Id, log.Offsets.End, -1, log.Offsets.Start) { IsDuplicate = true }, self);
+            coordinator.Tell(new Appended(command.Id, log.Offsets.End, -1, tier.Start) { IsDuplicate = true }, self);
             return;
         }
 
@@ -184,10 +192,17 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
         }
 
         var start = Offset.Min(copy.LogStart, log.Offsets.HighWatermark);
-        if (start > log.Offsets.Start && NotPastWaiting(start) is var allowed && allowed > log.Offsets.Start)
+        if (start > tier.Start && NotPastWaiting(start) is var allowed && allowed > tier.Start)
         {
-            replica.DeleteBefore(allowed);
-            replica.Wake();
+            if (tier.Active is null)
+            {
+                replica.DeleteBefore(allowed);
+                replica.Wake();
+            }
+            else
+            {
+                Tiering?.DeleteBefore(allowed);
+            }
         }
 
         if (isNext)
@@ -238,8 +253,8 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
     public void Advance()
     {
         _traced?.Advance(new Offset(replica.DurableEnd), log.Offsets.HighWatermark, Voters);
-        _written.Release(new Offset(replica.DurableEnd), log.Offsets.Start, self);
-        _committed.Release(Offset.Min(log.Offsets.HighWatermark, new Offset(replica.EndHeldBy(InSyncMin))), log.Offsets.Start, self);
+        _written.Release(new Offset(replica.DurableEnd), tier.Start, self);
+        _committed.Release(Offset.Min(log.Offsets.HighWatermark, new Offset(replica.EndHeldBy(InSyncMin))), tier.Start, self);
         if (IsUnderMinInSync && !TopicNames.IsInternal(identity.Name.Topic))
         {
             // A coordinator keeps waiting instead: its memory must follow every record that is in its log.
@@ -265,7 +280,7 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
         else if (command.Near != NodeId.None && HasRecords(command.Near, command.From))
         {
             _hasReadersElsewhere = true;
-            consumer.Tell(new Fetched(command.Id, null, command.From, log.Offsets.HighWatermark, log.Offsets.Start) { ReadAt = command.Near }, self);
+            consumer.Tell(new Fetched(command.Id, null, command.From, log.Offsets.HighWatermark, tier.Start) { ReadAt = command.Near }, self);
         }
         else if (command.From <= log.Offsets.End || command.CurrentEpoch != LeaderEpoch.None)
         {
@@ -305,7 +320,11 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
         }
 
         WriteCollected();
-        client.Tell(_history.Find(command, log) ?? OffsetAnswers.Find(command, log, Epoch), self);
+        var copied = _history.Find(command, tier.Start, log.Offsets.End);
+        if (copied is not null || !tier.IsRemote(tier.Start) || !tier.Requests.TryFind(command, client, self))
+        {
+            client.Tell(copied ?? OffsetAnswers.Find(command, log, Epoch), self);
+        }
     }
 
     public void OnDeleteRecords(DeleteRecords command, IActorRef client)
@@ -325,14 +344,20 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
         }
 
         before = NotPastWaiting(before);
-        if (before > log.Offsets.Start)
+        if (tier.Active is not null)
+        {
+            Tiering!.DeleteBefore(before, command.Id, client);
+            return;
+        }
+
+        if (before > tier.Start)
         {
             replica.DeleteBefore(before);
             _readers?.Wake();
         }
 
         _deletions ??= new PendingDeletions(replica, self, _settings.Timing.Partitions.ElectionTicksMin);
-        _deletions.Add(client, command.Id, log.Offsets.Start);
+        _deletions.Add(client, command.Id, tier.Start);
         _deletions.ReleaseReplicated();
         if (HasPendingDeletions && !replica.IsBusy)
         {
@@ -346,7 +371,7 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
     public void OnApplyRetention()
     {
         WriteCollected();
-        if (!_isStopped && !_topic.Link.IsLinked && (_topic.AgeMax is not null || _topic.BytesMax is not null)
+        if (!_isStopped && tier.Active is null && !_topic.Link.IsLinked && (_topic.AgeMax is not null || _topic.BytesMax is not null)
             && log.ApplyRetention(_topic.AgeMax, _topic.BytesMax, _topic.Table.KeptFrom(identity.TopicId, identity.Name.Partition)) > 0)
         {
             replica.StartMoved();
@@ -375,7 +400,7 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
     {
         StopAppends();
         _readers?.AnswerAll();
-        var closed = PassivatedLog.Of(log, Epoch);
+        var closed = PassivatedLog.Of(log, Epoch, tier.Root);
         log.Close();
         return closed;
     }
@@ -384,6 +409,7 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
     public void StepDown(AppendError appendError = AppendError.NotLeader, FetchError fetchError = FetchError.NotLeader)
     {
         RefuseAppends(appendError);
+        StopTiering();
         _deletions?.RefuseAll(fetchError);
         while (_unconfirmedOffsets.TryDequeue(out var next))
         {
@@ -391,6 +417,12 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
         }
 
         _readers?.RefuseAll(fetchError);
+    }
+
+    public void StopTiering()
+    {
+        Tiering?.Dispose();
+        Tiering = null;
     }
 
     /// <summary>Tells all whose batches are not acknowledged yet that they will not be.</summary>
@@ -429,7 +461,12 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
 
     private void Answer(FindOffset question, IActorRef client)
     {
-        client.Tell(OffsetAnswers.Find(question, log, Epoch, out var unreadable), self);
+        var local = OffsetAnswers.Find(question, log, tier, Epoch, out var unreadable);
+        if (!tier.IsRemote(tier.Start) || !tier.Requests.TryFind(question, local, client, self))
+        {
+            client.Tell(local, self);
+        }
+
         if (unreadable is { } batch)
         {
             identity.Unreadable.Met(identity.Name, batch);
@@ -512,5 +549,5 @@ internal sealed class LeaderRole(ReplicatedLog replica, PartitionLog log, FlushS
     }
 
     private void Refuse(Append command, AppendError error, IActorRef producer) =>
-        producer.Tell(new AppendRefused(command.Id, error, log.Offsets.Start), self);
+        producer.Tell(new AppendRefused(command.Id, error, tier.Start), self);
 }

@@ -3,6 +3,7 @@ using ActorBroker.Limits;
 using ActorBroker.Partitions.Hosting;
 using ActorBroker.Partitions.Passivation;
 using ActorBroker.Partitions.Replicas;
+using ActorBroker.Partitions.Tiering;
 using ActorBroker.Replication;
 using Akka.Actor;
 
@@ -16,13 +17,14 @@ internal sealed class LeaderState(PartitionActor actor, Replica replica) : IActi
 
     public Replica Replica => replica;
 
-    public LeaderRole Role { get; } = new(replica.Raft, replica.Log, replica.Flushes, actor.Identity, actor.Topic, actor.ActorContext.Self);
+    public LeaderRole Role { get; } =
+        new(replica.Raft, replica.Log, replica.Tier, replica.Flushes, actor.Identity, actor.Topic, actor.ActorContext.Self);
 
     public InSyncReplicas InSync { get; } = new(replica.Raft, actor.Identity.Figures);
 
     public bool NeedsTicks => !InSync.IsSettled || Assignment.Move is not null || CouldPreferredLead;
 
-    public bool IsIdle => Role.IsIdle && !Role.HasPendingDeletions;
+    public bool IsIdle => Role.IsIdle && !Role.HasPendingDeletions && Role.Tiering?.IsIdle != false && !replica.Tier.IsReading;
 
     private ReplicatedLog Raft => replica.Raft;
 
@@ -35,7 +37,8 @@ internal sealed class LeaderState(PartitionActor actor, Replica replica) : IActi
         Assignment is { Move: null, PreferredLeader: var preferred } && preferred != Identity.Node && !InSync.OutOfSync.Contains(preferred);
 
     public bool Handle(object message, IActorRef sender) =>
-        HandleWrite(message, sender) || HandleRead(message, sender) || (!actor.HasPeers && HandleWithoutPeers(message))
+        RefuseWhileRestoring(message, sender)
+        || HandleWrite(message, sender) || HandleRead(message, sender) || (!actor.HasPeers && HandleWithoutPeers(message))
         || (message is Passivate && TryPassivateAlone()) || replica.Handle(message, sender);
 
     public bool HandleRead(object message, IActorRef sender)
@@ -65,7 +68,19 @@ internal sealed class LeaderState(PartitionActor actor, Replica replica) : IActi
         }
     }
 
-    public void AfterMessage(object message) => replica.Upkeep.AfterMessage(message, Role);
+    public void AfterMessage(object message)
+    {
+        replica.Upkeep.AfterMessage(message, Role);
+        Role.Tiering?.AfterMessage(message);
+    }
+
+    public void UpdateTiering()
+    {
+        if (TierLeader.IsNeeded(actor.Topic, replica.Tier.Root))
+        {
+            Role.Tiering ??= new TierLeader(actor, replica, Role);
+        }
+    }
 
     public void Abandon(AppendError append, FetchError fetch)
     {
@@ -116,6 +131,10 @@ internal sealed class LeaderState(PartitionActor actor, Replica replica) : IActi
         }
     }
 
+    private bool RefuseWhileRestoring(object message, IActorRef sender) =>
+        Role.Tiering is { ServesClients: false } && message is not ReplicaMail
+        && Refusals.Refuse(message, sender, actor.ActorContext.Self, AppendError.NotLeader, FetchError.NotLeader);
+
     private bool HandleWrite(object message, IActorRef sender)
     {
         switch (message)
@@ -141,6 +160,7 @@ internal sealed class LeaderState(PartitionActor actor, Replica replica) : IActi
             case Reconfigure reconfigure:
                 replica.Reconfigure(reconfigure.Settings);
                 Role.OnReconfigure(reconfigure.Settings);
+                UpdateTiering();
                 return true;
             default:
                 return false;

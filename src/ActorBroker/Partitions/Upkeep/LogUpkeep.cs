@@ -1,5 +1,6 @@
 using ActorBroker.Log;
 using ActorBroker.Partitions.States;
+using ActorBroker.Partitions.Tiering;
 using ActorBroker.Raft;
 using ActorBroker.Replication;
 using Akka.Actor;
@@ -8,20 +9,23 @@ namespace ActorBroker.Partitions.Upkeep;
 
 /// <summary>The background work on an open log in any role: compaction, delayed delivery and metrics.</summary>
 /// <remarks>Each part is created on first use, because most partitions never need it.</remarks>
-internal sealed class LogUpkeep(PartitionActor actor, ReplicatedLog raft, PartitionLog log, FlushSchedule flushes)
+internal sealed class LogUpkeep(PartitionActor actor, ReplicatedLog raft, PartitionLog log, TieredLog tier, FlushSchedule flushes)
 {
     private CleaningRole? _cleaning;
     private DeliveryRole? _delivery;
 
     /// <summary>The log has to stay open to be compacted.</summary>
-    public bool IsCompactionPending => actor.Topic.IsCompacted && (_cleaning?.IsNeeded ?? log.HasCleaningAhead);
+    public bool IsCompactionPending => actor.Topic.IsCompacted && (_cleaning?.IsNeeded ?? log.HasCleaningAhead)
+        && (tier.Active is null || log.SegmentCount > 1 || IsCompacting);
 
     public bool IsCompacting => _cleaning is { IsActive: true };
 
     private CleanedReplicas Cleaned => field ??= new CleanedReplicas();
 
-    /// <summary>Compaction keeps tombstones from this offset on, because other replicas may still hold what they delete.</summary>
-    public Offset TombstonesMax => actor.HasPeers ? Cleaned.TombstonesMax(raft, log.CleanedTo) : new Offset(long.MaxValue);
+    /// <summary>Compaction keeps tombstones from this offset on, because other replicas or the remote tier may still hold what they delete.</summary>
+    public Offset TombstonesMax => Offset.Min(
+        actor.HasPeers ? Cleaned.TombstonesMax(raft, log.CleanedTo) : new Offset(long.MaxValue),
+        new Offset(tier.Active?.Summary.TombstonesEnd ?? long.MaxValue));
 
     /// <summary>Handles the messages of the node's <see cref="CleanerActor"/>.</summary>
     public bool Handle(object message)

@@ -384,7 +384,7 @@ internal sealed class DoorActor : ReceiveActor, IWithTimers
             case FetchRefused refused:
                 call.Fail(
                     refused.Error == FetchError.OffsetOutOfRange ? $"{call.Place} has the offsets from {refused.LogStart} to {refused.HighWatermark}" : $"{call.Place}: {refused.Error}",
-                    refused.Error != FetchError.OffsetOutOfRange,
+                    refused.Error is not (FetchError.OffsetOutOfRange or FetchError.RemoteDataLost),
                     Self);
                 break;
             default:

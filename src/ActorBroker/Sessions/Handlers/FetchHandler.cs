@@ -240,6 +240,7 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
                     IsCommittedOnly = body.IsolationLevel == CommittedOnly,
                     NeedsRecords = request.Header.Version <= LastVersionThatNeedsRecords,
                     Near = NearReplicaOf(part),
+                    IsImpatient = body.MaxWaitMs > 0 || _parts.Count > 1,
                     DelayedRecords = body.DelayedRecords,
                 };
                 part.Sent = _standing?.Ask(part.Name, part.Route!, fetch, i);

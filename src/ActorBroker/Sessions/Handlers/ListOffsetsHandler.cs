@@ -14,8 +14,21 @@ internal sealed class ListOffsetsHandler() : RequestHandler<ListOffsetsRequest>(
     private const long MaxTimestamp = -3;
     private const long EarliestLocal = -4;
     private const long LastTiered = -5;
+    private const long EarliestPendingUpload = -6;
 
     protected override void Handle(PendingRequest request, ListOffsetsRequest body) => new Call(request).Start(body);
+
+    private static OffsetQuestion? QuestionFor(long timestamp) => timestamp switch
+    {
+        >= 0 => OffsetQuestion.AtTimestamp,
+        Latest => OffsetQuestion.Latest,
+        Earliest => OffsetQuestion.Earliest,
+        MaxTimestamp => OffsetQuestion.MaxTimestamp,
+        EarliestLocal => OffsetQuestion.EarliestLocal,
+        LastTiered => OffsetQuestion.LastTiered,
+        EarliestPendingUpload => OffsetQuestion.EarliestPendingUpload,
+        _ => null,
+    };
 
     private sealed class Call(PendingRequest request) : GatherCall(request)
     {
@@ -69,27 +82,11 @@ internal sealed class ListOffsetsHandler() : RequestHandler<ListOffsetsRequest>(
                 return;
             }
 
-            OffsetQuestion question;
-            switch (wanted.Timestamp)
+            if (QuestionFor(wanted.Timestamp) is not { } question)
             {
-                case Latest:
-                    question = OffsetQuestion.Latest;
-                    break;
-                case Earliest or EarliestLocal:
-                    question = OffsetQuestion.Earliest;
-                    break;
-                case MaxTimestamp:
-                    question = OffsetQuestion.MaxTimestamp;
-                    break;
-                case LastTiered:
-                    return;    // no tiers here: the default answer, offset -1 without an error
-                case >= 0:
-                    question = OffsetQuestion.AtTimestamp;
-                    break;
-                default:
-                    answer.ErrorCode = (short)ErrorCode.InvalidRequest;
-                    Request.TellRefusal($"{name}: unsupported timestamp {wanted.Timestamp}");
-                    return;
+                answer.ErrorCode = (short)ErrorCode.InvalidRequest;
+                Request.TellRefusal($"{name}: unsupported timestamp {wanted.Timestamp}");
+                return;
             }
 
             var part = _answers.Count - 1;

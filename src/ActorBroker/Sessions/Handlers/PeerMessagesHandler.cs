@@ -44,6 +44,8 @@ internal sealed class PeerMessagesHandler() : RequestHandler<PeerMessagesRequest
                 {
                     Session = new PeerSession(mail.ReceiverNumber, mail.SenderNumber),
                     CleanedTo = mail.CleanedTo,
+                    RemoteRoot = mail.RemoteRoot.IsEmpty ? null : mail.RemoteRoot.ToArray(),
+                    Producers = mail.Producers.IsEmpty ? null : mail.Producers.ToArray(),
                 });
             }
         }

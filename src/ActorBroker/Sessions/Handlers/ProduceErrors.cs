@@ -31,6 +31,7 @@ internal static class ProduceErrors
         FetchError.UnknownLeaderEpoch => ErrorCode.UnknownLeaderEpoch,
         FetchError.Overloaded => ErrorCode.NotLeaderOrFollower,    // no closer code for a read; every client retries it
         FetchError.DiskFailed => ErrorCode.KafkaStorageError,
+        FetchError.RemoteDataLost => ErrorCode.CorruptMessage,    // consumers report this one, and retry a storage error silently
     };
 
     /// <summary>What a client hears of a batch that was refused before it reached its partition.</summary>

@@ -1,0 +1,181 @@
+using ActorBroker.Log;
+using ActorBroker.Partitions.Replicas;
+
+namespace ActorBroker.Partitions.Tiering;
+
+/// <summary>Runs the work that writes a new manifest, one job at a time: uploads, retention and compaction.</summary>
+/// <remarks>The kinds take turns, so that a backlog or a failure of one does not stop the others. A compaction pass runs beside
+/// uploads, and takes a turn only to list its result; retention waits for it. Owner: <see cref="TierLeader"/>.</remarks>
+internal sealed class ManifestJobs(PartitionActor actor, Replica replica, UploadSchedule schedule, CancellationToken cancel)
+{
+    private const int Upload = 0, Expiry = 1, Compaction = 2;
+    private const int SlicesMax = 32;
+
+    private readonly BackgroundTask<ManifestWritten>[] _tasks =
+        [new("an upload to", actor), new("retention in", actor), new("compaction in", actor)];
+
+    private readonly BackgroundTask<CompactedPrefix> _pass = new("compaction in", actor);
+    private readonly int _epoch = replica.Raft.Epoch;
+    private readonly TimeProvider _clock = actor.Identity.Storage.Clock;
+    private readonly TierResources _resources = actor.Identity.Tiering;
+
+    /// <summary>After an unclean election, a new manifest replaces one that may have been collected.</summary>
+    private bool _isManifestInDoubt =
+        replica.Assignment.IsLeftAlone && replica.Tier.Root is { Manifest.Length: > 0 } root && root.Epoch != replica.Raft.Epoch;
+
+    private CompactedPrefix? _compacted;
+    private int _last = Compaction;
+    private long _stamp;
+    private bool _hasFailed;
+
+    public bool IsRunning => _tasks[_last].IsRunning || IsCompacting;
+
+    public bool IsCompacting => _pass.IsRunning || _compacted is not null;
+
+    public string? Error => _tasks[Upload].Error ?? _tasks[Expiry].Error ?? _tasks[Compaction].Error ?? _pass.Error;
+
+    /// <summary>Delayed records and the topic's table still need the records from here on.</summary>
+    public Offset KeptFrom => Offset.Min(
+        Log.Waiting?.Kept ?? Log.Offsets.End, actor.Topic.Table.KeptFrom(actor.Identity.TopicId, actor.Identity.Name.Partition));
+
+    private PartitionLog Log => replica.Log;
+
+    private long NowMs => _clock.GetUtcNow().ToUnixTimeMilliseconds();
+
+    public long BytesAfter(Offset uploaded) => uploaded >= Log.Offsets.End ? 0 : Log.BytesFrom(Offset.Max(uploaded, Log.Offsets.Start));
+
+    public bool IsAnyDue(RemoteRoot root) => IsDue(Upload, root) || IsDue(Expiry, root) || IsPassDue(root);
+
+    /// <summary>The result of a job that has succeeded, once.</summary>
+    public ManifestWritten? Finish(RemoteRoot root)
+    {
+        if (_pass.TryFinish(out var compacted))
+        {
+            (_compacted, _hasFailed) = (compacted, _hasFailed || compacted is null);
+        }
+
+        _hasFailed |= _tasks[_last].TryFinish(out var written) && written is null;
+        if (written is null)
+        {
+            return null;
+        }
+
+        // Failed jobs and earlier leaders leave orphans. So can a request that arrives long after its timeout, hence the daily sweep.
+        var (before, now) = (root.Manifest.Id, written.Name.Id);
+        var mayHaveOrphans = _hasFailed || before.Epoch != now.Epoch
+            || before.Stamp / TimeSpan.MillisecondsPerDay != now.Stamp / TimeSpan.MillisecondsPerDay;
+        (_hasFailed, _isManifestInDoubt) = (false, false);
+        _compacted = _last == Compaction ? null : _compacted;
+        return written with { NeedsSweep = written.NeedsSweep || mayHaveOrphans };
+    }
+
+    public void StartNext(RemoteRoot committed)
+    {
+        if (!IsPassDue(committed))
+        {
+            _pass.Reset();
+        }
+        else if (!IsRunning && _pass.MayStart && (_last == Expiry || !IsDue(Expiry, committed))
+            && _resources.Compactions.CurrentCount > 0)
+        {
+            var (pass, keptFrom) = (new RemoteCompaction(EditorOf(committed), actor.Topic, _resources.Cleaning, _clock), KeptFrom.Value);
+            _pass.Start(TierResources.RunAsync(_resources.Compactions, () => pass.RunAsync(keptFrom), cancel));
+        }
+
+        for (var step = 1; step <= _tasks.Length && !_tasks[_last].IsRunning; step++)
+        {
+            var kind = (_last + step) % _tasks.Length;
+            if (!IsDue(kind, committed))
+            {
+                _tasks[kind].Reset();
+            }
+            else if (_tasks[kind].MayStart && TryBegin(kind, committed) is { } job)
+            {
+                _tasks[_last = kind].Start(job);
+            }
+        }
+    }
+
+    private bool IsDue(int kind, RemoteRoot root) => kind switch
+    {
+        Upload => schedule.Due?.End > root.End,
+        Expiry => !IsCompacting && (_isManifestInDoubt || root.IsExpiryDue(actor.Topic, BytesAfter(root.End), KeptFrom.Value, NowMs)),
+        _ => _compacted is not null,
+    };
+
+    private bool IsPassDue(RemoteRoot root) => root.Summary.IsCompactionDue(actor.Topic, KeptFrom.Value, NowMs);
+
+    private Task<ManifestWritten>? TryBegin(int kind, RemoteRoot root)
+    {
+        var (topic, keptFrom, pendingBytes) = (actor.Topic, KeptFrom.Value, BytesAfter(root.End));
+        return kind switch
+        {
+            Upload => TryUpload(root),
+            Expiry => EditAsync(root, editor => editor.ExpireAsync(topic, pendingBytes, keptFrom)),
+            _ => EditAsync(root, _compacted!.ApplyAsync),
+        };
+    }
+
+    /// <summary>Only flushed records are uploaded, so that a power failure cannot give their offsets to others.</summary>
+    private Task<ManifestWritten>? TryUpload(RemoteRoot root)
+    {
+        var (due, end) = (schedule.Due!.Value, Offset.Min(Log.LastStable, Log.Offsets.Flushed));
+        if (end < due.End)
+        {
+            replica.Flushes.Flush();
+            return null;
+        }
+
+        List<LogSlice> slices = [];
+        for (var (from, bytes) = (root.End, 0L); from < end && bytes < SegmentUpload.StepBytes && slices.Count < SlicesMax;)
+        {
+            slices.Add(new LogSlice(Log, from, end));
+            (from, bytes) = (slices[^1].End, bytes + slices[^1].Length);
+        }
+
+        return UploadAsync();
+
+        async Task<ManifestWritten> UploadAsync()
+        {
+            try
+            {
+                return await EditAsync(root, async editor =>
+                {
+                    await new SegmentUpload(editor, _resources).RunAsync(slices);
+                    editor.Summary = editor.Summary.End < due.End.Value ? editor.Summary : editor.Summary with { CompleteMs = due.AtMs };
+                });
+            }
+            finally
+            {
+                slices.ForEach(slice => slice.Dispose());
+            }
+        }
+    }
+
+    private Task<ManifestWritten> EditAsync(RemoteRoot root, Func<ManifestEditor, Task> edit)
+    {
+        var editor = EditorOf(root);
+        return TierResources.RunAsync(_resources.Jobs, async () =>
+        {
+            await editor.LoadAsync();
+            await edit(editor);
+            return await editor.SaveAsync();
+        }, cancel);
+    }
+
+    private ManifestEditor EditorOf(RemoteRoot root) => new(replica.Tier.Objects, root, () => IdAfter(root.Manifest.Id), NowMs, cancel);
+
+    /// <summary>An upload and a compaction pass may call this at the same time.</summary>
+    private ObjectId IdAfter(ObjectId manifest)
+    {
+        long last, next;
+        do
+        {
+            last = Volatile.Read(ref _stamp);
+            next = Math.Max(Math.Max(last, manifest.Stamp) + 1, NowMs);
+        }
+        while (Interlocked.CompareExchange(ref _stamp, next, last) != last);
+
+        return new ObjectId(_epoch, next, (int)(_clock.GetTimestamp() & int.MaxValue));
+    }
+}

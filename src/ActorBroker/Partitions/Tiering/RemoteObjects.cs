@@ -1,0 +1,153 @@
+using System.Runtime.CompilerServices;
+using ActorBroker.Log;
+using ActorBroker.Objects;
+
+namespace ActorBroker.Partitions.Tiering;
+
+/// <summary>Names, loads and verifies the objects of one partition. Any thread.</summary>
+/// <remarks>Only the last manifest, page and index stay in memory. Every failure is an <see cref="ObjectStoreException"/>.</remarks>
+internal sealed class RemoteObjects(IObjectStore store, ObjectCache cache, Guid topicId, int partition)
+{
+    private const int ManifestBytesMax = 64 * ByteSizes.MiB;
+
+    private volatile Tuple<ManifestRef, RemoteManifest>? _manifest;
+    private volatile Tuple<RemoteExtent, RemoteExtent[]>? _page;
+    private volatile Tuple<ObjectId, SegmentIndex>? _index;
+
+    public IObjectStore Store => store;
+
+    public string Folder { get; } = FolderOf(topicId, partition);
+
+    /// <summary>What a restore of this partition would find; null if nothing was uploaded.</summary>
+    public static async Task<RemoteSummary?> DescribeNewestAsync(
+        IObjectStore store, Guid topicId, int partition, CancellationToken cancel) =>
+        (await NewestAsync(store, FolderOf(topicId, partition), cancel))?.Manifest.Summary;
+
+    /// <summary>The newest manifest may be uncommitted, but it lists only committed records, and its objects are not collected.</summary>
+    public static async Task<(ManifestRef Name, RemoteManifest Manifest)?> NewestAsync(
+        IObjectStore store, string folder, CancellationToken cancel)
+    {
+        var names = store.ListAsync($"{folder}/manifests", cancel);
+        if (await names.LastOrDefaultAsync(each => ObjectId.Parse(each.Name) is not null, cancel) is not { Name: var name })
+        {
+            return null;
+        }
+
+        var bytes = await store.ReadAllAsync(name, ManifestBytesMax, cancel);
+        var manifest = RemoteCoding.Decode(bytes, RemoteManifest.Read) ?? throw Damaged(store, name);
+        return (new ManifestRef(ObjectId.Parse(name)!.Value, bytes.Length), manifest);
+    }
+
+    public static bool IsLoss(Exception cause) =>
+        cause is ObjectStoreException { Error: ObjectStoreError.NotFound or ObjectStoreError.Damaged };
+
+    public string ManifestName(ObjectId id) => $"{Folder}/manifests/{id}";
+
+    public string PageName(ObjectId id) => $"{Folder}/pages/{id}";
+
+    public string SegmentName(ObjectId id) => $"{Folder}/segments/{id}";
+
+    public ObjectRef RefOf(RemoteExtent segment) => new(SegmentName(segment.Id), segment.Length);
+
+    public void Remember(ManifestRef name, RemoteManifest manifest) => _manifest = new(name, manifest);
+
+    public async Task<RemoteManifest> ManifestAsync(ManifestRef name, CancellationToken cancel)
+    {
+        if (name == default)
+        {
+            return RemoteManifest.Empty;
+        }
+
+        if (_manifest is not { } known || known.Item1 != name)
+        {
+            known = new(name, await LoadAsync(new(ManifestName(name.Id), name.Length), name.Length, RemoteManifest.Read, cancel));
+            _manifest = known;
+        }
+
+        return known.Item2;
+    }
+
+    public async Task<RemoteExtent[]> PageAsync(RemoteExtent page, CancellationToken cancel)
+    {
+        if (_page is not { } known || known.Item1 != page)
+        {
+            var all = await LoadAsync(new(PageName(page.Id), page.Length), page.Length, RemoteExtent.ReadAll, cancel);
+            _page = known = new(page, RemoteExtent.Within(all, page.Base, page.End));
+        }
+
+        return known.Item2;
+    }
+
+    public async Task<SegmentIndex> IndexAsync(RemoteExtent segment, CancellationToken cancel)
+    {
+        if (_index is not { } known || known.Item1 != segment.Id)
+        {
+            _index = known = new(segment.Id, await LoadAsync(RefOf(segment), segment.IndexLength, SegmentIndex.Read, cancel));
+        }
+
+        return known.Item2;
+    }
+
+    /// <summary>The matching segments in offset order. Only matching pages are loaded.</summary>
+    public async IAsyncEnumerable<RemoteExtent> SegmentsAsync(
+        RemoteManifest manifest, Func<RemoteExtent, bool> matches, [EnumeratorCancellation] CancellationToken cancel)
+    {
+        foreach (var page in manifest.Pages.Where(matches))
+        {
+            foreach (var segment in (await PageAsync(page, cancel)).Where(matches))
+            {
+                yield return segment;
+            }
+        }
+
+        foreach (var segment in manifest.Segments.Where(matches))
+        {
+            yield return segment;
+        }
+    }
+
+    /// <summary>Fills the buffer with adjacent blocks.</summary>
+    /// <param name="ahead">Null bypasses the cache.</param>
+    public async Task ReadAsync(
+        RemoteExtent segment, ArraySegment<SegmentBlock> blocks, Memory<byte> into, ReadAhead? ahead, CancellationToken cancel)
+    {
+        var (name, first) = (RefOf(segment), blocks[0].Position);
+        for (var attempt = 0; attempt < 2; attempt++)    // the damage may be in the cache only
+        {
+            await (ahead is { } window
+                ? cache.ReadAsync(name, segment.IndexLength + first, into, window, cancel)
+                : store.ReadAsync(name.Name, segment.IndexLength + first, into, cancel));
+            if (blocks.All(block => Crc32C.Of(into.Span.Slice(block.Position - first, block.Length)) == block.Crc))
+            {
+                return;
+            }
+
+            cache.Forget(name.Name);
+        }
+
+        throw Damaged(store, name.Name);
+    }
+
+    private static string FolderOf(Guid topicId, int partition) => $"topics/{topicId:N}/{partition}";
+
+    private static ObjectStoreException Damaged(IObjectStore store, string name) =>
+        new(ObjectStoreError.Damaged, $"{store.Location}/{name} is damaged: its checksum does not match");
+
+    private async Task<T> LoadAsync<T>(ObjectRef name, int length, Func<BinaryReader, T> read, CancellationToken cancel)
+        where T : class
+    {
+        var bytes = new byte[length];
+        for (var attempt = 0; attempt < 2; attempt++)
+        {
+            await cache.ReadAsync(name, 0, bytes, ReadAhead.None, cancel);
+            if (RemoteCoding.Decode(bytes, read) is { } value)
+            {
+                return value;
+            }
+
+            cache.Forget(name.Name);
+        }
+
+        throw Damaged(store, name.Name);
+    }
+}

@@ -1,0 +1,206 @@
+using ActorBroker.Limits;
+using ActorBroker.Log;
+using ActorBroker.Messages;
+using ActorBroker.Objects;
+using Akka.Actor;
+using Akka.Event;
+
+namespace ActorBroker.Partitions.Tiering;
+
+/// <summary>Answers the requests that need the object store, without holding up the partition's actor.</summary>
+/// <remarks>Each request takes what it needs of the log while in the actor, and later replies from the thread pool, exactly once.</remarks>
+internal sealed class RemoteRequests(
+    TieredLog tier, RemoteObjects objects, PartitionLog log, PartitionIdentity identity, ILoggingAdapter logger) : IDisposable
+{
+    /// <summary>Kafka's remote.fetch.max.wait.ms. The download goes on, and the consumer's next fetch finds it in the cache.</summary>
+    private static readonly TimeSpan FetchWaitMax = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(20);
+
+    private readonly CancellationTokenSource _stopped = new();
+    private int _pending;
+
+    public bool IsIdle => Volatile.Read(ref _pending) == 0;
+
+    /// <param name="bytesMax">Already taken from the fetch's memory.</param>
+    public void Fetch(Fetch fetch, int bytesMax, Offset end, bool isLeader, IActorRef consumer, IActorRef self)
+    {
+        var empty = new Fetched(fetch.Id, null, fetch.From, log.Offsets.HighWatermark, tier.Start) { LastStable = log.LastStable };
+        var (localStart, localEpoch) = (tier.LocalStart, log.EpochAt(tier.LocalStart));
+        end = Offset.Min(end, localStart);
+        _ = ReplyAsync();
+
+        async Task ReplyAsync()
+        {
+            var reply = await RunAsync(fetch.Id, fetch.From, end, ReadAsync, whenSlow: fetch.IsImpatient ? empty : null, isLeader);
+            fetch.Memory?.Adjust(bytesMax, (reply as Fetched)?.BytesTaken ?? 0);
+            if (reply is RemoteSkipped skipped)
+            {
+                self.Tell(skipped.Rest with { BytesMin = 0, WaitsForCompletion = false }, consumer);
+            }
+            else
+            {
+                consumer.Tell(reply, self);
+            }
+        }
+
+        async Task<IReply> ReadAsync(RemoteReader reader)
+        {
+            var (read, aborted) = await reader.ReadAsync(fetch.From.Value, bytesMax, !fetch.IsLimitHard);
+            while (fetch.NeedsRecords && read.Batches is { } skipped && !HasRecords(skipped))
+            {
+                skipped.Dispose();
+                if (read.Next >= end)
+                {
+                    return new RemoteSkipped(fetch with { From = read.Next });
+                }
+
+                (read, aborted) = await reader.ReadAsync(read.Next.Value, bytesMax, !fetch.IsLimitHard);
+            }
+
+            var batches = !read.HasOwnRecords ? read.Batches
+                : fetch.DelayedRecords == 0 ? OwnRecords.Without(read.Batches!)
+                : CopiedBatches.WithDelayed(
+                    read.Batches!, empty.HighWatermark, offset => offset < localStart ? reader.Manifest.EpochAt(offset) : localEpoch);
+            identity.Figures.Traffic.Read(read.Next - fetch.From, batches?.Length ?? 0);
+            return empty with
+            {
+                Batches = batches,
+                Next = read.Next,
+                BytesTaken = fetch.Memory is null ? 0 : batches?.Length ?? 0,
+                Aborted = fetch.IsCommittedOnly && batches is not null ? aborted : [],
+            };
+        }
+    }
+
+    /// <param name="local">The answer from the local log alone.</param>
+    /// <returns>False if that answer is final.</returns>
+    public bool TryFind(FindOffset request, OffsetFound local, IActorRef client, IActorRef self)
+    {
+        var isLargest = request.Question == OffsetQuestion.MaxTimestamp;
+        if (!(isLargest || request.Question == OffsetQuestion.AtTimestamp)
+            || tier.Root!.Summary.MaxTimestamp < (isLargest ? local.Timestamp : request.Timestamp))
+        {
+            return false;
+        }
+
+        _ = RunAsync(request.Id, Offset.None, tier.LocalStart, FindAsync).PipeTo(client, self);
+        return true;
+
+        async Task<IReply> FindAsync(RemoteReader reader)
+        {
+            var hit = await (isLargest
+                ? reader.FindLargestAsync(local.Offset == Offset.None ? null : new TimestampHit(local.Offset, local.Timestamp, local.Epoch))
+                : reader.FindAsync(request.Timestamp));
+            return hit is { } found ? new OffsetFound(request.Id, found.Offset, found.Timestamp, found.Epoch) : local;
+        }
+    }
+
+    /// <returns>False if the local log knows the epoch.</returns>
+    public bool TryFind(FindEpochEnd request, IActorRef client, IActorRef self)
+    {
+        if (request.Epoch == LeaderEpoch.None || request.Epoch >= log.EpochAt(tier.LocalStart + -1))
+        {
+            return false;
+        }
+
+        var start = tier.Start;
+        _ = RunAsync(request.Id, Offset.None, tier.LocalStart, reader =>
+        {
+            var end = reader.Manifest.EndOf(request.Epoch);
+            return Task.FromResult<IReply>(new EpochEndFound(request.Id, end with { EndOffset = Offset.Max(end.EndOffset, start) }));
+        }).PipeTo(client, self);
+        return true;
+    }
+
+    /// <summary>Refuses the pending requests.</summary>
+    public void Dispose()
+    {
+        if (!_stopped.IsCancellationRequested)
+        {
+            _stopped.Cancel();
+            _stopped.Dispose();
+        }
+    }
+
+    private static bool HasRecords(BatchLease batches)
+    {
+        foreach (var batch in new BatchSequence(batches.Bytes.Span, int.MaxValue))
+        {
+            if (batch.RecordCount > 0 && !OwnRecords.IsOwn(batch))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <param name="from">The offset that must not be deleted meanwhile, if any.</param>
+    private async Task<IReply> RunAsync(
+        RequestId id, Offset from, Offset end, Func<RemoteReader, Task<IReply>> read, IReply? whenSlow = null, bool isLeader = true)
+    {
+        var refused = new FetchRefused(id, FetchError.NotLeader, log.Offsets.HighWatermark, tier.Start);
+        using var timeout = new CancellationTokenSource(whenSlow is null ? WaitMax : FetchWaitMax, identity.Storage.Clock);
+        using var cancel = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, _stopped.Token);
+        try
+        {
+            if (Interlocked.Increment(ref _pending) > identity.Settings.ParkedFetchesMax)
+            {
+                return refused with { Error = FetchError.Overloaded };
+            }
+
+            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            while (true)
+            {
+                var root = tier.Root!;
+                if (from != Offset.None && from.Value < root.Start)
+                {
+                    return refused with { Error = FetchError.OffsetOutOfRange, LogStart = new Offset(root.Start) };
+                }
+
+                try
+                {
+                    var manifest = await objects.ManifestAsync(root.Manifest, cancel.Token);
+                    return await read(new RemoteReader(objects, manifest, root.Start, end.Value, cancel.Token));
+                }
+                catch (ObjectStoreException cause) when (RemoteObjects.IsLoss(cause) && tier.Root!.Manifest != root.Manifest)
+                {
+                    // The object was replaced or has expired during the read.
+                }
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            return _stopped.IsCancellationRequested ? refused : whenSlow ?? refused with { Error = FetchError.DiskFailed };
+        }
+        catch (Exception cause)
+        {
+            // A follower's root may be out of date, so only the leader can tell that an object is lost.
+            return !isLeader && RemoteObjects.IsLoss(cause) ? refused : refused with { Error = Report(cause, from) };
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _pending);
+        }
+    }
+
+    private FetchError Report(Exception cause, Offset from)
+    {
+        var isLoss = RemoteObjects.IsLoss(cause);
+        if ((isLoss ? identity.Tiering.Losses : identity.Tiering.Warnings).TryPass(out var held))
+        {
+            logger.Log(isLoss ? LogLevel.ErrorLevel : LogLevel.WarningLevel, cause is IOException ? null : cause,
+                "{0}: cannot read {1} from the object store: {2}{3}{4}",
+                identity.Name, from == Offset.None ? "records" : $"offset {from}", cause.Message,
+                isLoss ? ". Restore the object, or delete the records up to its end" : "", LogGate.More(held));
+        }
+
+        return isLoss ? FetchError.RemoteDataLost : FetchError.DiskFailed;
+    }
+
+    /// <summary>The remote tier has no record for a client that cannot skip empty batches, so the local log must answer.</summary>
+    private sealed record RemoteSkipped(Fetch Rest) : IReply
+    {
+        public RequestId Id => Rest.Id;
+    }
+}

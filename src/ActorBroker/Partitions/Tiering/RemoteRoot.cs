@@ -1,0 +1,45 @@
+using ActorBroker.Log;
+using ActorBroker.Topics;
+
+namespace ActorBroker.Partitions.Tiering;
+
+/// <summary>The replicated state of a partition's remote tier. Its size is constant: the manifest has the list of segments.</summary>
+/// <param name="Epoch">Of the leader that proposed it. Roots are ordered by epoch and sequence.</param>
+/// <param name="FirstEpoch">Older objects belong to replicas that were lost altogether, and are never collected.</param>
+/// <param name="Start">The start of the whole log.</param>
+/// <param name="Floor">Below it the local log has only placeholders, after a restore or an unclean election.</param>
+/// <param name="IsOff">Tiering was turned off, and the log is local again.</param>
+/// <param name="HasGarbage">Objects with records may await deletion, which a new leader takes over.</param>
+internal sealed record RemoteRoot(
+    int Epoch, long Sequence, int FirstEpoch, long Start, long Floor, bool IsOff, bool HasGarbage, ManifestRef Manifest,
+    RemoteSummary Summary)
+{
+    /// <summary>Where the next upload begins.</summary>
+    public Offset End => new(Math.Max(Start, Summary.End));
+
+    public static RemoteRoot New(int epoch, long start) => new(epoch, 0, epoch, start, 0, false, false, default, new RemoteSummary());
+
+    public static RemoteRoot? Decode(byte[] bytes) => RemoteCoding.Decode(bytes, r => new RemoteRoot(
+        r.Int(), r.Long(), r.Int(), r.Long(), r.Long(), r.Long() != 0, r.Long() != 0, new ManifestRef(ObjectId.Read(r), r.Int()),
+        RemoteSummary.Read(r)));
+
+    public byte[] Encode() => RemoteCoding.Encode(writer =>
+    {
+        writer.Numbers(Epoch, Sequence, FirstEpoch, Start, Floor, IsOff ? 1 : 0, HasGarbage ? 1 : 0);
+        Manifest.Id.Write(writer);
+        writer.Numbers(Manifest.Length);
+        Summary.Write(writer);
+    });
+
+    public bool IsAfter(RemoteRoot other) => (Epoch, Sequence).CompareTo((other.Epoch, other.Sequence)) > 0;
+
+    /// <summary>The local start can pass <see cref="End"/> only under a leader that regarded the log as not tiered.</summary>
+    public Offset StartWith(Offset localStart) => IsOff || localStart > End ? localStart : new Offset(Start);
+
+    /// <param name="pendingBytes">Not uploaded yet. Records in both tiers count once.</param>
+    /// <param name="startMax">Delayed records or the topic's table still need the records from here on.</param>
+    public bool IsExpiryDue(TopicSettings topic, long pendingBytes, long startMax, long nowMs) =>
+        (Start > Summary.Start && (Manifest != default || topic.Tiering.Uploads))
+        || (Summary.OldestBytes > 0 && (Summary.OldestEnd <= Start || (Summary.OldestEnd <= startMax
+            && RemoteSummary.IsExpired(topic, Summary.OldestMs, Summary.Bytes + pendingBytes - Summary.OldestBytes, nowMs))));
+}

@@ -1,0 +1,50 @@
+using ActorBroker.Topics;
+
+namespace ActorBroker.Partitions.Tiering;
+
+/// <summary>What a manifest says in total: enough to see without the object store when retention or compaction is due.</summary>
+/// <param name="End">The offset after the last uploaded record.</param>
+/// <param name="CompleteMs">Every record that was stable at this time is uploaded; 0 if that is not known of any time.</param>
+/// <param name="OldestBytes">Of the first segment; 0 if there is none.</param>
+/// <param name="CleanedTo">No record before it is superseded by another one before it.</param>
+/// <param name="DirtySinceMs">When the first of the <paramref name="DirtyBytes"/> was uploaded.</param>
+/// <param name="DirtyNewestMs">The newest record of the first uncompacted segment.</param>
+/// <param name="TombstonesEnd">Tombstones before it are removed.</param>
+/// <param name="TombstonesNext">
+/// Those before it can be removed when delete.retention.ms has passed since <paramref name="TombstonesMs"/>; 0 if there are none.
+/// </param>
+internal sealed record RemoteSummary(
+    long Start = 0, long End = 0, long Bytes = 0, long MaxTimestamp = -1, long CompleteMs = 0,
+    long OldestEnd = 0, long OldestBytes = 0, long OldestMs = 0,
+    long CleanedTo = 0, long DirtyBytes = 0, long DirtySinceMs = 0, long DirtyNewestMs = 0,
+    long TombstonesEnd = 0, long TombstonesNext = 0, long TombstonesMs = 0)
+{
+    public static RemoteSummary Read(BinaryReader r) => new(
+        r.Long(), r.Long(), r.Long(), r.Long(), r.Long(), r.Long(), r.Long(), r.Long(),
+        r.Long(), r.Long(), r.Long(), r.Long(), r.Long(), r.Long(), r.Long());
+
+    /// <summary>Kafka's rule for a whole segment, which local segments follow too.</summary>
+    /// <param name="bytesAfter">The size of the log without this segment.</param>
+    public static bool IsExpired(TopicSettings topic, long newestMs, long bytesAfter, long nowMs) =>
+        nowMs - newestMs > topic.AgeMax?.TotalMilliseconds || bytesAfter >= topic.BytesMax;
+
+    public static bool IsCompactable(TopicSettings topic, long newestMs, long nowMs) =>
+        topic.CompactionLagMin == TimeSpan.Zero || nowMs - newestMs >= topic.CompactionLagMin.TotalMilliseconds;
+
+    public void Write(BinaryWriter writer) => writer.Numbers(
+        Start, End, Bytes, MaxTimestamp, CompleteMs, OldestEnd, OldestBytes, OldestMs,
+        CleanedTo, DirtyBytes, DirtySinceMs, DirtyNewestMs, TombstonesEnd, TombstonesNext, TombstonesMs);
+
+    /// <param name="keptFrom">Delayed records or the topic's table still need the tombstones from here on.</param>
+    public bool AreTombstonesDue(TopicSettings topic, long keptFrom, long nowMs) =>
+        TombstonesNext > 0 && TombstonesNext <= keptFrom && nowMs - TombstonesMs >= topic.TombstoneRetention.TotalMilliseconds;
+
+    /// <summary>The dirty ratio alone would keep a deleted key in a large log for years, so a day's wait is enough too.</summary>
+    public bool IsCompactionDue(TopicSettings topic, long keptFrom, long nowMs)
+    {
+        var waitMaxMs = Math.Min(topic.CompactionLagMax?.TotalMilliseconds ?? double.MaxValue, TimeSpan.MillisecondsPerDay);
+        var isWorthIt = DirtyBytes > 0 && (DirtyBytes >= topic.DirtyRatioMin * Bytes || nowMs - DirtySinceMs >= waitMaxMs);
+        return topic.IsCompacted
+            && (AreTombstonesDue(topic, keptFrom, nowMs) || (isWorthIt && IsCompactable(topic, DirtyNewestMs, nowMs)));
+    }
+}

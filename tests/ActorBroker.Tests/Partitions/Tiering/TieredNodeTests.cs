@@ -1,0 +1,88 @@
+using System.Collections.Immutable;
+using ActorBroker.Kafka;
+using ActorBroker.Kafka.Messages;
+using ActorBroker.Messages.Door;
+using ActorBroker.Objects;
+using ActorBroker.Tests.Support;
+using Akka.Actor;
+using Microsoft.Extensions.Time.Testing;
+
+namespace ActorBroker.Tests.Partitions.Tiering;
+
+/// <summary>Tiered storage as clients see it.</summary>
+public sealed class TieredNodeTests
+{
+    [Fact]
+    public async Task A_single_node_tiers_without_setup_and_serves_consumers_offsets_and_the_gateway()
+    {
+        await using var node = await BrokerNode.StartAsync();
+        await using var client = await OffloadAsync(node);
+        await client.CreateTopicAsync("plain");
+
+        Assert.Equal(["a", "b"], await client.ConsumeAsync("t", 0));
+        foreach (var (timestamp, tiered, plain) in new[] { (0, 0, -1), (-1, 2, 0), (-2, 0, 0), (-4, 2, 0), (-5, 1, -1), (-6, 2, -1) })
+        {
+            Assert.Equal((tiered, plain), (await OffsetAsync(client, "t", timestamp), await OffsetAsync(client, "plain", timestamp)));
+        }
+
+        var read = await node.System.ActorSelection(BrokerDoor.Path).Ask<Records>(new Read("t", 0, Read.Earliest), TimeSpan.FromSeconds(30));
+        Assert.Equal(["a", "b"], read.Items.Select(record => record.ValueText));
+    }
+
+    [Fact]
+    public async Task A_slow_download_does_not_hold_up_other_partitions_and_outlives_its_fetch()
+    {
+        var clock = new FakeTimeProvider();
+        using var store = new MemoryObjectStore(clock);
+        await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { ObjectStore = store });
+        await using var client = await OffloadAsync(node);
+        await client.CreateTopicAsync("plain");
+        await client.ProduceAsync("plain", 0, "tail");
+        store.Faults = (_, name) => name.Contains("/segments/", StringComparison.Ordinal) ? new(TimeSpan.FromSeconds(1)) : default;
+        var both = KafkaRequests.Fetch("t", 0, 0);
+        both.Topics.AddRange(KafkaRequests.Fetch("plain", 0, 0).Topics);
+
+        var answers = (await client.AskAsync<FetchResponse>(both, 11)).Responses.Select(topic => topic.Partitions[0]);
+
+        Assert.Equal([(0, false), (0, true)], answers.Select(each => ((int)each.ErrorCode, each.Records?.Length > 0)));
+        await Eventually.TrueAsync(async () =>
+        {
+            clock.Advance(TimeSpan.FromSeconds(1));    // only between fetches
+            return (await client.AskAsync<FetchResponse>(both, 11)).Responses[0].Partitions[0].Records?.Length > 0;
+        });
+    }
+
+    [Theory]
+    [InlineData("local.retention.ms=11 retention.ms=10", "must not exceed retention.ms=10")]
+    [InlineData("local.retention.bytes=-1 retention.bytes=10", "must not exceed retention.bytes=10")]
+    [InlineData("local.retention.ms=5 remote.log.copy.disable=true", "set it to -2")]
+    [InlineData("local.retention.ms=10 retention.ms=10 remote.log.copy.disable=true", "accepted")]
+    [InlineData("local.retention.ms=9223372036854775807 retention.ms=9223372036854775807", "accepted")]
+    public void Local_retention_must_fit_the_total(string given, string expected)
+    {
+        var configs = given.Split(' ').Select(each => each.Split('=')).ToImmutableDictionary(pair => pair[0], pair => pair[1]);
+        var defaults = BrokerSettings.Read(NodeConfig.Build(new BrokerNodeOptions())).TopicDefaults;
+
+        Assert.Null(defaults.Validate(configs));
+        Assert.Contains(expected, defaults.Validate(configs.Add("remote.storage.enable", "true")) ?? "accepted", StringComparison.Ordinal);
+    }
+
+    private static async Task<KafkaClient> OffloadAsync(BrokerNode node)
+    {
+        var client = await KafkaClient.ConnectAsync(node);
+        await client.CreateTopicAsync(
+            "t", 1, ("remote.storage.enable", "true"), ("local.retention.bytes", "0"), ("remote.log.upload.interval.ms", "100"),
+            ("retention.ms", "-1"));
+        await client.ProduceAsync("t", 0, "a", "b");
+        await Eventually.TrueAsync(async () => await OffsetAsync(client, "t", -4) == 2);
+        return client;
+    }
+
+    private static async Task<long> OffsetAsync(KafkaClient client, string topic, long timestamp)
+    {
+        var request = new ListOffsetsRequest { ReplicaId = -1, Topics = [new() { Name = topic, Partitions = [new() { Timestamp = timestamp }] }] };
+        var answer = (await client.AskAsync<ListOffsetsResponse>(request, 11)).Topics[0].Partitions[0];
+        Assert.Equal(ErrorCode.None, (ErrorCode)answer.ErrorCode);
+        return answer.Offset;
+    }
+}

@@ -1,0 +1,123 @@
+using ActorBroker.Log;
+using ActorBroker.Partitions;
+using ActorBroker.Partitions.Tiering;
+using ActorBroker.Tests.Support;
+using static ActorBroker.Partitions.OffsetQuestion;
+using static ActorBroker.Tests.Partitions.Tiering.TieredTrio;
+
+namespace ActorBroker.Tests.Partitions.Tiering;
+
+[Trait(Tier.Name, Tier.Integration)]
+public sealed class TieredReplicaTests
+{
+    /// <summary>KAFKA-15695.</summary>
+    [Fact]
+    public async Task A_new_replica_copies_only_the_tail_and_knows_producers_epochs_and_aborted_transactions()
+    {
+        await using var trio = await StartAsync(1);
+        await trio.TransactAsync(7, "k=aborted", ControlType.Abort);
+        await trio.OffloadedAsync();
+        await RestartAsync(trio, 1);
+        await trio.OffloadAsync(KafkaRequests.IdempotentBatch(8, 0, "old"));
+        trio.Configure("remote.log.copy.disable", "true");
+        trio.Bucket.Faults = (_, _) => Failure;
+        await trio.StoreAsync(1, "tail");
+
+        await trio.MoveAsync(number: 1, from: 1, to: 2);
+        await RestartAsync(trio, 2);
+
+        Assert.Equal(["=tail"], trio.RecordsOf(2));
+        Assert.Equal((0, 3), (await trio.OffsetAsync(Earliest, node: 2), await trio.OffsetAsync(EarliestLocal, node: 2)));
+        Assert.Equal(2, Assert.IsType<Appended>(await trio.AppendAsync(2, KafkaRequests.IdempotentBatch(8, 0, "old"))).BaseOffset.Value);
+        trio.Bucket.Faults = null;
+        await Eventually.TrueAsync(async () => await trio.AskAsync(2, From(0) with { IsCommittedOnly = true }) is Fetched { Aborted: [_] });
+        var epoch = Assert.IsType<EpochEndFound>(await trio.AskAsync(2, new FindEpochEnd(default, new(1), LeaderEpoch.None)));
+        Assert.Equal(new EpochEnd(new(1), new(2)), epoch.End);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task An_empty_partition_is_restored_with_its_offsets_in_a_later_epoch(int replicas)
+    {
+        await using var old = await StartAsync(1);
+        await old.OffloadAsync("deleted");
+        await RestartAsync(old, 1);
+        await old.DeleteBeforeAsync(1);
+        await old.OffloadAsync("a", "b");
+        await using var trio = await StartAsync(replicas);
+        foreach (var (name, bytes) in old.Bucket.Objects)
+        {
+            trio.Bucket.Set(name.Replace($"{old.Topic.Id:N}", $"{trio.Topic.Id:N}", StringComparison.Ordinal), bytes);
+        }
+
+        trio.Bucket.Faults = (_, _) => Failure;
+        trio.Configure("remote.log.restore", "true");
+        await trio.UploadFailedAsync();
+        Assert.IsType<AppendRefused>(await trio.AppendAsync(1, KafkaRequests.Batch("early")));
+        trio.Bucket.Faults = null;
+
+        var leader = await trio.LeaderAsync(above: old.EpochOf(1), 1, 2, 3);
+        await trio.ReachesAsync(Earliest, 1, leader);
+        Assert.Equal(3, await trio.StoreAsync(leader, "c"));
+        await trio.OffloadedAsync(leader);
+        Assert.Equal(["a", "b", "c"], await trio.ReadAsync(leader, from: 1));
+    }
+
+    [Fact]
+    public async Task An_unclean_election_of_a_stale_replica_keeps_the_history_that_it_knew()
+    {
+        await using var trio = await StartAsync(3);
+        await trio.OffloadAsync("a");
+        await Eventually.TrueAsync(() => trio.RootOf(3)?.End.Value == 1 && trio.RecordsOf(3).Count == 0);
+        trio.CutOff(3);
+        await trio.OffloadAsync("lost");
+        await Eventually.TrueAsync(() => trio.Names("manifests").Length == 1);
+        await trio.KillAsync(1);
+        await trio.KillAsync(2);
+
+        trio[3].Directory.Find(ReplicaTrio.Name)!.Actor.Tell(ReplicaTrio.ElectionAbove(10), null);
+
+        await Eventually.TrueAsync(() => !trio.BucketHas("lost"));
+        Assert.Equal(1, await trio.StoreAsync(3, "b"));
+        Assert.Equal(["a", "b"], await trio.ReadAsync(3));
+    }
+
+    [Fact]
+    public async Task A_single_replica_that_lost_its_disk_does_not_delete_its_earlier_objects()
+    {
+        await using var trio = await StartAsync(1);
+        await trio.OffloadAsync("history");
+        await trio.ForgetAllAsync(1);
+        await trio.RestartAsync(1);
+        await trio.LeaderAsync(above: 1, 1);
+
+        await trio.OffloadAsync("a");
+
+        await Eventually.TrueAsync(() => trio.RootOf(1) is { HasGarbage: false });
+        Assert.True(trio.BucketHas("history"));
+    }
+
+    [Fact]
+    public async Task A_damaged_root_takes_the_replica_offline()
+    {
+        await using var trio = await StartAsync(1);
+        await trio.OffloadAsync("a");
+        var path = trio.RootPath(1);
+        await trio.KillAsync(1);
+        await File.WriteAllBytesAsync(path, (await File.ReadAllBytesAsync(path))[..^1]);
+
+        await trio.RestartAsync(1);
+
+        Assert.Contains(TieredLog.FileName, $"{await trio[1].NextAsync<PartitionFenced>()}", StringComparison.Ordinal);
+    }
+
+    private static async Task RestartAsync(ReplicaTrio trio, int node)
+    {
+        var epoch = trio.EpochOf(node);
+        await trio.KillAsync(node);
+        await trio.RestartAsync(node);
+        await trio.LeaderAsync(epoch, node);
+        trio.Publish(trio.Partition with { Epoch = new(trio.EpochOf(node)) });
+    }
+}
