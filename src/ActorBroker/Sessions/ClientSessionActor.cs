@@ -218,7 +218,7 @@ internal sealed class ClientSessionActor : ReceiveActor, IWithTimers
         }
 
         var room = Quotas.IsPaused ? _received.FreeForFrame : _received.Free;
-        var count = _reader.Read(room.Span);
+        var count = _reader.Read(room.Span, isPeer: Gate?.Peer is not null);
         if (count == ReceiveOutcome.End)
         {
             OnConnectionEnded();

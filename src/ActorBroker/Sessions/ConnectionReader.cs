@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using ActorBroker.Scheduling;
 using ActorBroker.Sessions.Transport;
 
 namespace ActorBroker.Sessions;
@@ -9,6 +10,10 @@ internal sealed class ConnectionReader(IClientConnection connection, Action onRe
 {
     /// <summary>After a read of this size more has probably arrived, so the next read is tried without a wait.</summary>
     private const int BulkBytes = 4 * ByteSizes.KiB;
+
+    /// <summary>A read of this size pays for a thread switch. A peer's must be larger: it holds small batches of many partitions.</summary>
+    private const int ClientOffloadBytes = 8 * ByteSizes.KiB;
+    private const int PeerOffloadBytes = 48 * ByteSizes.KiB;
 
     private ValueTaskAwaiter _wait;
     private bool _mayHaveMore;
@@ -42,10 +47,15 @@ internal sealed class ConnectionReader(IClientConnection connection, Action onRe
     }
 
     /// <returns>The number of bytes, or a <see cref="ReceiveOutcome"/>.</returns>
-    public int Read(Span<byte> buffer)
+    public int Read(Span<byte> buffer, bool isPeer)
     {
         var count = connection.Receive(buffer);
         _mayHaveMore = count >= Math.Min(buffer.Length, BulkBytes);
+        if (count >= (isPeer ? PeerOffloadBytes : ClientOffloadBytes))
+        {
+            EventLoop.Offload();
+        }
+
         return count;
     }
 

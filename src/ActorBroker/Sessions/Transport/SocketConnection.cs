@@ -16,9 +16,6 @@ internal sealed class SocketConnection : IClientConnection
 
     private const int CopiesBytes = 16 * ByteSizes.KiB;
 
-    /// <summary>A read of this size brings enough work to pay for a thread switch.</summary>
-    private const int OffloadBytes = 48 * ByteSizes.KiB;
-
     private readonly Socket _socket;
     private readonly SocketReadiness? _readiness;
     private readonly SocketOperation _wait = new();
@@ -52,11 +49,6 @@ internal sealed class SocketConnection : IClientConnection
         _readiness?.BeforeRead();
         var count = _socket.Receive(buffer, SocketFlags.None, out var error);
         _readiness?.AfterRead(filledBuffer: count == buffer.Length);
-        if (count >= OffloadBytes)
-        {
-            EventLoop.Offload();
-        }
-
         if (count > 0)
         {
             return count;
