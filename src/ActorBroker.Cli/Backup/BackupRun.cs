@@ -25,7 +25,7 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
     private readonly Lock _gate = new();
 
     /// <summary>Folders of copies that the catalog names until it is saved.</summary>
-    private readonly List<string> _replaced = [];
+    private readonly List<BackupPath> _replaced = [];
     private readonly SortedSet<string> _unreadable = new(StringComparer.Ordinal);
     private long _savedAt = io.Clock.GetTimestamp();
 
@@ -125,7 +125,7 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
     /// <summary>Who deletes a topic's folder has no more use for what was in it, or wants it copied anew.</summary>
     private void DropDeleted(BackupCatalog catalog)
     {
-        foreach (var topic in catalog.Topics.Where(topic => topic.Partitions.Exists(partition => partition.Files.Count > 0) && !Directory.Exists(folder.FolderOf(topic))).ToArray())
+        foreach (var topic in catalog.Topics.Where(topic => topic.Partitions.Exists(partition => partition.Files.Count > 0) && !folder.FolderOf(topic).IsFolder).ToArray())
         {
             Tell($"'{folder.FolderOf(topic)}' was deleted: {(topic.Gone is null ? $"topic {topic.Name} is copied again" : "the topic is dropped from the backup")}");
             catalog.Topics.Remove(topic);
@@ -228,7 +228,7 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
                 part.Has.End = Math.Min(part.End, slice.Next.Value);
                 Progress.Add(records, bytes);
                 if (part.IsAnew || !IsSaveDue) continue;
-                writer.Complete();
+                await writer.CompleteAsync();
                 Keep(part);
             }
 
@@ -247,7 +247,7 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
         }
         finally
         {
-            writer.Complete();
+            await writer.CompleteAsync();
             if (!part.IsAnew) Keep(part);
         }
     }

@@ -1,25 +1,24 @@
 using System.Buffers;
 using ActorBroker.Log;
-using Microsoft.Win32.SafeHandles;
 
 namespace ActorBroker.Cli.Backup;
 
 /// <summary>Reads the batches of one file, one after the other, and checks their CRC. Holds as much as the largest batch needs.</summary>
 internal sealed class BatchFileReader : IDisposable
 {
-    private const int ReadBytes = ByteSizes.MiB;
-    private readonly SafeFileHandle _file;
+    private const int ReadBytes = 4 * ByteSizes.MiB;
+    private readonly Stream _file;
     private readonly long _length;
     private byte[] _buffer = ArrayPool<byte>.Shared.Rent(ReadBytes);
     private int _start;
     private int _end;
 
     /// <param name="from">Where a batch begins.</param>
-    public BatchFileReader(string path, long from = 0)
+    public BatchFileReader(BackupPath path, long from = 0)
     {
-        _file = File.OpenHandle(path, options: FileOptions.Asynchronous | FileOptions.SequentialScan);
-        _length = RandomAccess.GetLength(_file);
-        Position = from;
+        _file = path.OpenRead();
+        _length = _file.Length;
+        _file.Position = Position = from;
     }
 
     /// <summary>Behind the last batch, in bytes.</summary>
@@ -76,7 +75,7 @@ internal sealed class BatchFileReader : IDisposable
         (_start, _end) = (0, there);
         while (_end < wanted)
         {
-            var count = await RandomAccess.ReadAsync(_file, _buffer.AsMemory(_end), Position + _end, cancellationToken);
+            var count = await _file.ReadAsync(_buffer.AsMemory(_end), cancellationToken);
             if (count == 0) throw new EndOfStreamException("the file became shorter while it was read");
             _end += count;
         }

@@ -13,33 +13,20 @@ internal static class CheckedJson
     private const string Checksum = ",\n  \"crc32c\": \"";
 
     /// <summary>Replaces the file at once: whoever reads it, also after a loss of power, finds the old content or the new one.</summary>
-    public static void Write<T>(string path, T value, JsonTypeInfo<T> type, bool isPrivate = false)
+    public static void Write<T>(BackupPath path, T value, JsonTypeInfo<T> type, bool isPrivate = false)
     {
         var body = JsonSerializer.Serialize(value, type).ReplaceLineEndings("\n")[..^"\n}".Length];
         var text = string.Create(CultureInfo.InvariantCulture, $"{body}{Checksum}{Crc32C.Of(Encoding.UTF8.GetBytes(body)):x8}\"{End}");
-        var news = $"{path}.new";
-        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
-        if (isPrivate && !OperatingSystem.IsWindows())
-        {
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        }
-
-        using (var file = new FileStream(news, options))
-        {
-            file.Write(Encoding.UTF8.GetBytes(text));
-            file.Flush(flushToDisk: true);
-        }
-
-        File.Move(news, path, overwrite: true);
+        path.Replace(Encoding.UTF8.GetBytes(text), isPrivate);
     }
 
     /// <returns>Null: there is no such file.</returns>
     /// <exception cref="CliException">It is damaged, or somebody has changed it.</exception>
-    public static T? Read<T>(string path, JsonTypeInfo<T> type)
+    public static T? Read<T>(BackupPath path, JsonTypeInfo<T> type)
         where T : class
     {
-        if (!File.Exists(path)) return null;
-        var text = File.ReadAllText(path);
+        if (path.Length is null) return null;
+        var text = path.ReadText();
         var at = text.LastIndexOf(Checksum, StringComparison.Ordinal);
         try
         {

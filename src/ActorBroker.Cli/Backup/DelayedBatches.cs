@@ -13,7 +13,7 @@ internal sealed class DelayedBatches(BackupFolder folder, BackedUpTopic topic, i
 {
     private const int FetchBytes = 4 * ByteSizes.MiB;
 
-    private readonly string _path = Path.Combine(folder.FolderOf(topic), "delayed", $"{partition}");
+    private readonly BackupPath _path = folder.FolderOf(topic) / "delayed" / $"{partition}";
     private readonly HashSet<long> _openTransactions = [];
     private BackedUpFile? _copy;
 
@@ -40,6 +40,7 @@ internal sealed class DelayedBatches(BackupFolder folder, BackedUpTopic topic, i
     {
         var log = new PartitionBatches(admin, new(topic.Name, partition)) { IsolationLevel = IsolationLevel.ReadUncommitted };
         var copy = new BackedUpFile { From = (topic.Delayed.GetValueOrDefault(partition)?.From ?? 0) + 1 };
+        var path = _path / PartitionInventory.FileName(copy.From);
         FileStream? file = null;
         try
         {
@@ -54,8 +55,7 @@ internal sealed class DelayedBatches(BackupFolder folder, BackedUpTopic topic, i
                     next = batch.NextOffset.Value;
                     if (IsNeeded(batch, end))
                     {
-                        file ??= File.Create(
-                            Path.Combine(Directory.CreateDirectory(_path).FullName, PartitionInventory.FileName(copy.From)));
+                        file ??= path.OpenWrite(0);
                         file.Write(batch.Bytes);
                         copy.Add(batch);
                     }
@@ -76,7 +76,7 @@ internal sealed class DelayedBatches(BackupFolder folder, BackedUpTopic topic, i
                 }
             }
 
-            file?.Flush(flushToDisk: true);
+            await (file is null ? Task.CompletedTask : path.CommitAsync(file));
             _copy = copy;
         }
         catch (BrokerException denied) when (Refusal.Parse(denied.Reason)?.Code == ErrorCode.ClusterAuthorizationFailed)

@@ -17,7 +17,8 @@ internal static class PartitionInventory
     /// <param name="tell">Is told, in a line each, of files that are none of the backup's.</param>
     /// <returns>How many bytes are behind the last whole batch: the half-written end of an interrupted backup.</returns>
     /// <exception cref="DamagedBackupException">What the catalog knows is not there, or not as it was written.</exception>
-    public static async Task<long> TakeAsync(string folder, BackedUpPartition partition, bool isThorough, Action<string> tell, CancellationToken cancellationToken)
+    public static async Task<long> TakeAsync(
+        BackupPath folder, BackedUpPartition partition, bool isThorough, Action<string> tell, CancellationToken cancellationToken)
     {
         foreach (var path in Files(folder).Where(path => StartOf(path) is null)) tell($"'{path}' is not part of the backup, and is left as it is");
         var known = partition.Files.ToDictionary(file => file.From);
@@ -26,57 +27,58 @@ internal static class PartitionInventory
         long torn = 0;
         foreach (var from in Starts(folder).Where(from => from >= first))    // what is before was left by a backup that was to delete it
         {
-            var path = Path.Combine(folder, FileName(from));
+            var path = folder / FileName(from);
             if (known.Remove(from, out var file)) isNewest = known.Count == 0;
             if (!isNewest && file is null) throw Damaged(path, 0, "it is an unexpected file between the backup's files");
             if (file is null) partition.Files.Add(file = new BackedUpFile { From = from });
-            if (torn > 0) torn += new FileInfo(path).Length;    // written behind a gap
+            if (torn > 0) torn += path.Length ?? 0;    // written behind a gap
             else torn = await LookAsync(path, partition, file, isThorough, cancellationToken);
             if (torn > 0 && !isNewest) throw Damaged(path, file.Bytes, "it has unexpected trailing data");
         }
 
-        if (known.Count > 0) throw Damaged(Path.Combine(folder, FileName(known.Keys.Min())), 0, "it is missing");
+        if (known.Count > 0) throw Damaged(folder / FileName(known.Keys.Min()), 0, "it is missing");
         partition.Files.RemoveAll(file => file.Bytes == 0);
         return torn;
     }
 
     /// <summary>Cuts off what is behind the last whole batch, and deletes files that have none, empty ones too.</summary>
-    public static void Cut(string folder, BackedUpPartition partition)
+    public static void Cut(BackupPath folder, BackedUpPartition partition)
     {
         foreach (var from in Starts(folder).ToArray())
         {
-            var path = Path.Combine(folder, FileName(from));
+            var path = folder / FileName(from);
             if (partition.Files.Find(file => file.From == from) is not { } file)
             {
-                File.Delete(path);
+                path.Delete();
             }
-            else if (new FileInfo(path).Length > file.Bytes)
+            else if (path.Length > file.Bytes)
             {
-                using var handle = File.OpenHandle(path, access: FileAccess.Write);
-                RandomAccess.SetLength(handle, file.Bytes);
+                path.Truncate(file.Bytes);
             }
         }
     }
 
     /// <summary>Deletes a copy of a partition. Files that are none of the backup's stay, and their folder with them.</summary>
     /// <param name="folder">It need not be there.</param>
-    public static void Delete(string folder)
+    public static void Delete(BackupPath folder)
     {
-        foreach (var from in Starts(folder).ToArray()) File.Delete(Path.Combine(folder, FileName(from)));
-        if (Directory.Exists(folder) && !Directory.EnumerateFileSystemEntries(folder).Any()) Directory.Delete(folder);
+        foreach (var from in Starts(folder).ToArray()) (folder / FileName(from)).Delete();
+        if (folder.IsFolder && folder.Children().Length == 0) folder.Delete();
     }
 
-    private static IEnumerable<long> Starts(string folder) => Files(folder).Select(StartOf).OfType<long>().Order();
+    private static IEnumerable<long> Starts(BackupPath folder) => Files(folder).Select(StartOf).OfType<long>().Order();
 
-    private static IEnumerable<string> Files(string folder) => Directory.Exists(folder) ? Directory.EnumerateFiles(folder) : [];
+    private static IEnumerable<BackupPath> Files(BackupPath folder) => folder.Children().Where(child => !child.IsFolder);
 
     /// <returns>Null: no backup has named a file so.</returns>
-    private static long? StartOf(string path) =>
-        long.TryParse(Path.GetFileNameWithoutExtension(path), NumberStyles.None, CultureInfo.InvariantCulture, out var from) && Path.GetFileName(path) == FileName(from) ? from : null;
+    private static long? StartOf(BackupPath path) =>
+        long.TryParse(Path.GetFileNameWithoutExtension(path.Name), NumberStyles.None, CultureInfo.InvariantCulture, out var from)
+            && path.Name == FileName(from) ? from : null;
 
-    private static async Task<long> LookAsync(string path, BackedUpPartition partition, BackedUpFile file, bool isThorough, CancellationToken cancellationToken)
+    private static async Task<long> LookAsync(
+        BackupPath path, BackedUpPartition partition, BackedUpFile file, bool isThorough, CancellationToken cancellationToken)
     {
-        var length = new FileInfo(path).Length;
+        var length = path.Length ?? 0;
         if (length < file.Bytes) throw Damaged(path, length, $"it ends there, and had {file.Bytes} bytes");
         if (length == file.Bytes && !isThorough) return 0;
         var seen = isThorough ? new BackedUpFile { From = file.From } : file;
@@ -101,6 +103,6 @@ internal static class PartitionInventory
         return batch.NextOffset.Value;
     }
 
-    private static DamagedBackupException Damaged(string path, long at, string why) => new(
-        $"'{path}' is damaged at byte {at} ({why}): take it from a copy of the folder; or delete the topic's folder '{Path.GetDirectoryName(Path.GetDirectoryName(path))}', and the next backup copies that topic again");
+    private static DamagedBackupException Damaged(BackupPath path, long at, string why) => new(
+        $"'{path}' is damaged at byte {at} ({why}): take it from a copy of the folder; or delete the topic's folder '{path.Parent.Parent}', and the next backup copies that topic again");
 }

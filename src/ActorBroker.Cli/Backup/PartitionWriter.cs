@@ -1,16 +1,15 @@
 using ActorBroker.Log;
-using Microsoft.Win32.SafeHandles;
 
 namespace ActorBroker.Cli.Backup;
 
 /// <summary>Writes batches behind those that a partition's folder has.</summary>
-/// <remarks>One call at a time. What it has written is in <paramref name="partition"/> at once, and on the disk after <see cref="Complete"/>.</remarks>
+/// <remarks>One call at a time. What it has written is in <paramref name="partition"/> at once, and durable after <see cref="CompleteAsync"/>.</remarks>
 /// <param name="folder">Of the partition; made when there is something to write.</param>
 /// <param name="partition">As <see cref="PartitionInventory"/> has found it.</param>
 /// <param name="fileBytesMax">A new file begins when one is as large; it may exceed this by what is written at a time.</param>
-internal sealed class PartitionWriter(string folder, BackedUpPartition partition, long fileBytesMax) : IDisposable
+internal sealed class PartitionWriter(BackupPath folder, BackedUpPartition partition, long fileBytesMax) : IDisposable
 {
-    private SafeFileHandle? _handle;
+    private FileStream? _stream;
     private BackedUpFile? _file;
 
     /// <summary>Writes the batches that begin before an offset.</summary>
@@ -23,9 +22,9 @@ internal sealed class PartitionWriter(string folder, BackedUpPartition partition
         {
             var length = LengthBefore(end, piece.Span);
             if (length == 0) continue;
-            var file = FileFor(piece.Span);
+            var file = await FileForAsync(First(piece.Span).BaseOffset.Value);
             var before = file.Records;
-            await RandomAccess.WriteAsync(_handle!, piece[..length], file.Bytes, cancellationToken);
+            await _stream!.WriteAsync(piece[..length], cancellationToken);
             Note(file, piece.Span[..length]);
             records += file.Records - before;
             bytes += length;
@@ -34,30 +33,44 @@ internal sealed class PartitionWriter(string folder, BackedUpPartition partition
         return (records, bytes);
     }
 
-    /// <summary>Comes back when all is on the disk.</summary>
-    public void Complete()
+    /// <summary>Makes all that was written durable, and closes the file.</summary>
+    public async Task CompleteAsync()
     {
-        if (_handle is not null) RandomAccess.FlushToDisk(_handle);
+        if (_file is { Bytes: > 0 })
+        {
+            _stream!.SetLength(_file.Bytes);    // drops the rest of a failed write
+            await PathOf(_file).CommitAsync(_stream);
+        }
+        else if (_file is not null)
+        {
+            partition.Files.Remove(_file);
+        }
+
+        _stream?.Dispose();
+        (_stream, _file) = (null, null);
     }
 
-    public void Dispose() => _handle?.Dispose();
+    public void Dispose() => _stream?.Dispose();
 
-    private BackedUpFile FileFor(ReadOnlySpan<byte> batches)
-    {
-        if (_file is null && partition.Files is [.., var last]) Open(last, FileMode.Open);
-        if (_file is not null && _file.Bytes < fileBytesMax) return _file;
-        Complete();
-        Directory.CreateDirectory(folder);
-        Open(new BackedUpFile { From = First(batches).BaseOffset.Value }, FileMode.CreateNew);
-        partition.Files.Add(_file!);
-        return _file!;
-    }
+    private BackupPath PathOf(BackedUpFile file) => folder / PartitionInventory.FileName(file.From);
 
-    private void Open(BackedUpFile file, FileMode mode)
+    private async ValueTask<BackedUpFile> FileForAsync(long offset)
     {
-        _handle?.Dispose();
-        _handle = File.OpenHandle(Path.Combine(folder, PartitionInventory.FileName(file.From)), mode, FileAccess.Write, FileShare.Read, FileOptions.Asynchronous);
-        _file = file;
+        if (_file?.Bytes < fileBytesMax)
+        {
+            return _file;
+        }
+
+        await CompleteAsync();
+        var continued = folder.CanAppend && partition.Files is [.., var last] && last.Bytes < fileBytesMax ? last : null;
+        var file = continued ?? new BackedUpFile { From = offset };
+        _stream = PathOf(file).OpenWrite(file.Bytes);
+        if (continued is null)
+        {
+            partition.Files.Add(file);
+        }
+
+        return _file = file;
     }
 
     private static int LengthBefore(long end, ReadOnlySpan<byte> batches)

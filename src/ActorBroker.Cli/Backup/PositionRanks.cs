@@ -9,7 +9,8 @@ internal static class PositionRanks
     /// <summary>Reads only files that have one of the offsets, and each of them once.</summary>
     /// <param name="folder">Of the partition.</param>
     /// <exception cref="DamagedBackupException">A checksum is wrong.</exception>
-    public static async Task<IReadOnlyDictionary<long, long>> OfAsync(string folder, BackedUpPartition partition, IEnumerable<long> offsets, CancellationToken cancellationToken)
+    public static async Task<IReadOnlyDictionary<long, long>> OfAsync(
+        BackupPath folder, BackedUpPartition partition, IEnumerable<long> offsets, CancellationToken cancellationToken)
     {
         var open = new Queue<long>(offsets.Distinct().Order());
         var ranks = new Dictionary<long, long>();
@@ -32,7 +33,8 @@ internal static class PositionRanks
         while (open.TryPeek(out var offset) && offset <= upTo) ranks[open.Dequeue()] = rank;
     }
 
-    private static async Task LookAsync(string folder, BackedUpFile file, Queue<long> open, Dictionary<long, long> ranks, long rank, CancellationToken cancellationToken)
+    private static async Task LookAsync(
+        BackupPath folder, BackedUpFile file, Queue<long> open, Dictionary<long, long> ranks, long rank, CancellationToken cancellationToken)
     {
         using var batches = new StoredBatches(folder, new BackedUpPartition { Files = { file } });
         while (open.Count > 0 && await batches.NextAsync(cancellationToken)) Look(batches.Current.Span, open, ranks, rank + batches.Rank);

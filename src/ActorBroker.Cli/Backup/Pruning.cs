@@ -9,14 +9,15 @@ internal static class Pruning
     public static void Prune(BackupFolder folder, NameFilter topics, IReadOnlyList<(BackedUpTopic Entry, SourceTopic Source)> copied, Action<string> tell)
     {
         var catalog = folder.Catalog!;
-        List<string> files = [];
+        List<BackupPath> files = [];
         foreach (var (entry, source) in copied)
         {
             for (var number = 0; number < entry.Partitions.Count; number++)
             {
                 var partition = entry.Partitions[number];
                 var old = CountBefore(partition, source.Partitions[number].Start);
-                files.AddRange(partition.Files.Take(old).Select(file => Path.Combine(folder.FolderOf(entry, number), PartitionInventory.FileName(file.From))));
+                files.AddRange(partition.Files.Take(old)
+                    .Select(file => folder.FolderOf(entry, number) / PartitionInventory.FileName(file.From)));
                 partition.Files.RemoveRange(0, old);
             }
         }
@@ -31,8 +32,8 @@ internal static class Pruning
         catalog.Groups.RemoveAll(group => group.Positions.Count == 0);
         if (files.Count + gone.Length == 0) return;
         folder.Save();    // first: a catalog that names files which are gone would be damaged
-        files.ForEach(File.Delete);
-        foreach (var path in gone.Select(topic => folder.FolderOf(topic)).Where(Directory.Exists)) Directory.Delete(path, recursive: true);
+        files.ForEach(file => file.Delete());
+        Array.ForEach(gone, topic => folder.FolderOf(topic).Delete());
         if (files.Count > 0) tell($"deleted from the backup: {Words.Count(files.Count, "file")} of records that the cluster no longer has");
         foreach (var topic in gone) tell($"deleted from the backup: topic {topic.Folder}, which the cluster no longer has");
     }

@@ -4,7 +4,7 @@ using ActorBroker.Log;
 namespace ActorBroker.Cli.Backup;
 
 /// <summary>Writes what a backup has of one partition into a new one.</summary>
-internal sealed record RestorePart(string Folder, BackedUpPartition Stored, TargetPartition Target, ProducerIdentity Producer)
+internal sealed record RestorePart(BackupPath Folder, BackedUpPartition Stored, TargetPartition Target, ProducerIdentity Producer)
 {
     private const int WindowBytes = 4 * ByteSizes.MiB;
 

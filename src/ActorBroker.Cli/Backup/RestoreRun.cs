@@ -12,7 +12,7 @@ namespace ActorBroker.Cli.Backup;
 internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, CliIo io, RestoreChoice choice)
 {
     private RestoreState _state = null!;
-    private string _statePath = "";
+    private BackupPath _statePath = "";
 
     /// <summary>What was copied.</summary>
     public CopyProgress Progress { get; private set; } = new(io, 0);

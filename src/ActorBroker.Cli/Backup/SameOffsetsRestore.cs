@@ -27,7 +27,7 @@ internal sealed class SameOffsetsRestore(BrokerAdmin admin, BackupFolder folder,
     /// <summary>The number of records that earlier runs have restored.</summary>
     public long Resumed { get; private set; }
 
-    private string Folder => folder.FolderOf(topic.Entry, number);
+    private BackupPath Folder => folder.FolderOf(topic.Entry, number);
 
     public async Task ResumeAsync(CancellationToken ct)
     {

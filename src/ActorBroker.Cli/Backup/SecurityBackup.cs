@@ -79,7 +79,7 @@ internal sealed record SecurityBackup(
         }
     }
 
-    private static string PathIn(BackupFolder folder) => Path.Combine(folder.Path, "security.json");
+    private static BackupPath PathIn(BackupFolder folder) => folder.Root / "security.json";
 
     private static Task<IReadOnlyList<BackedUpCredential>> ExportUsersAsync(BrokerAdmin admin, CancellationToken ct) =>
         admin.Brokers.TryAsync<IReadOnlyList<BackedUpCredential>>("Could not list users", async end =>

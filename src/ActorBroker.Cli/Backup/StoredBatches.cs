@@ -5,7 +5,7 @@ namespace ActorBroker.Cli.Backup;
 /// <summary>Reads the batches that a backup has of one partition, through all its files.</summary>
 /// <param name="folder">Of the partition.</param>
 /// <param name="partition">As <see cref="PartitionInventory"/> has found it.</param>
-internal sealed class StoredBatches(string folder, BackedUpPartition partition) : IDisposable
+internal sealed class StoredBatches(BackupPath folder, BackedUpPartition partition) : IDisposable
 {
     private BatchFileReader? _file;
     private BackedUpFile? _seen;
@@ -62,7 +62,7 @@ internal sealed class StoredBatches(string folder, BackedUpPartition partition) 
 
     public void Dispose() => _file?.Dispose();
 
-    private string PathOf(int file) => Path.Combine(folder, PartitionInventory.FileName(partition.Files[file].From));
+    private BackupPath PathOf(int file) => folder / PartitionInventory.FileName(partition.Files[file].From);
 
     private void Look(ReadOnlySpan<byte> bytes)
     {

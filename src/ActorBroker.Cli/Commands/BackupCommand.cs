@@ -1,6 +1,7 @@
 using System.CommandLine;
 using ActorBroker.Cli.Administration;
 using ActorBroker.Cli.Backup;
+using ActorBroker.Cli.Input;
 using ActorBroker.Client;
 
 namespace ActorBroker.Cli.Commands;
@@ -9,7 +10,7 @@ namespace ActorBroker.Cli.Commands;
 internal sealed class BackupCommand
 {
     private const string GoesOn = "the same command resumes from there";
-    private readonly Argument<string> _folder = new("FOLDER") { Description = "Backup directory. An existing backup is updated incrementally." };
+    private readonly Argument<string> _folder = new("FOLDER") { Description = "Directory, s3://BUCKET/PREFIX or az://CONTAINER/PREFIX. An existing backup is updated incrementally." };
     private readonly Option<string?> _topics = Opt.Text("--topics", "Only these topics. Default: all except internal topics.", "NAME,PREFIX*");
     private readonly Option<string?> _groups = Opt.Text("--groups", "Only the committed offsets of these groups; '' for none. Default: all.", "NAME,PREFIX*");
     private readonly Option<bool> _prune = Opt.Flag("--prune", "Remove data of the selected topics that the cluster has deleted.");
@@ -19,7 +20,7 @@ internal sealed class BackupCommand
     public static Command Create(CliIo io)
     {
         var it = new BackupCommand();
-        return new Command("backup", "Back up topics and committed offsets to a directory.")
+        return new Command("backup", "Back up topics and committed offsets to a directory or an object store.")
         {
             it._folder, it._topics, it._groups, it._prune, it._check, it._noSecurity,
         }.Does(io, it.RunAsync);
@@ -29,7 +30,8 @@ internal sealed class BackupCommand
 
     private async Task CheckAsync(CommandContext context)
     {
-        using var folder = BackupFolder.Open(context.Get(_folder));
+        using var store = StoreUrl.OpenIfUrl(context.Get(_folder), context.Io);
+        using var folder = BackupFolder.Open(BackupFolder.RootOf(context.Get(_folder), store, context.Io.Clock));
         var (damage, read) = await FolderCheck.RunAsync(folder, context.Io, context.Cancellation);
         foreach (var each in damage) await context.Io.Error.WriteLineAsync(each);
         if (damage.Count > 0) throw new CliException($"the backup in '{folder.Path}' is damaged in {Words.Count(damage.Count, "partition")}, named above");
@@ -51,7 +53,8 @@ internal sealed class BackupCommand
     private async Task BackUpAsync(CommandContext context)
     {
         await context.Admin.DescribeClusterAsync(ct: context.Cancellation);    // nothing is made for a cluster that cannot be reached
-        using var folder = BackupFolder.Claim(context.Get(_folder), mayBeNew: true);
+        using var store = StoreUrl.OpenIfUrl(context.Get(_folder), context.Io);
+        using var folder = BackupFolder.Claim(BackupFolder.RootOf(context.Get(_folder), store, context.Io.Clock), mayBeNew: true);
         var waiting = await WaitingRecords.CountAsync(context.Admin, context.Cancellation);
         using var admin = context.PatientAdmin();
         var run = new BackupRun(admin, folder, context.Io, admin.Options.RequestTimeout);

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using ActorBroker.Cli.Backup;
+using ActorBroker.Cli.Input;
 using ActorBroker.Client;
 
 namespace ActorBroker.Cli.Commands;
@@ -7,7 +8,7 @@ namespace ActorBroker.Cli.Commands;
 /// <summary><c>restore FOLDER</c></summary>
 internal sealed class RestoreCommand
 {
-    private readonly Argument<string> _folder = new("FOLDER") { Description = "Backup directory." };
+    private readonly Argument<string> _folder = new("FOLDER") { Description = "Directory, s3://BUCKET/PREFIX or az://CONTAINER/PREFIX." };
     private readonly Option<string?> _topics = Opt.Text("--topics", "Only these topics. Default: all in the last backup, except those that define connectors.", "NAME,PREFIX*");
     private readonly Option<string?> _groups = Opt.Text("--groups", "Only the committed offsets of these groups; '' for none. Default: all.", "NAME,PREFIX*");
     private readonly Option<string?> _prefix = Opt.Text("--prefix", "Prefix for the restored topics' names. Groups are then restored only with --groups.", "TEXT");
@@ -36,7 +37,8 @@ internal sealed class RestoreCommand
             HasSecurity = !context.Get(_noSecurity) && context.Get(_topics) is null && context.Get(_prefix) is null,
         };
         await context.Admin.DescribeClusterAsync(ct: context.Cancellation);    // at once, where it cannot be reached
-        using var folder = BackupFolder.Claim(context.Get(_folder), mayBeNew: false);
+        using var store = StoreUrl.OpenIfUrl(context.Get(_folder), context.Io);
+        using var folder = BackupFolder.Claim(BackupFolder.RootOf(context.Get(_folder), store, context.Io.Clock), mayBeNew: false);
         using var admin = context.PatientAdmin();
         var run = new RestoreRun(admin, folder, context.Io, choice);
         var (topics, groups) = await run.RunAsync(context.Cancellation).OrSay("the same command resumes the restore");

@@ -18,7 +18,7 @@ internal sealed class LakeSink : SinkConnector
         "_op", "_partition", "_offset", Timestamp, RowChange.UnchangedField, Before, "dt",
     };
 
-    private readonly ILakeStore _store;
+    private readonly LakeStore _store;
     private readonly string _format;
     private readonly string _period;
     private readonly string _lineage;
@@ -27,10 +27,7 @@ internal sealed class LakeSink : SinkConnector
     public LakeSink(ConnectorContext context)
     {
         var settings = context.Settings;
-        var to = settings.Text("to", "a folder, or s3://BUCKET/PREFIX");
-        _store = to.StartsWith(S3Store.Scheme, StringComparison.Ordinal) ? new S3Store(to, settings)
-            : to.Contains("://", StringComparison.Ordinal) ? throw settings.Wrong("to", "is neither a folder nor s3://BUCKET/PREFIX")
-            : new FolderStore(to, settings);
+        _store = new LakeStore(settings);
         _format = settings.Choice("format", "parquet", "jsonl");
         _period = settings.Choice("by", "day", "hour") == "day" ? "'dt='yyyy-MM-dd" : "'dt='yyyy-MM-dd'/hr='HH";
         if (_period.EndsWith('H')) _reserved.Add("hr");
@@ -74,7 +71,7 @@ internal sealed class LakeSink : SinkConnector
 
     protected override ValueTask CloseAsync()
     {
-        (_store as IDisposable)?.Dispose();
+        _store.Dispose();
         return ValueTask.CompletedTask;
     }
 

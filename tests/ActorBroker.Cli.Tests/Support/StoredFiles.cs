@@ -54,7 +54,7 @@ internal sealed class StoredFiles : IDisposable
             Partition.End = view.NextOffset.Value;
         }
 
-        writer.Complete();
+        await writer.CompleteAsync();
     }
 
     /// <summary>What the catalog would know if it had been written before.</summary>
