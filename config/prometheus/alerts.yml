@@ -64,6 +64,14 @@ groups:
           summary: "{{ $labels.instance }} refuses producers: its disk is nearly full"
           description: "Free disk space, or keep less (retention.ms, retention.bytes); it goes on by itself."
 
+      - alert: BrokerUploadsLag
+        expr: actorbroker_object_store_upload_lag_seconds > 300 or actorbroker_object_store_failing > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Uploads of {{ $labels.instance }} to the object store fail or lag"
+          description: "Its disk fills, and a restore would lose more. `actorbroker doctor` names the cause."
+
       - alert: BrokerClientsWaitForMemory
         expr: min_over_time(actorbroker_memory_waiting[5m]) > 0
         labels: { severity: warning }

@@ -107,6 +107,7 @@ internal static class CommandLine
                 ClusterDescribeCommand.Create(io),
                 ClusterNodesCommand.Create(io),
                 ClusterImageCommand.Create(io),
+                ClusterRestoreCommand.Create(io),
                 ClusterDrainCommand.Create(io),
                 ClusterScaleDownCommand.Create(io),
                 ClusterRemoveCommand.Create(io).AlsoNamed("remove"),

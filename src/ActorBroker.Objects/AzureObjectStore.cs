@@ -47,7 +47,8 @@ internal sealed class AzureObjectStore : CloudObjectStore
             .AsPages(next).FirstAsync(ct).ConfigureAwait(false);
 
         // An account with a hierarchical namespace lists its directories as blobs.
-        var blobs = page.Values.Where(each => each.IsBlob && each.Blob.Metadata?.ContainsKey("hdi_isfolder") != true).Select(each => each.Blob);
+        var blobs = page.Values.Where(each => each.IsBlob && each.Blob.Metadata?.ContainsKey("hdi_isfolder") != true)
+            .Select(each => each.Blob);
         return new(
             blobs.Select(blob => new ObjectInfo(blob.Name, blob.Properties.ContentLength ?? 0, blob.Properties.LastModified!.Value)),
             page.Values.Where(each => each.IsPrefix).Select(each => each.Prefix),
@@ -71,7 +72,8 @@ internal sealed class AzureObjectStore : CloudObjectStore
         };
         try
         {
-            return options.ConnectionString is { } text ? new(text, client) : new(new Uri(options.Endpoint!), new DefaultAzureCredential(), client);
+            return options.ConnectionString is { } text ? new(text, client)
+                : new(new Uri(options.Endpoint!), new DefaultAzureCredential(), client);
         }
         catch (Exception cause) when (cause is FormatException or ArgumentException)
         {

@@ -137,7 +137,8 @@ internal abstract class CloudObjectStore : IObjectStore
         string? next = null;
         do
         {
-            var page = await RunAsync("list", ObjectNames.PrefixOf(folder), 0, (key, token) => ListPageAsync(key, delimiter, next, token), ct)
+            var page = await RunAsync(
+                "list", ObjectNames.PrefixOf(folder), 0, (key, token) => ListPageAsync(key, delimiter, next, token), ct)
                 .ConfigureAwait(false);
             next = page.Next;
             yield return page;
@@ -145,7 +146,8 @@ internal abstract class CloudObjectStore : IObjectStore
         while (!string.IsNullOrEmpty(next));
     }
 
-    private async Task<T> RunAsync<T>(string action, string name, long bytes, Func<string, CancellationToken, Task<T>> send, CancellationToken ct)
+    private async Task<T> RunAsync<T>(
+        string action, string name, long bytes, Func<string, CancellationToken, Task<T>> send, CancellationToken ct)
     {
         var timeout = _timeout + TimeSpan.FromSeconds(bytes / BytesPerSecondMin);
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(ct);
@@ -154,7 +156,8 @@ internal abstract class CloudObjectStore : IObjectStore
         {
             // An SDK blocks while it loads and looks for its credentials.
             var (key, token) = (_prefix + name, deadline.Token);
-            var result = await (_hasResponded ? send(key, token) : _calls.RunAsync(() => send(key, token), token).Unwrap()).ConfigureAwait(false);
+            var result = await (_hasResponded ? send(key, token) : _calls.RunAsync(() => send(key, token), token).Unwrap())
+                .ConfigureAwait(false);
             _hasResponded = true;
             return result;
         }

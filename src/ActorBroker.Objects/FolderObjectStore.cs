@@ -12,8 +12,10 @@ namespace ActorBroker.Objects;
 internal sealed class FolderObjectStore(string root, bool isDurable = true) : IObjectStore
 {
     private const string PartSuffix = ".part";
+    private const int NoSuchEntry = 2;
     private const int CopyBytes = 256 << 10;
     private static readonly TimeSpan AbandonedAfter = TimeSpan.FromDays(1);
+    private static readonly ArrayPool<byte> Buffers = ArrayPool<byte>.Create(CopyBytes, BlockingCalls.ThreadsMax);
     private readonly string _root = Path.TrimEndingDirectorySeparator(Path.GetFullPath(root));
     private readonly DiskFiles _disk = new(isDurable);
     private readonly BlockingCalls _calls = new();
@@ -47,11 +49,7 @@ internal sealed class FolderObjectStore(string root, bool isDurable = true) : IO
             throw;
         }
 
-        for (; folder?.Length >= _root.Length; folder = Path.GetDirectoryName(folder))
-        {
-            _disk.FlushFolder(folder);
-        }
-
+        FlushFoldersOf(path);
         return true;
     }, ct);
 
@@ -108,9 +106,8 @@ internal sealed class FolderObjectStore(string root, bool isDurable = true) : IO
         return true;
     }, ct);
 
-    public void Dispose()
-    {
-    }
+    /// <summary>Lets cancelled writes end, because the folder may be deleted next.</summary>
+    public void Dispose() => _calls.Drain();
 
     private static ObjectInfo? Stat(string name, string path) =>
         new FileInfo(path) is { Exists: true } file ? new(name, file.Length, file.LastWriteTimeUtc) : null;
@@ -133,7 +130,7 @@ internal sealed class FolderObjectStore(string root, bool isDurable = true) : IO
 
     private static void Copy(Stream from, FileStream to, CancellationToken ct)
     {
-        var buffer = ArrayPool<byte>.Shared.Rent(CopyBytes);
+        var buffer = Buffers.Rent(CopyBytes);
         from.Position = 0;
         while (from.Read(buffer) is > 0 and var count)
         {
@@ -141,7 +138,7 @@ internal sealed class FolderObjectStore(string root, bool isDurable = true) : IO
             to.Write(buffer, 0, count);
         }
 
-        ArrayPool<byte>.Shared.Return(buffer);
+        Buffers.Return(buffer);
     }
 
     private static string[] Entries(string folder)
@@ -190,6 +187,21 @@ internal sealed class FolderObjectStore(string root, bool isDurable = true) : IO
         children.Sort((one, other) => string.CompareOrdinal(one.Name, other.Name));
         return children;
     }, ct);
+
+    private void FlushFoldersOf(string path)
+    {
+        try
+        {
+            for (var folder = Path.GetDirectoryName(path); folder?.Length >= _root.Length; folder = Path.GetDirectoryName(folder))
+            {
+                _disk.FlushFolder(folder);
+            }
+        }
+        catch (LogIOException cause) when (cause.InnerException?.HResult == NoSuchEntry && Directory.Exists(_root))
+        {
+            // The object was deleted right away, and its folder with it.
+        }
+    }
 
     private void RemoveEmptyFolders(string? folder)
     {

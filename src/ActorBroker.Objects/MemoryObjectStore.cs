@@ -79,7 +79,8 @@ internal sealed class MemoryObjectStore(TimeProvider? clock = null) : IObjectSto
         return bytes.ToArray();
     }, ct);
 
-    public Task<ObjectInfo?> StatAsync(string name, CancellationToken ct) => RunAsync(ObjectOperation.Read, name, () => Find(name)?.Info, ct);
+    public Task<ObjectInfo?> StatAsync(string name, CancellationToken ct) =>
+        RunAsync(ObjectOperation.Read, name, () => Find(name)?.Info, ct);
 
     public async IAsyncEnumerable<ObjectInfo> ListAsync(string folder, [EnumeratorCancellation] CancellationToken ct)
     {

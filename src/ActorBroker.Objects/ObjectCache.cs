@@ -25,9 +25,13 @@ internal sealed class ObjectCache(IObjectStore store, ILogFiles files, string fo
 {
     private readonly ChunkTable _chunks = new(settings);
     private readonly CancellationTokenSource _closed = new();
+    private volatile bool _isDiskFailing;
 
     /// <summary>Limited so that a reader does not evict its own read-ahead.</summary>
     public int ReadAheadBytes { get; } = (int)Math.Min(settings.ReadAheadBytes, settings.BytesMax / 4);
+
+    /// <summary>Writes and deletes the files. Null does that inline, as the simulation requires.</summary>
+    public BlockingCalls? DiskThreads { get; init; }
 
     /// <summary>Disk space that is in use, or reserved for downloads.</summary>
     public long Bytes => _chunks.Bytes;
@@ -76,7 +80,6 @@ internal sealed class ObjectCache(IObjectStore store, ILogFiles files, string fo
         finally
         {
             pinned.ForEach(_chunks.Unpin);
-            DeleteEvicted();
         }
     }
 
@@ -87,12 +90,16 @@ internal sealed class ObjectCache(IObjectStore store, ILogFiles files, string fo
         DeleteEvicted();
     }
 
-    /// <summary>Cancels the downloads without waiting for them.</summary>
-    public void Dispose() => _closed.Cancel();
+    /// <summary>Cancels the downloads and waits only for files that are being written.</summary>
+    public void Dispose()
+    {
+        _closed.Cancel();
+        DiskThreads?.Drain();
+    }
 
     private void Prefetch(ObjectRef source, long start, ReadAhead ahead)
     {
-        long left = ReadAheadBytes;
+        long left = _isDiskFailing ? 0 : ReadAheadBytes;
         foreach (var next in ahead.Following?.Prepend(source) ?? [])
         {
             for (; start < next.Length; start += settings.ChunkBytes)
@@ -111,7 +118,6 @@ internal sealed class ObjectCache(IObjectStore store, ILogFiles files, string fo
 
     private void StartDownloads()
     {
-        DeleteEvicted();
         while (_chunks.TakeDownload() is { } chunk)
         {
             _ = DownloadQueueAsync(chunk);    // failures reach the readers through the chunk
@@ -127,7 +133,8 @@ internal sealed class ObjectCache(IObjectStore store, ILogFiles files, string fo
             try
             {
                 await ReadExactlyAsync(chunk.Source, chunk.Start, buffer.AsMemory(0, chunk.Length), _closed.Token).ConfigureAwait(false);
-                chunk.IsOnDisk = !_closed.IsCancellationRequested && TryWrite(chunk, buffer.AsSpan(0, chunk.Length));
+                chunk.IsOnDisk = await WriteAsync(chunk, buffer).ConfigureAwait(false);
+                _isDiskFailing = !chunk.IsOnDisk;
             }
             catch (Exception cause)
             {
@@ -137,6 +144,11 @@ internal sealed class ObjectCache(IObjectStore store, ILogFiles files, string fo
 
             ArrayPool<byte>.Shared.Return(buffer);
             _chunks.EndDownload(chunk);
+            if (!chunk.IsOnDisk)
+            {
+                DeleteEvicted();    // no write does it while the store is away
+            }
+
             chunk.Downloaded.SetResult(failure);
         }
     }
@@ -149,13 +161,18 @@ internal sealed class ObjectCache(IObjectStore store, ILogFiles files, string fo
         }
     }
 
-    private bool TryWrite(Chunk chunk, ReadOnlySpan<byte> bytes)
+    private Task<bool> WriteAsync(Chunk chunk, byte[] buffer) =>
+        DiskThreads?.RunAsync(() => TryWrite(chunk, buffer), _closed.Token) ?? Task.FromResult(TryWrite(chunk, buffer));
+
+    private bool TryWrite(Chunk chunk, byte[] buffer)
     {
         try
         {
+            _closed.Token.ThrowIfCancellationRequested();
+            DeleteEvicted();
             files.CreateFolder(folder);
             using var file = files.Open(PathOf(chunk));
-            file.Write(bytes, 0);
+            file.Write(buffer.AsSpan(0, chunk.Length), 0);
             return true;
         }
         catch (LogIOException)

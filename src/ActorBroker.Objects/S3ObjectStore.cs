@@ -54,7 +54,8 @@ internal sealed class S3ObjectStore : CloudObjectStore
     protected override async Task<Body> GetObjectAsync(string key, (long Start, int Length)? range, CancellationToken ct)
     {
         var bytes = range is var (start, length) ? new ByteRange(start, start + length - 1) : null;
-        var response = await _client.Value.GetObjectAsync(new() { BucketName = Bucket, Key = key, ByteRange = bytes }, ct).ConfigureAwait(false);
+        var response = await _client.Value.GetObjectAsync(new() { BucketName = Bucket, Key = key, ByteRange = bytes }, ct)
+            .ConfigureAwait(false);
         if (range?.Start > 0 && response.ContentLength > 0 && response.HttpStatusCode != HttpStatusCode.PartialContent)
         {
             response.Dispose();

@@ -10,6 +10,7 @@ using ActorBroker.Messages.Door;
 using ActorBroker.Observability;
 using ActorBroker.Partitions;
 using ActorBroker.Replication;
+using ActorBroker.Restore;
 using ActorBroker.Security.Audit;
 using ActorBroker.Sessions;
 using ActorBroker.Sessions.Door;
@@ -77,6 +78,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
     private readonly IActorRef? _audit;
     private readonly EventTrail? _events;
     private IActorRef? _ownDoor;
+    private IActorRef? _bucket;
     private IActorRef? _eventWriter;
     private IActorRef? _stopClient;
     private bool _hasLeft;
@@ -90,6 +92,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         _settings = settings;
         var (image, directory, faults, meter) = views;
         (_image, _faults, _views) = (image, faults, views);
+        BucketActor.Fence(storage.Bucket, image, settings.NodeId, Self);
         var events = _events = settings.KeepsEvents ? new EventTrail(Self, settings.NodeId, storage.Clock) : null;
 
         // Here and below: Akka reads locals of one block out of an expression, and compiles whatever else is in it, which takes longer than all the rest.
@@ -148,6 +151,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
             _settings.PartitionsTotalMax, _settings.Cluster, world.NewId, world.Random, _events)
         {
             Timing = _settings.Partition.Timing,
+            HasSharedStore = local.Storage.Bucket.IsShared,
         };
         return Context.ActorOf(ControllerSupervisorActor.Props(settings, local), RemoteControllers.ActorName);
     }
@@ -169,6 +173,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         Receive<PartitionFenced>(OnFenced);
         Receive<LeadersLate>(_ => OnLeadersLate());
         Receive<LookForLeaderships>(_ => _leaderships.Run().ForEach(report => _controller.Tell(report)));
+        Receive<BucketUsed>(_ => StartBucket());
         Receive<AwaitReady>(_ => OnAwaitReady());
         Receive<StopBroker>(_ => OnStop());
         Receive<ClockMoved>(_ => OnClockMoved());
@@ -229,9 +234,25 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
             _audit.Tell(new AuditDoor(record => own.Tell(new OwnProduce(record), _audit)));
         }
 
+        if (_services.Storage.Bucket.IsShared || _services.Storage.Files.FolderExists(_services.Storage.Bucket.Options.Url))
+        {
+            StartBucket();
+        }
+
         _views.Meter?.Show(new NodeReadings(_services, _views.Image, _views.Directory, _settings.Groups.Positions, remote));
 
         AnswerIfReady();
+    }
+
+    private void StartBucket()
+    {
+        if (_bucket is null && _stopClient is null)
+        {
+            var node = new BucketContext(
+                _settings.NodeId, _services.Storage.Bucket, new ClusterMetadata(_image, _controller), _views.Directory, _groups,
+                _settings.Groups.Positions, _settings.TopicDefaults, _settings.Security.AuditTopic, _services.Storage.Clock);
+            _bucket = Context.ActorOf(Props.Create(() => new BucketActor(node)), "bucket");
+        }
     }
 
     /// <summary>Through which the audit log and the events get to their topics. Made when it is needed.</summary>
@@ -395,6 +416,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         }
 
         _stopClient = Sender;
+        _bucket?.Tell(PoisonPill.Instance);
         if (_isControllerGone)
         {
             OnLeft();

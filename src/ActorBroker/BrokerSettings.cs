@@ -93,7 +93,7 @@ public sealed record BrokerSettings(
             Cluster: ClusterLimits.Read(at.At("cluster")))
         {
             KeepsEvents = at.At("events").Flag("enabled"),
-            ObjectStore = config.HasPath("broker.object-store.request-timeout") ? ObjectStoreSettings.Read(at.At("object-store")) : ObjectStoreSettings.Default,
+            ObjectStore = ObjectStoreSettings.Read(at.At("object-store")),
         };
         RequireSeeds(config);
         RequireWholeSecurity(settings.Kafka.Listeners, settings.HttpUsesTls, settings.Security);

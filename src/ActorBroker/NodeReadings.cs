@@ -125,6 +125,8 @@ internal sealed class NodeReadings(
 
     public bool IsDiskFull => node.Storage.Space.Shortage is not null;
 
+    public ObjectStoreReadings ObjectStore => node.Storage.Bucket.Readings();
+
     public int? OpenFiles => (node.Storage.Files as DiskFiles)?.OpenFileCount;
 
     private IEnumerable<(string Group, TopicPartition Partition, CommittedOffset Offset)> Committed

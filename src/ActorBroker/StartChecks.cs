@@ -8,13 +8,14 @@ using Akka.Configuration;
 
 namespace ActorBroker;
 
-/// <summary>What a node finds out about data and settings of earlier releases, before it changes anything on disk.</summary>
+/// <summary>What a node finds out about its object store, and about earlier releases, before it changes its data.</summary>
 /// <param name="Folder">The data folder to use.</param>
 /// <param name="Warnings">For the log, once the node has one.</param>
 internal sealed record StartChecks(string Folder, IReadOnlyList<string> Warnings)
 {
     /// <param name="temporaryFolder">Null: the configured folder counts.</param>
-    /// <exception cref="NodeStartException">Other nodes of the cluster run a version that this one cannot join.</exception>
+    /// <exception cref="NodeStartException">Other nodes of the cluster run a version that this one cannot join,
+    /// or the object store refuses this node.</exception>
     public static async Task<StartChecks> RunAsync(
         Config config, BrokerSettings settings, string? temporaryFolder, ILogFiles files, CancellationToken cancellationToken)
     {
@@ -22,6 +23,12 @@ internal sealed record StartChecks(string Folder, IReadOnlyList<string> Warnings
         if (OpenFileLimit.Allowed is { } allowed && OpenFileLimit.WarningFor(settings.OpenFilesMax, allowed) is { } tooFew)
         {
             warnings.Add(tooFew);
+        }
+
+        if (settings.ObjectStore.IsConfigured
+            && await ObjectStoreCheck.RunAsync(settings.ObjectStore, settings.NodeId, cancellationToken).ConfigureAwait(false) is { } away)
+        {
+            warnings.Add(away);
         }
 
         if (temporaryFolder is not null)

@@ -42,6 +42,7 @@ internal static class Program
         ["sink-tasks"] = (seed, nodes, trace) => new SinkTasks(seed, nodes, trace),
         ["share-groups"] = (seed, nodes, trace) => new ShareGroups(seed, nodes, trace),
         ["linked-clusters"] = (seed, nodes, trace) => new LinkedClusters(seed, nodes, trace),
+        ["restore"] = (seed, nodes, trace) => new ClusterRestores(seed, nodes, trace) { IsTiered = true },
         ["tiered-links"] = (seed, nodes, trace) => new LinkedClusters(seed, nodes, trace) { IsTiered = true },
         ["tiered-shares"] = (seed, nodes, trace) => new ShareGroups(seed, nodes, trace) { IsTiered = true },
         ["tiered-deletions"] = (seed, nodes, trace) => new RecordDeletions(seed, nodes, trace) { IsTiered = true },

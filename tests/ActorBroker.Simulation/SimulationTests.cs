@@ -84,6 +84,7 @@ public sealed class SimulationTests(ITestOutputHelper output)
             ("slow-disks", 2),
             ("tiered --minutes 0.5", 2),
             ("tiered-links", 1),
+            ("restore", 1),
             ("tiered-shares", 1),
             ("tiered-deletions", 1),
         ];

@@ -9,6 +9,8 @@ namespace ActorBroker.Cli.Doctor;
 /// <summary>What <c>doctor</c> finds about nodes. Pure.</summary>
 internal static class NodeChecks
 {
+    private static readonly TimeSpan UploadLagMax = TimeSpan.FromMinutes(5);
+
     public static IEnumerable<Finding> Of(ClusterLoad load, ClientSecurity security)
     {
         var cluster = load.State.Cluster;
@@ -54,11 +56,29 @@ internal static class NodeChecks
 
         if (!load.Figures.TryGetValue(node.Id, out var figures)) yield break;
         if (figures.Disk is { } disk && (disk.IsFull || disk.FreeBytes < disk.Bytes / 10)) yield return OfDisk(load, id, name, disk, figures);
+        if (OfUploads(id, name, figures) is { } uploads)
+        {
+            yield return uploads;
+        }
+
         if (figures.Disk?.IsFull != true && figures.Topics.Sum(topic => topic.Replicas.Count(replica => replica.IsFenced)) is > 0 and var fenced)
         {
             yield return new(Problem, "storage-error", id, $"{name} has fenced {Words.Count(fenced, "partition")} after a storage error",
                 "its log says which; fix the disk and restart it, or drain the node", "cluster", "drain", id, "--wait");
         }
+    }
+
+    private static Finding? OfUploads(string id, string name, NodeFigures figures)
+    {
+        var replicas = figures.Topics.SelectMany(topic => topic.Replicas).DefaultIfEmpty().ToArray();
+        var (lag, pending) = (replicas.Max(replica => replica.UploadLag), replicas.Sum(replica => replica.UploadPendingBytes));
+        var backlog = $"{Words.Size(pending)} not uploaded, {lag.TotalSeconds:0} s overdue";
+        return figures.ObjectStoreProblem is { } problem
+            ? new(Problem, "object-store", id, $"{name} cannot update the object store ({backlog}): {problem}",
+                "local data is kept meanwhile, and fills the disk; fix the store or broker.object-store, and check again", "doctor")
+            : lag <= UploadLagMax ? null
+            : new(Warning, "upload-lag", id, $"{name} lags behind with its uploads: {backlog}",
+                "the object store is slower than the producers; compare its bandwidth with their traffic", "top");
     }
 
     private static Finding OfDisk(ClusterLoad load, string id, string name, DiskFigures disk, NodeFigures figures)

@@ -27,10 +27,21 @@ public static class FiguresAdmin
         figures.DiskBytes < 0 ? null : new DiskFigures(figures.DiskBytes, figures.DiskFreeBytes, figures.IsDiskFull),
         figures.Connections,
         [.. figures.Topics.Select(topic => new TopicFigures(topic.Name, topic.RecordsIn, topic.BytesIn, topic.RecordsOut, topic.BytesOut, ReplicasOf(topic)))],
-        [.. figures.Positions.Select(each => new PositionFigures(each.GroupId, new TopicPartition(each.Topic, each.PartitionIndex), each.CommittedOffset))]);
+        [.. figures.Positions.Select(each => new PositionFigures(each.GroupId, new TopicPartition(each.Topic, each.PartitionIndex), each.CommittedOffset))])
+    {
+        ObjectStoreProblem = figures.ObjectStoreProblem,
+    };
 
     private static ReplicaFigures[] ReplicasOf(DescribeClusterResponse.TopicData topic) =>
-        [.. topic.Replicas.Select(each => new ReplicaFigures(each.PartitionIndex, each.IsLeader, each.IsFenced, each.HighWatermark, each.Bytes, each.Waiting))];
+        [.. topic.Replicas.Select(ReplicaOf)];
+
+    private static ReplicaFigures ReplicaOf(DescribeClusterResponse.ReplicaData replica) =>
+        new(replica.PartitionIndex, replica.IsLeader, replica.IsFenced, replica.HighWatermark, replica.Bytes, replica.Waiting)
+        {
+            RemoteBytes = replica.RemoteBytes,
+            UploadPendingBytes = replica.UploadPendingBytes,
+            UploadLag = TimeSpan.FromMilliseconds(Math.Clamp(replica.UploadLagMs, 0, long.MaxValue / TimeSpan.TicksPerSecond)),
+        };
 }
 
 /// <summary>A snapshot of one node's metrics.</summary>
@@ -38,7 +49,11 @@ public static class FiguresAdmin
 /// <param name="Connections">Of clients and of other nodes.</param>
 /// <param name="Topics">Of which it has replicas.</param>
 /// <param name="Positions">Committed offsets of the groups that it coordinates.</param>
-public sealed record NodeFigures(DiskFigures? Disk, int Connections, IReadOnlyList<TopicFigures> Topics, IReadOnlyList<PositionFigures> Positions);
+public sealed record NodeFigures(DiskFigures? Disk, int Connections, IReadOnlyList<TopicFigures> Topics, IReadOnlyList<PositionFigures> Positions)
+{
+    /// <summary>Why the node's uploads or snapshots fail; null while they succeed.</summary>
+    public string? ObjectStoreProblem { get; init; }
+}
 
 /// <param name="IsFull">So little is free that producers are refused.</param>
 public sealed record DiskFigures(long Bytes, long FreeBytes, bool IsFull);
@@ -50,7 +65,17 @@ public sealed record TopicFigures(string Name, long RecordsIn, long BytesIn, lon
 /// <param name="HighWatermark">Offset before which all can be read, as far as this replica knows; −1: unknown.</param>
 /// <param name="Bytes">Of its segments.</param>
 /// <param name="Waiting">Records whose time has not come: delayed ones, and retries.</param>
-public readonly record struct ReplicaFigures(int Partition, bool IsLeader, bool IsFenced, long HighWatermark, long Bytes, long Waiting = 0);
+public readonly record struct ReplicaFigures(int Partition, bool IsLeader, bool IsFenced, long HighWatermark, long Bytes, long Waiting = 0)
+{
+    /// <summary>The partition's size in the object store. Valid on its leader.</summary>
+    public long RemoteBytes { get; init; }
+
+    /// <summary>Bytes of a tiered partition that are not uploaded yet; 0 on a follower.</summary>
+    public long UploadPendingBytes { get; init; }
+
+    /// <summary>How long the oldest upload that is due has waited; zero on a follower.</summary>
+    public TimeSpan UploadLag { get; init; }
+}
 
 /// <param name="Offset">Of the next record that the group reads.</param>
 public readonly record struct PositionFigures(string GroupId, TopicPartition Partition, long Offset);

@@ -14,6 +14,7 @@ internal static class CommandOutcomes
         return (events, outcome) switch
         {
             ([ProducerIdsReserved], _) => null,    // a repetition only skips ids
+            _ when forwarded.Command is RestoreMetadata => null,    // idempotent
             (_, null) when forwarded.Command is MovePartitions => null,    // cancellations precede the command's own record
             ([TopicCreated created, ..], _) => receipt with { TopicId = created.TopicId },
             ([TopicDeleted deleted, ..], _) => receipt with { TopicId = deleted.TopicId },

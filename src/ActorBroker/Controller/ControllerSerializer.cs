@@ -77,10 +77,12 @@ public sealed class ControllerSerializer(ExtendedActorSystem system) : Serialize
             new KindConverter<IControllerCommand>(
                 typeof(CreateTopic), typeof(DeleteTopic), typeof(CreatePartitions), typeof(ConfigureTopic), typeof(ReserveProducerId),
                 typeof(MovePartitions), typeof(DrainNode), typeof(ThrottleNode), typeof(DescribeQuorum), typeof(ElectRemaining), typeof(RemoveNode),
-                typeof(ChangeQuota), typeof(ChangeUsers), typeof(ChangeAccess), typeof(ConfigureGroup)),
+                typeof(ChangeQuota), typeof(ChangeUsers), typeof(ChangeAccess), typeof(ConfigureGroup), typeof(MetadataBarrier),
+                typeof(RestoreMetadata)),
             new KindConverter<IReply>(
                 typeof(TopicReady), typeof(TopicGone), typeof(ProducerIdReserved), typeof(ControllerRefused), typeof(MovesPlanned),
-                typeof(NodeChanged), typeof(QuorumDescribed), typeof(QuotaChanged), typeof(SecurityChanged), typeof(GroupConfigChanged)),
+                typeof(NodeChanged), typeof(QuorumDescribed), typeof(QuotaChanged), typeof(SecurityChanged), typeof(GroupConfigChanged),
+                typeof(MetadataCommitted)),
         },
     };
 

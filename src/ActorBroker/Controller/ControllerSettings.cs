@@ -29,4 +29,7 @@ internal sealed record ControllerSettings(
     public static readonly TimeSpan Tick = RaftTiming.Tick;
 
     public RaftTiming Timing { get; init; } = RaftTiming.Default;
+
+    /// <summary>False if this node's object store is a folder in its data directory.</summary>
+    public bool HasSharedStore { get; init; }
 }

@@ -139,6 +139,13 @@ internal sealed class MetadataLeader : IMetadataLeader
             case ChangeAccess change:
                 _access.Change(change, sender);
                 break;
+            case MetadataBarrier barrier:
+                RestoreCommands.Execute(this, barrier, sender);
+                break;
+            case RestoreMetadata restore:
+                _topics.DropProducerIds();
+                RestoreCommands.Execute(this, restore, sender);
+                break;
             case DescribeQuorum describe:
                 Reply(sender, _progress.Describe(describe.Id, Now));
                 break;

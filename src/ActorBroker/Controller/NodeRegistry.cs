@@ -39,9 +39,9 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
         }
 
         image.Nodes.TryGetValue(id, out var known);
-        if (known is not null && known.AkkaAddress != command.AkkaAddress && leadership.Peers.IsReachable(known.AkkaAddress))
+        if (WhyNotJoin(command, known) is { } reason)
         {
-            Reject(command, client, $"node id {id} is in use by the node at {known.AkkaAddress}: choose another id (--node-id, broker.node-id)");
+            Reject(command, client, reason);
             return;
         }
 
@@ -288,6 +288,12 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
 
     private void Accept(IActorRef client, int incarnation) =>
         client.Tell(new NodeAccepted(leadership.Committed.ClusterId, incarnation, membership(), leadership.Committed.Version));
+
+    private string? WhyNotJoin(RegisterNode command, NodeImage? known) =>
+        known is null ? StoreRules.WhyNotGrow(leadership.Settings, leadership.Tip.Image)
+        : known.AkkaAddress != command.AkkaAddress && leadership.Peers.IsReachable(known.AkkaAddress)
+            ? $"node id {known.Id} is in use by the node at {known.AkkaAddress}: choose another id (--node-id, broker.node-id)"
+        : null;
 
     private void Reject(RegisterNode command, IActorRef client, string reason)
     {

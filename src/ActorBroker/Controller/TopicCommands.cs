@@ -165,7 +165,8 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
         // A tool that replaces all settings knows nothing of links, and must not end one or lose its promotion.
         var replaced = topic.Configs.Keys.Where(name => command.IsWhole && !LinkNames.IsSetting(name));
         var wrong = SettingChange.Apply(topic.Configs.RemoveRange(replaced), command.Changes, defaults, out var configs)
-            ?? defaults.Validate(configs) ?? WrongDelivery(topic.Name, topic.Configs, configs);
+            ?? defaults.Validate(configs) ?? WrongDelivery(topic.Name, topic.Configs, configs)
+            ?? StoreRules.WhyNotChange(Settings, Tip, isForAll ? null : topic, configs);
         if (topic.IsInternal && TopicNames.CleanupPolicyOf(topic.Name) is var policy && configs.GetValueOrDefault("cleanup.policy", policy) != policy)
         {
             wrong = $"{(topic.Name == TopicNames.ClusterEvents ? "its records have no keys" : "the broker needs the last record of each key in it")}: cleanup.policy stays {policy}.";
@@ -220,6 +221,9 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
         _waitingForProducerIds.Enqueue((sender, command.Id));
         HandOutProducerIds();
     }
+
+    /// <summary>Discards the reserved IDs, which restored records may have.</summary>
+    public void DropProducerIds() => _nextProducerId = _producerIdsEnd;
 
     /// <summary>This node leads no longer.</summary>
     public void Abandon() => RefuseProducerIds();
@@ -291,7 +295,8 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
             return (ControllerError.InvalidAssignment, $"Topic {command.Name}: {wrong}");
         }
 
-        var wrongConfig = Settings.Defaults.With(Tip.TopicDefaults).Validate(command.Configs) ?? WrongDelivery(command.Name, command.Configs.Clear(), command.Configs);
+        var wrongConfig = Settings.Defaults.With(Tip.TopicDefaults).Validate(command.Configs) ?? WrongDelivery(command.Name, command.Configs.Clear(), command.Configs)
+            ?? (command.IsInternal ? null : StoreRules.WhyNotUse(Settings, Tip, Tip.TopicDefaults.SetItems(command.Configs)));
         return wrongConfig is not null ? (ControllerError.InvalidConfig, $"Topic {command.Name}: {wrongConfig}")
             : WhyNotYet(Since(command.Configs)) is { } reason ? (ControllerError.NotAvailable, reason)
             : command.Name == TopicNames.TransactionState && WhoHasNoTransactions() is { } node

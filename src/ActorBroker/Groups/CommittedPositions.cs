@@ -26,6 +26,9 @@ internal sealed class CommittedPositions
         select (share.Id, new TopicPartition(topic.Name, stored.Key.Number),
             new CommittedOffset(new Offset(stored.Value.State.Progress), LeaderEpoch.None, "", 0, TopicId: topic.Id));
 
+    /// <returns>Null unless the partition's coordinator is loaded.</returns>
+    public GroupTable? Find(TopicPartition partition) => _tables.GetValueOrDefault(partition);
+
     /// <param name="partition">Of the topic that keeps the groups.</param>
     public void Show(TopicPartition partition, GroupTable table) => _tables[partition] = table;
 

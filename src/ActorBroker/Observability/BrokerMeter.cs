@@ -27,6 +27,7 @@ internal sealed class BrokerMeter : IDisposable
         ShowDelivery(node);
         ShowGroups(node);
         ShareInstruments.Show(_meter, node);
+        ObjectStoreInstruments.Show(_meter, node);
         ShowCluster(node);
         ShowResources(node);
     }

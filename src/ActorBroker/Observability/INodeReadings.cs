@@ -44,6 +44,8 @@ internal interface INodeReadings : IShareReadings
 
     /// <summary>Data files that hold a descriptor; null on a substituted disk.</summary>
     int? OpenFiles { get; }
+
+    ObjectStoreReadings ObjectStore { get; }
 }
 
 /// <param name="Led">This node leads them.</param>

@@ -1,5 +1,6 @@
 using ActorBroker.Log.Files;
 using ActorBroker.Objects;
+using ActorBroker.Observability;
 
 namespace ActorBroker.Storage;
 
@@ -8,14 +9,20 @@ internal sealed class NodeBucket : IDisposable
 {
     public const string NotShared = "a cluster needs an object store that all nodes share: set broker.object-store.url on every node";
 
+    private static readonly TimeSpan LeaseMax = TimeSpan.FromSeconds(5);
+    private readonly TimeProvider _clock;
+
     /// <param name="store">Replaces the configured store, in tests and the simulation.</param>
     public NodeBucket(ObjectStoreSettings settings, ILogFiles files, string dataFolder, TimeProvider clock, IObjectStore? store = null)
     {
-        Settings = settings;
-        IsShared = store is not null || settings.Options.Url.Length > 0;
-        Options = settings.Options.Url.Length > 0 ? settings.Options : new(Path.Combine(dataFolder, "objects"));
-        Store = store ?? (Options.Folder is { } folder ? new FolderObjectStore(folder) { MustExist = IsShared } : ObjectStores.Open(Options));
-        Cache = new ObjectCache(Store, files, Path.Combine(dataFolder, "object-cache"), settings.Cache);
+        (Settings, _clock) = (settings, clock);
+        IsShared = store is not null || settings.IsConfigured;
+        Options = settings.IsConfigured ? settings.Options : new(Path.Combine(dataFolder, "objects"));
+        Store = Unfenced = store ?? (settings.IsConfigured ? settings.Open() : new FolderObjectStore(Options.Url));
+        Cache = new ObjectCache(Store, files, Path.Combine(dataFolder, "object-cache"), settings.Cache)
+        {
+            DiskThreads = store is MemoryObjectStore || files is not DiskFiles ? null : new(),
+        };
         Uploads = new UploadLag(clock);
     }
 
@@ -26,11 +33,40 @@ internal sealed class NodeBucket : IDisposable
     /// <summary>False for the default folder, which other nodes cannot read.</summary>
     public bool IsShared { get; }
 
-    public IObjectStore Store { get; }
+    /// <summary>Refuses changes unless this cluster owns the prefix.</summary>
+    public IObjectStore Store { get; private set; }
+
+    /// <summary>Only for taking the prefix over.</summary>
+    public IObjectStore Unfenced { get; }
+
+    /// <summary>Null before <see cref="Fence"/>.</summary>
+    public PrefixOwnership? Ownership { get; private set; }
 
     public ObjectCache Cache { get; }
 
     public UploadLag Uploads { get; }
+
+    /// <summary>Why the node cannot keep its snapshots in the store current; null if it can.</summary>
+    public string? Problem { get; set; }
+
+    public ObjectStoreReadings Readings()
+    {
+        var lags = Uploads.Partitions.ToList();
+        return new(
+            lags.Sum(lag => lag.PendingBytes),
+            lags.Select(lag => lag.Overdue).DefaultIfEmpty().Max(),
+            Cache.Bytes,
+            Problem ?? lags.Find(lag => lag.Error is not null)?.Error);
+    }
+
+    /// <summary>Called once, before the node's actors start.</summary>
+    public PrefixOwnership Fence(Func<StoreUser> user)
+    {
+        Ownership = new PrefixOwnership(
+            Unfenced, user, _clock, Settings.SnapshotInterval < LeaseMax ? Settings.SnapshotInterval : LeaseMax);
+        Store = new FencedObjectStore(Unfenced, Ownership);
+        return Ownership;
+    }
 
     public void Dispose()
     {

@@ -8,7 +8,13 @@ internal sealed record ObjectStoreSettings(ObjectStoreOptions Options, ObjectCac
 {
     public const string Section = "broker.object-store";
 
-    public static ObjectStoreSettings Default { get; } = new(new(""), new(1 << 30, 2 << 20, 32 << 20, 24), TimeSpan.FromMinutes(1));
+    public static ObjectStoreSettings Default => Read(new SettingsReader(NodeConfig.Defaults, Section));
+
+    public bool IsConfigured => Options.Url.Length > 0;
+
+    /// <summary>A configured folder is never created: it may be a volume that is not mounted.</summary>
+    public IObjectStore Open() =>
+        Options.Folder is { } folder ? new FolderObjectStore(folder) { MustExist = true } : ObjectStores.Open(Options);
 
     public static ObjectStoreSettings Read(SettingsReader at)
     {

@@ -15,7 +15,8 @@ internal sealed class UploadLag(TimeProvider clock)
 
     /// <summary>A lag keeps growing between reports, so an uploader that hangs is noticed.</summary>
     public IEnumerable<PartitionUploadLag> Partitions => _reports.Select(each => each.Value).Select(report =>
-        report.Lag.Overdue > TimeSpan.Zero ? report.Lag with { Overdue = report.Lag.Overdue + clock.GetElapsedTime(report.At) } : report.Lag);
+        report.Lag.Overdue > TimeSpan.Zero ? report.Lag with { Overdue = report.Lag.Overdue + clock.GetElapsedTime(report.At) }
+            : report.Lag);
 
     public void Report(TopicPartition partition, long pendingBytes, TimeSpan overdue, string? error) =>
         _reports[partition] = (new(partition, pendingBytes, overdue, error), clock.GetTimestamp());

@@ -112,6 +112,9 @@ public sealed class DoctorTests
         Assert.Equal("disk-nearly-full: topics alter t --config retention.bytes=200", Check(well.With(Figures(free: 99))));
         Assert.Equal("disk-full: cluster drain 1 --wait", Check(well.With(Figures(free: 1, bytes: 10))));
         Assert.Equal("storage-error: cluster drain 1 --wait", Check(well.With(Figures(free: 500, isFenced: true))));
+        Assert.Equal("object-store: doctor", Check(well.With(Figures(free: 500) with { ObjectStoreProblem = "403" })));
+        ReplicaFigures late = new() { UploadLag = TimeSpan.FromMinutes(6) };
+        Assert.Equal("upload-lag: top", Check(well.With(Figures(free: 500) with { Topics = [new("t", 0, 0, 0, 0, [late])] })));
 
         ClusterLoad Among(params NodeDescription[] all) => well with { State = well.State with { Cluster = well.State.Cluster with { Nodes = [.. all] } } };
 

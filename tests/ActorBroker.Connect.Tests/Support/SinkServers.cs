@@ -2,24 +2,34 @@ using System.Text;
 using System.Text.Json.Nodes;
 using ActorBroker.Clients.Acceptance.Programs;
 using ActorBroker.MultiNode.Support;
+using ActorBroker.Objects;
 using Amazon.S3;
 using Amazon.S3.Model;
+using Azure.Storage.Blobs;
 
 namespace ActorBroker.Connect.Tests.Support;
 
 [CollectionDefinition(nameof(SinkServers))]
 public sealed class SinkServersCollection : ICollectionFixture<SinkServers>, ICollectionFixture<PostgresServer>;
 
-/// <summary>OpenSearch and SeaweedFS on loopback. Each is started once, by the first test that needs it.</summary>
+/// <summary>OpenSearch, SeaweedFS and Azurite on loopback. Each is started once, by the first test that needs it.</summary>
 public sealed class SinkServers : IAsyncLifetime, IDisposable
 {
     private const string AccessKey = "test-access", SecretKey = "test-secret", Region = "us-east-1";
     private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(5);
+    private static readonly ClientProgram Azurite = new(
+        "Azurite", "npm install --prefix artifacts/clients/azure --no-save azurite@3.37", () => Task.FromResult(File.Exists(AzuriteScript)));
+
     private readonly string _folder = Directory.CreateDirectory($"{Path.GetTempPath()}actorbroker-sinks-{Guid.NewGuid():N}").FullName;
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
     private readonly List<ChildProcess> _processes = [];
     private Task<string>? _search;
     private Task<string>? _s3;
+    private Task<string>? _azure;
+    private Task<ObjectStoreOptions>? _s3Store;
+
+    private static string AzuriteScript =>
+        Path.GetFullPath(ClientPrograms.SinkTarget("../azure/node_modules/azurite/dist/src/blob/main.js"));
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -77,6 +87,21 @@ public sealed class SinkServers : IAsyncLifetime, IDisposable
         return [$"endpoint={await _s3!}", $"region={Region}", $"access-key={AccessKey}", $"secret-key={SecretKey}"];
     }
 
+    /// <summary>A prefix of one bucket or container, which all callers share.</summary>
+    internal async Task<ObjectStoreOptions> StoreAsync(string scheme, string prefix)
+    {
+        await (scheme == "s3" ? ClientPrograms.SinkTargets : Azurite).RequireAsync();
+        var url = $"{scheme}://objects/{prefix}";
+        return scheme == "s3" ? await (_s3Store ??= CreateAsync()) with { Url = url }
+            : new(url) { ConnectionString = await (_azure ??= StartAzureAsync()) };
+
+        async Task<ObjectStoreOptions> CreateAsync()
+        {
+            await CreateBucketAsync("objects");
+            return new(url) { Endpoint = await _s3!, Region = Region, AccessKey = AccessKey, SecretKey = SecretKey };
+        }
+    }
+
     internal async Task DownloadAsync(string bucket, string folder)
     {
         using var client = await S3ClientAsync();
@@ -132,6 +157,21 @@ public sealed class SinkServers : IAsyncLifetime, IDisposable
             $"-Djava.io.tmpdir={home}/tmp", $"-Djna.tmpdir={home}/tmp", $"-Dopensearch.path.home={home}",
             $"-Dopensearch.path.conf={home}/config", "-Dopensearch.distribution.type=tar", "-Dlog4j2.disable.jmx=true",
             $"-javaagent:{home}/agent/opensearch-agent.jar", "-cp", $"{home}/lib/*", "org.opensearch.bootstrap.OpenSearch"]);
+    }
+
+    /// <returns>Its connection string.</returns>
+    private async Task<string> StartAzureAsync()
+    {
+        var (port, key) = (FreePorts.Take(), Convert.ToBase64String(Encoding.ASCII.GetBytes(SecretKey)));
+        var process = ChildProcess.Start("env", [
+            $"AZURITE_ACCOUNTS=test:{key}", "node", AzuriteScript, "--blobHost", "127.0.0.1", "--blobPort", $"{port}",
+            "--inMemoryPersistence", "--silent", "--disableTelemetry"], workingFolder: _folder);
+        _processes.Add(process);
+        await Eventually.TrueAsync(() => process.HasExited || process.Output.Contains("listens", StringComparison.Ordinal), StartTimeout);
+        Assert.False(process.HasExited, process.Output);
+        var account = $"DefaultEndpointsProtocol=http;AccountName=test;AccountKey={key};BlobEndpoint=http://127.0.0.1:{port}/test";
+        await new BlobContainerClient(account, "objects", new(BlobClientOptions.ServiceVersion.V2024_08_04)).CreateAsync();
+        return account;
     }
 
     private async Task<string> StartS3Async()

@@ -87,6 +87,8 @@ internal static class ControllerSamples
         new DrainNode(Request, new NodeId(4), true),
         new ThrottleNode(Request, new NodeId(4), [new RateChange(ThrottledRate.Follower, 1000), new RateChange(ThrottledRate.Folders, null)]),
         new DescribeQuorum(Request),
+        new MetadataBarrier(Request),
+        new RestoreMetadata(Request, new StoredCluster(Id, 7, 1, [], []), [new(Id, "orders", 3, 2, true, Configs.ToDictionary())]),
         new ElectRemaining(Request, [new TopicPartition("orders", 1)]),
         new RemoveNode(Request, new NodeId(4), true),
         new ChangeQuota(Request, new QuotaEntity(QuotaEntity.ClientId, null), ImmutableDictionary<string, double?>.Empty.Add(QuotaKey.ProducerByteRate, 0.5).Add(QuotaKey.ConsumerByteRate, null), true),
@@ -99,6 +101,7 @@ internal static class ControllerSamples
     [
         new GroupConfigChanged(Request),
         new QuotaChanged(Request),
+        new MetadataCommitted(Request, 7),
         new SecurityChanged(Request),
         new TopicReady(Request, new TopicImage(Id, "orders", true, [new PartitionImage(0, [new NodeId(1), new NodeId(2)], new NodeId(1), new LeaderEpoch(4), new PartitionMove(7, new NodeId(1), new NodeId(3)), OutOfSync: [new NodeId(2)])], Configs)),
         new TopicGone(Request, "orders", Id),

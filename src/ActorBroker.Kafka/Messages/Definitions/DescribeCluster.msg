@@ -36,8 +36,12 @@ response DescribeClusterResponse key=60 versions=0-2 flexible=0+
         HighWatermark int64 0+
         Bytes int64 0+
         Waiting int64 0+ tag=0:0+ default=0
+        RemoteBytes int64 0+ tag=1:0+ default=0
+        UploadPendingBytes int64 0+ tag=2:0+ default=0
+        UploadLagMs int64 0+ tag=3:0+ default=0
     Positions []PositionData 0+
       GroupId string 0+
       Topic string 0+
       PartitionIndex int32 0+
       CommittedOffset int64 0+
+    ObjectStoreProblem string 0+ null=0+ tag=0:0+ default=null

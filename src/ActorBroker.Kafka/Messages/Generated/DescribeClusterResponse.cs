@@ -205,6 +205,8 @@ public sealed class DescribeClusterResponse : IResponse
 
         public List<PositionData> Positions { get; set; } = [];
 
+        public string? ObjectStoreProblem { get; set; }
+
         public static FiguresData Read(ref WireReader reader, short version)
         {
             var message = new FiguresData();
@@ -252,7 +254,22 @@ public sealed class DescribeClusterResponse : IResponse
                 }
             }
 
-            reader.SkipTags();
+            var tags = reader.ReadTagCount();
+            var tag = -1;
+            for (var i = 0; i < tags && reader.Error == WireError.None; i++)
+            {
+                tag = reader.ReadTag(tag, out var end);
+                switch (tag)
+                {
+                    case 0:
+                        message.ObjectStoreProblem = reader.ReadNullableString(true);
+                        reader.ExpectAt(end);
+                        break;
+                    default:
+                        reader.SkipTo(end);
+                        break;
+                }
+            }
 
             return message;
         }
@@ -279,7 +296,21 @@ public sealed class DescribeClusterResponse : IResponse
                 element.Write(writer, version);
             }
 
-            writer.WriteUnsignedVarInt(0);
+            var tags = 0u;
+            if (ObjectStoreProblem is not null)
+            {
+                tags++;
+            }
+
+            writer.WriteUnsignedVarInt(tags);
+            if (ObjectStoreProblem is not null)
+            {
+                writer.WriteTag(0, (Message: this, Version: version), static (inner, state) =>
+                {
+                    inner.WriteNullableString(state.Message.ObjectStoreProblem, true);
+                });
+            }
+
 
         }
     }
@@ -371,6 +402,12 @@ public sealed class DescribeClusterResponse : IResponse
 
         public long Waiting { get; set; }
 
+        public long RemoteBytes { get; set; }
+
+        public long UploadPendingBytes { get; set; }
+
+        public long UploadLagMs { get; set; }
+
         public static ReplicaData Read(ref WireReader reader, short version)
         {
             var message = new ReplicaData();
@@ -393,6 +430,18 @@ public sealed class DescribeClusterResponse : IResponse
                 {
                     case 0:
                         message.Waiting = reader.ReadInt64();
+                        reader.ExpectAt(end);
+                        break;
+                    case 1:
+                        message.RemoteBytes = reader.ReadInt64();
+                        reader.ExpectAt(end);
+                        break;
+                    case 2:
+                        message.UploadPendingBytes = reader.ReadInt64();
+                        reader.ExpectAt(end);
+                        break;
+                    case 3:
+                        message.UploadLagMs = reader.ReadInt64();
                         reader.ExpectAt(end);
                         break;
                     default:
@@ -422,12 +471,51 @@ public sealed class DescribeClusterResponse : IResponse
                 tags++;
             }
 
+            if (RemoteBytes != 0)
+            {
+                tags++;
+            }
+
+            if (UploadPendingBytes != 0)
+            {
+                tags++;
+            }
+
+            if (UploadLagMs != 0)
+            {
+                tags++;
+            }
+
             writer.WriteUnsignedVarInt(tags);
             if (Waiting != 0)
             {
                 writer.WriteTag(0, (Message: this, Version: version), static (inner, state) =>
                 {
                     inner.WriteInt64(state.Message.Waiting);
+                });
+            }
+
+            if (RemoteBytes != 0)
+            {
+                writer.WriteTag(1, (Message: this, Version: version), static (inner, state) =>
+                {
+                    inner.WriteInt64(state.Message.RemoteBytes);
+                });
+            }
+
+            if (UploadPendingBytes != 0)
+            {
+                writer.WriteTag(2, (Message: this, Version: version), static (inner, state) =>
+                {
+                    inner.WriteInt64(state.Message.UploadPendingBytes);
+                });
+            }
+
+            if (UploadLagMs != 0)
+            {
+                writer.WriteTag(3, (Message: this, Version: version), static (inner, state) =>
+                {
+                    inner.WriteInt64(state.Message.UploadLagMs);
                 });
             }
 

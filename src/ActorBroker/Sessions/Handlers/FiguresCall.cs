@@ -19,6 +19,7 @@ internal sealed class FiguresCall(PendingRequest request, DescribeClusterRespons
         var node = Request.Node;
         response.Figures = _figures;
         (_figures.Connections, _figures.IsDiskFull) = (node.Limits.Connections, node.Storage.Space.Shortage is not null);
+        _figures.ObjectStoreProblem = node.Storage.Bucket.Readings().Problem;
         AddTopics(node);
         AddPositions(node);
         Ask(0, node.Host, new MeasureDisk(Request.Part(0)));
@@ -43,6 +44,7 @@ internal sealed class FiguresCall(PendingRequest request, DescribeClusterRespons
     private void AddTopics(NodeServices node)
     {
         Dictionary<string, TopicData> topics = [];
+        var uploads = node.Storage.Bucket.Uploads.Partitions.ToLookup(lag => lag.Partition);
         foreach (var (name, route) in node.Partitions.Routes.Where(each => MayDescribe(ResourceKind.Topic, each.Key.Topic)))
         {
             if (!topics.TryGetValue(name.Topic, out var topic))
@@ -59,6 +61,7 @@ internal sealed class FiguresCall(PendingRequest request, DescribeClusterRespons
                 _figures.Topics.Add(topic);
             }
 
+            var upload = uploads[name].FirstOrDefault();
             topic.Replicas.Add(new ReplicaData
             {
                 PartitionIndex = name.Partition,
@@ -67,6 +70,9 @@ internal sealed class FiguresCall(PendingRequest request, DescribeClusterRespons
                 HighWatermark = route.Figures?.HighWatermark ?? -1,
                 Bytes = route.Figures?.Bytes ?? 0,
                 Waiting = route.Figures?.Waiting ?? 0,
+                RemoteBytes = route.Figures?.RemoteBytes ?? 0,
+                UploadPendingBytes = upload?.PendingBytes ?? 0,
+                UploadLagMs = (long?)upload?.Overdue.TotalMilliseconds ?? 0,
             });
         }
     }

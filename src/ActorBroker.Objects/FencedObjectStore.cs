@@ -1,0 +1,41 @@
+namespace ActorBroker.Objects;
+
+/// <summary>Lets only the cluster that owns a prefix change it.</summary>
+/// <remarks>A write may rely on a recent check, because a late one only adds an object. A deletion always checks: otherwise a former
+/// owner could collect its successor's objects as orphans.</remarks>
+internal sealed class FencedObjectStore(IObjectStore inner, PrefixOwnership ownership) : IObjectStore
+{
+    public string Location => inner.Location;
+
+    public async Task PutAsync(string name, Stream content, CancellationToken ct)
+    {
+        if (!ownership.HasLease)
+        {
+            await ownership.RequireAsync(ct).ConfigureAwait(false);
+        }
+
+        await inner.PutAsync(name, content, ct).ConfigureAwait(false);
+    }
+
+    public async Task DeleteAsync(IReadOnlyList<string> names, CancellationToken ct)
+    {
+        if (names.Count > 0)
+        {
+            await ownership.RequireAsync(ct).ConfigureAwait(false);
+            await inner.DeleteAsync(names, ct).ConfigureAwait(false);
+        }
+    }
+
+    public Task<int> ReadAsync(string name, long position, Memory<byte> into, CancellationToken ct) =>
+        inner.ReadAsync(name, position, into, ct);
+
+    public Task<byte[]> ReadAllAsync(string name, int bytesMax, CancellationToken ct) => inner.ReadAllAsync(name, bytesMax, ct);
+
+    public Task<ObjectInfo?> StatAsync(string name, CancellationToken ct) => inner.StatAsync(name, ct);
+
+    public IAsyncEnumerable<ObjectInfo> ListAsync(string folder, CancellationToken ct) => inner.ListAsync(folder, ct);
+
+    public Task<IReadOnlyList<string>> ListFoldersAsync(string folder, CancellationToken ct) => inner.ListFoldersAsync(folder, ct);
+
+    public void Dispose() => inner.Dispose();
+}

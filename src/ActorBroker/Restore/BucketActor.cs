@@ -1,0 +1,128 @@
+using ActorBroker.Cluster;
+using ActorBroker.Messages;
+using ActorBroker.Objects;
+using ActorBroker.Partitions;
+using ActorBroker.Storage;
+using Akka.Actor;
+using Akka.Event;
+
+namespace ActorBroker.Restore;
+
+/// <summary>Event: the node is about to write to its object store.</summary>
+internal sealed record BucketUsed : IDeadLetterSuppression;
+
+/// <summary>Runs one round of <see cref="BucketUpkeep"/> at a time, sends its requests, and reports its failures.</summary>
+/// <remarks>Started only on a node that uses its object store.</remarks>
+internal sealed class BucketActor : ReceiveActor, IWithTimers, IDisposable
+{
+    private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ReplyTimeout = TimeSpan.FromSeconds(30);
+
+    /// <summary>Shorter failures are expected, during elections and while nodes start.</summary>
+    private static readonly TimeSpan ReportAfter = TimeSpan.FromSeconds(30);
+
+    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly Dictionary<RequestId, TaskCompletionSource<IReply?>> _requests = [];
+    private readonly CancellationTokenSource _stopped = new();
+    private readonly BucketContext _node;
+    private readonly BucketUpkeep _upkeep;
+    private long _nextRequest;
+    private long _succeededAt;
+
+    public BucketActor(BucketContext node)
+    {
+        _node = node with { Actor = Self };
+        _upkeep = new BucketUpkeep(_node, _log, _stopped.Token);
+        _succeededAt = node.Clock.GetTimestamp();
+        Receive<RoundTick>(tick => { _ = RunRoundAsync(); });
+        Receive<RoundEnded>(OnRoundEnded);
+        Receive<Send>(OnSend);
+        Receive<RequestTimedOut>(late => Complete(late.Id, null));
+        Receive<IReply>(reply => Complete(reply.Id, reply));
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    /// <param name="broker">Receives <see cref="BucketUsed"/>.</param>
+    public static void Fence(NodeBucket bucket, PublishedImage published, NodeId self, IActorRef broker) =>
+        bucket.Fence(() => published.Current is var image && image.ClusterId != Guid.Empty
+            ? new(image.ClusterIdText, self.Value, [.. image.OnlineNodes.Select(node => node.Id.Value)])
+            : new(null, self.Value, [])).Acquired += () => broker.Tell(new BucketUsed(), ActorRefs.NoSender);
+
+    public void Dispose() => _stopped.Dispose();
+
+    protected override void PreStart() => Self.Tell(new RoundTick());
+
+    protected override void PostStop() => _stopped.Cancel();
+
+    private async Task RunRoundAsync()
+    {
+        try
+        {
+            await _upkeep.RunAsync();
+            _node.Actor.Tell(new RoundEnded(null), ActorRefs.NoSender);
+        }
+        catch (Exception failure)
+        {
+            _node.Actor.Tell(new RoundEnded(failure), ActorRefs.NoSender);
+        }
+    }
+
+    private void OnRoundEnded(RoundEnded ended)
+    {
+        var bucket = _node.Bucket;
+        var pause = bucket.Settings.SnapshotInterval < PauseMax ? bucket.Settings.SnapshotInterval : PauseMax;
+        Timers.StartSingleTimer(nameof(RoundTick), new RoundTick(), pause);
+        if (ended.Failure is not { } failure)
+        {
+            if (bucket.Problem is not null)
+            {
+                _log.Info("The object store {0} is in use again", bucket.Store.Location);
+            }
+
+            (bucket.Problem, _succeededAt) = (null, _node.Clock.GetTimestamp());
+        }
+        else if (failure is not (StepFailedException or ObjectStoreException { Error: ObjectStoreError.Unavailable })
+            || _node.Clock.GetElapsedTime(_succeededAt) > ReportAfter)
+        {
+            if (bucket.Problem is null)
+            {
+                var unexpected = failure is StepFailedException or ObjectStoreException ? null : failure;
+                _log.Warning(unexpected, "The object store cannot be updated, retrying: {0}", failure.Message);
+            }
+
+            bucket.Problem = failure.Message;
+        }
+    }
+
+    private void OnSend(Send send)
+    {
+        var id = new RequestId(++_nextRequest, 0);
+        _requests.Add(id, send.Reply);
+        Timers.StartSingleTimer(id, new RequestTimedOut(id), ReplyTimeout);
+        send.Target.Tell(send.Request(id));
+    }
+
+    private void Complete(RequestId id, IReply? reply)
+    {
+        if (_requests.Remove(id, out var waiting))
+        {
+            Timers.Cancel(id);
+            waiting.SetResult(reply);
+        }
+        else
+        {
+            (reply as Fetched)?.Batches?.Dispose();
+        }
+    }
+
+    /// <summary>Command: send a request. <paramref name="Reply"/> gets null after a timeout.</summary>
+    internal sealed record Send(IActorRef Target, Func<RequestId, object> Request, TaskCompletionSource<IReply?> Reply)
+        : IDeadLetterSuppression;
+
+    private sealed record RoundTick : IDeadLetterSuppression;
+
+    private sealed record RoundEnded(Exception? Failure) : IDeadLetterSuppression;
+
+    private sealed record RequestTimedOut(RequestId Id);
+}

@@ -1,0 +1,61 @@
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+using ActorBroker.Cluster;
+using ActorBroker.Controller;
+using ActorBroker.Objects;
+using ActorBroker.Topics;
+
+namespace ActorBroker.Restore;
+
+/// <summary>What a restore needs of the metadata. It changes only when an administrator changes something.</summary>
+/// <param name="Settings">Without nodes and topics.</param>
+/// <param name="NodeDefaults">The topic defaults in the node's configuration, which a restored cluster may lack.</param>
+internal sealed record ClusterSnapshot(StoredCluster Settings, SnapshotTopic[] Topics, Dictionary<string, string> NodeDefaults)
+{
+    public static ClusterSnapshot Of(ClusterImage image, long producerIdsEnd, TopicSettings defaults) => new(
+        new MetadataState(image with { Nodes = image.Nodes.Clear(), Topics = image.Topics.Clear() }, producerIdsEnd, 1).ToSnapshot(),
+        [
+            .. image.Topics.Values.Where(topic => !topic.IsInternal).Select(topic => new SnapshotTopic(
+                topic.Id,
+                topic.Name,
+                topic.Partitions.Length,
+                topic.Partitions[0].Replicas.Length,
+                StoreRules.IsTiered(defaults, image, topic),
+                topic.Configs.Remove(TableNames.Offsets).ToDictionary())),
+        ],
+        ValuesOf(defaults));
+
+    public static Dictionary<string, string> ValuesOf(TopicSettings defaults) =>
+        TopicSetting.All.ToDictionary(setting => setting.Key, setting => setting.Value.Show(defaults));
+}
+
+/// <summary>A committed offset, or a share group's start offset.</summary>
+internal sealed record SnapshotOffset(string Group, Guid TopicId, int Partition, long Offset, string Metadata = "", bool IsShare = false);
+
+/// <summary>A record of the schema registry's topic.</summary>
+internal sealed record SnapshotRecord(long Timestamp, byte[]? Key, byte[]? Value);
+
+/// <param name="IsRunning">The cluster may still hold a lease on the prefix.</param>
+internal sealed record RestoreSource(string ClusterId, bool IsRunning);
+
+/// <summary>All that a restore will write. It is fixed before any topic exists, so every node and every retry does the same.</summary>
+internal sealed record RestorePlan(
+    StoredCluster Settings, SnapshotTopic[] Topics, SnapshotOffset[] Offsets, SnapshotRecord[] Schemas, RestoreReport Report);
+
+[JsonSourceGenerationOptions(RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]
+[JsonSerializable(typeof(ClusterSnapshot))]
+[JsonSerializable(typeof(RestoreSource))]
+[JsonSerializable(typeof(RestorePlan))]
+internal sealed partial class SnapshotJson : JsonSerializerContext;
+
+internal static class Snapshots
+{
+    public static ValueTask<List<string>> NamesAsync(this IObjectStore store, string folder, CancellationToken ct) =>
+        store.ListAsync(folder, ct).Select(each => each.Name).ToListAsync(ct);
+
+    /// <returns>Null if the folder has no snapshot.</returns>
+    public static async Task<T?> NewestAsync<T>(this IObjectStore store, string folder, JsonTypeInfo<T> type, CancellationToken ct)
+        where T : class => await store.NamesAsync(folder, ct) is [.., var name]
+        ? await store.ReadJsonAsync(name, type, ct) ?? throw ObjectStoreException.NotFound(store, name)
+        : null;
+}

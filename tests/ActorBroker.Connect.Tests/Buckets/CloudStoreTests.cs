@@ -1,0 +1,96 @@
+using ActorBroker.Connect.Lake;
+using ActorBroker.Objects;
+using ActorBroker.Tests.Objects;
+
+namespace ActorBroker.Connect.Tests.Buckets;
+
+/// <summary>The official SDKs against SeaweedFS and Azurite.</summary>
+[Collection(nameof(SinkServers))]
+[Trait(Tier.Name, Tier.Integration)]
+public sealed class CloudStoreTests(SinkServers servers)
+{
+    public static TheoryData<string> Schemes => ["s3", "az"];
+
+    [SkippableTheory]
+    [MemberData(nameof(Schemes))]
+    public async Task Store_meets_the_contract(string scheme)
+    {
+        using var store = ObjectStores.Open(await servers.StoreAsync(scheme, "contract/inner"));
+        await StoreContract.VerifyAsync(store);
+    }
+
+    [SkippableFact]
+    public async Task Listing_continues_after_the_first_page()
+    {
+        using var store = ObjectStores.Open(await servers.StoreAsync("s3", "pages"));
+        string[] names = [.. Enumerable.Range(0, 1003).Select(number => $"{number:D4}")];
+        await Parallel.ForEachAsync(names, async (name, ct) => await store.PutAsync(name, Array.Empty<byte>(), ct));
+
+        Assert.Equal(names, await store.ListAsync("", default).Select(each => each.Name).ToArrayAsync());
+    }
+
+    [SkippableTheory]
+    [MemberData(nameof(Schemes))]
+    public async Task Cluster_is_restored(string scheme)
+    {
+        await using var bed = new BucketBed(await servers.StoreAsync(scheme, "cluster"));
+        await ClusterRestoreTests.RestoreAsync(bed, nodes: 1);
+    }
+
+    [SkippableTheory]
+    [MemberData(nameof(Schemes))]
+    public async Task Backup_is_restored(string scheme) =>
+        await BucketBackupTests.BackUpAndRestoreAsync(await servers.StoreAsync(scheme, "backup"));
+
+    [SkippableTheory]
+    [MemberData(nameof(Schemes))]
+    public async Task Wrong_credentials_and_a_missing_bucket_are_named_at_the_start(string scheme)
+    {
+        const string Secret = "hunter22";
+        var options = await servers.StoreAsync(scheme, "start");
+        await using var missing = new BucketBed(options with { Url = $"{scheme}://nowhere/start" });
+        await using var denied = new BucketBed(scheme == "s3" ? options with { SecretKey = Secret }
+            : options with { ConnectionString = options.ConnectionString!.Replace("Key=", $"Key={Secret}", StringComparison.Ordinal) });
+
+        Assert.Matches("://nowhere/start.*Create", (await Assert.ThrowsAsync<NodeStartException>(() => missing.StartAsync())).Message);
+        var refusal = await Assert.ThrowsAsync<NodeStartException>(() => denied.StartAsync());
+        Assert.Matches("403.*Check the credentials", refusal.Message);
+        Assert.DoesNotContain(Secret, $"{refusal}", StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [MemberData(nameof(Schemes))]
+    public async Task Node_starts_serves_and_stops_while_its_store_hangs(string scheme)
+    {
+        await using var server = new StalledServer(StalledServer.Http);
+        await using var bed = new BucketBed(new($"{scheme}://objects")
+        {
+            Endpoint = $"http://{server.Address}",
+            AccessKey = "id",
+            SecretKey = "key",
+            ConnectionString = $"AccountName=test;AccountKey=a2V5;BlobEndpoint=http://{server.Address}/test",
+        });
+
+        var node = await bed.StartAsync(config: "broker.object-store.request-timeout = 200ms");
+        await bed.RunAsync(node, $"topics create orders {BucketBed.Tiered}");
+        await bed.RunAsync(node, "produce orders", "a\n");
+
+        Assert.Equal(["a"], (await bed.RunAsync(node, "consume orders")).Lines);
+        var doctor = await Eventually.GetAsync(() => bed.TryAsync(node, "doctor --json"), run => run.ExitCode == 1, ConnectBed.Patience);
+        Assert.Matches(@"\([1-9].* not uploaded.*no response within 0.2 s", doctor.Output);
+    }
+
+    [SkippableFact]
+    public async Task Lake_writes_to_Azure()
+    {
+        var options = await servers.StoreAsync("az", "lake");
+        using var store = ObjectStores.Open(options);
+        await using var sink = new LakeSink(
+            Batches.Context(".", $"to={options.Url}", $"connection-string={options.ConnectionString}", "format=jsonl"));
+
+        await sink.OpenAsync(default);
+        await sink.WriteAsync(Batches.At(7, (null, """{"n":1}""")), default);
+
+        Assert.Matches("^items/dt=1970-01-01/.*jsonl$", Assert.Single(await store.ListAsync("", default).ToListAsync()).Name);
+    }
+}

@@ -1,0 +1,82 @@
+using ActorBroker.Objects;
+using Microsoft.Extensions.Time.Testing;
+using static ActorBroker.Tests.Objects.StoreContract;
+
+namespace ActorBroker.Tests.Objects;
+
+public sealed class FenceTests
+{
+    private static readonly TimeSpan Lease = TimeSpan.FromSeconds(5);
+    private readonly FakeTimeProvider _clock = new();
+
+    /// <summary>Off the test's synchronization context, every request continues inside Advance.</summary>
+    [Fact]
+    public Task Two_clusters_never_both_write_whatever_is_delayed_or_lost() => Task.Run(async () =>
+    {
+        var outcomes = new HashSet<string>();
+        for (var seed = 0; seed < 200; seed++)
+        {
+            var store = new MemoryObjectStore(_clock) { Faults = MemoryObjectStore.RandomFaults(new Random(seed), Lease, 0.05, 0.05) };
+            for (var attempt = 0; attempt < 3; attempt++)
+            {
+                var writes = Task.WhenAll("aabb".Select(cluster => WriteAsync(Fenced(store, $"{cluster}"), $"tables/{cluster}")));
+                for (var step = 0; step < 200; step++)
+                {
+                    _clock.Advance(Lease / 10);
+                }
+
+                await writes.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+
+            outcomes.Add(string.Concat(store.Objects.Keys.Where(name => name.StartsWith("tables", StringComparison.Ordinal))));
+        }
+
+        Assert.Equal(["", "tables/a", "tables/b"], outcomes.Order());
+    });
+
+    [Fact]
+    public async Task Former_owner_cannot_delete_at_all_or_write_after_its_lease()
+    {
+        var store = new MemoryObjectStore();
+        var former = Fenced(store, "old");
+        await WriteAsync(former, "topics/a");
+
+        store.Set(new PrefixOwner(1, "new-one").Name, []);
+
+        Assert.Equal(ObjectStoreError.Fenced, await ErrorOfAsync(former.DeleteAsync(["topics/a"], default)));
+        var successor = Fenced(store, "new-one");
+        await WriteAsync(successor, "topics/b");
+        store.Set(new PrefixOwner(2, "newer").Name, []);
+        _clock.Advance(Lease);
+        Assert.Equal(ObjectStoreError.Fenced, await ErrorOfAsync(WriteAsync(successor, "topics/c")));
+        Assert.Single(await former.ReadAllAsync("topics/a", 1, default));
+    }
+
+    [Fact]
+    public async Task Lost_claim_is_renewed_only_by_the_cluster_whose_data_is_there()
+    {
+        var store = new MemoryObjectStore();
+        await WriteAsync(Fenced(store, "a"), new ClusterObjects("a").Heartbeat);
+        Assert.True(store.Remove(new PrefixOwner(0, "a").Name));
+
+        Assert.Equal(ObjectStoreError.Fenced, await ErrorOfAsync(WriteAsync(Fenced(store, "b"), "x")));
+        await WriteAsync(Fenced(store, "a"), "x");
+    }
+
+    [Fact]
+    public async Task Store_is_used_only_when_all_nodes_see_the_same_one()
+    {
+        var (store, other) = (new MemoryObjectStore(), new MemoryObjectStore());
+
+        await ErrorOfAsync(WriteAsync(Fenced(store, "a", 1, 2), "x"));
+        var refused = await Assert.ThrowsAsync<ObjectStoreException>(() => WriteAsync(Fenced(other, "a", 2, 1), "x"));
+
+        Assert.StartsWith("node 1 has not written to", refused.Message, StringComparison.Ordinal);
+        await WriteAsync(Fenced(store, "a", 2, 1), "x");
+    }
+
+    private static Task WriteAsync(IObjectStore store, string name) => store.PutAsync(name, new byte[1], default);
+
+    private FencedObjectStore Fenced(MemoryObjectStore store, string cluster, int node = 1, params int[] others) =>
+        new(store, new PrefixOwnership(store, () => new(cluster, node, [node, .. others]), _clock, Lease));
+}
