@@ -15,6 +15,7 @@ using ActorBroker.Benchmarks.Segments;
 using ActorBroker.Benchmarks.Shares;
 using ActorBroker.Benchmarks.Sleep;
 using ActorBroker.Benchmarks.Streams;
+using ActorBroker.Benchmarks.Tiering;
 using ActorBroker.Benchmarks.WebConsole;
 
 // usage: dotnet run -c Release --project tests/ActorBroker.Benchmarks -- native | share-groups | librdkafka [--nodes 1|3] [--runs N] | transactions | delays [--waiting N] [--rate N] | streams [--only copy|count|count-once|count-disk|streamiz] | standby [--gigabytes N] | idle | parts [--filter GLOB] | links | slow-disk | segments [--segments N] | metadata | console [--topics N] [--groups N] [--millions N] | cluster [--partitions N] [--logs DIR] [--set path=value]
@@ -45,6 +46,9 @@ return args switch
     ["kill", .. var rest] => await KillCommand.RunAsync(rest),
     ["abuse", .. var rest] => await AbuseBenchmark.RunAsync(rest),
     ["console", .. var rest] => await ConsoleBenchmark.RunAsync(rest),
+    ["tiering", .. var rest] => await TieringBenchmark.RunAsync(rest),
+    ["tiering-node"] => await TieringBenchmark.RunNodeAsync(),
+    ["tiering-reader"] => await TieringBenchmark.RunReaderAsync(),
     ["node-peer"] => await NodePeer.RunAsync(),
     _ => Usage(),
 };
@@ -52,6 +56,6 @@ return args switch
 static int Usage()
 {
     Console.Error.WriteLine(
-        "usage: ActorBroker.Benchmarks native | share-groups | librdkafka [--nodes 1|3] [--runs N] | transactions | delays [--waiting N] [--rate N] | streams [--only copy|count|count-once|streamiz] | standby [--gigabytes N] | idle | parts [--filter GLOB] | links | slow-disk | segments [--segments N] | metadata | console [--topics N] [--groups N] [--millions N] | cluster [--partitions N] [--logs DIR] [--set path=value] | fleet [--nodes N] [--partitions N] [--megabytes N] [--seconds N] [--logs DIR] [--set path=value] | partitions [--partitions N] [--set path=value] | scale [--partitions N] [--filled N] [--logs DIR] [--set path=value] | kill [--times N] [--seed N] | abuse [--seconds-factor F] [--only KIND]");
+        "usage: ActorBroker.Benchmarks native | tiering PART | share-groups | librdkafka [--nodes 1|3] [--runs N] | transactions | delays [--waiting N] [--rate N] | streams [--only copy|count|count-once|streamiz] | standby [--gigabytes N] | idle | parts [--filter GLOB] | links | slow-disk | segments [--segments N] | metadata | console [--topics N] [--groups N] [--millions N] | cluster [--partitions N] [--logs DIR] [--set path=value] | fleet [--nodes N] [--partitions N] [--megabytes N] [--seconds N] [--logs DIR] [--set path=value] | partitions [--partitions N] [--set path=value] | scale [--partitions N] [--filled N] [--logs DIR] [--set path=value] | kill [--times N] [--seed N] | abuse [--seconds-factor F] [--only KIND]");
     return 2;
 }
