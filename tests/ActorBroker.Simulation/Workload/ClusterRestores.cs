@@ -45,7 +45,8 @@ internal sealed class ClusterRestores(int seed, int nodeCount, Trace trace) : Cl
     }
 
     private bool Has(string folder, string text) => Bucket.Content.Objects.Any(each =>
-        each.Key.StartsWith(folder, StringComparison.Ordinal) && each.Value.AsSpan().IndexOf(System.Text.Encoding.UTF8.GetBytes(text)) >= 0);
+        each.Key.StartsWith(folder, StringComparison.Ordinal)
+        && each.Value.AsSpan().IndexOf(System.Text.Encoding.UTF8.GetBytes(text)) >= 0);
 
     private async Task ProduceAsync(BrokerClient client, int count)
     {

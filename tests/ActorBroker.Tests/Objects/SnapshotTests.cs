@@ -76,6 +76,21 @@ public sealed class SnapshotTests
         Assert.Equal(names[1..], await store.NamesAsync("topics", default));
     }
 
+    [Fact]
+    public void Removing_the_cluster_default_does_not_silently_end_the_tiering_of_its_topics()
+    {
+        var defaults = BrokerSettings.Read(NodeConfig.Build(new())).TopicDefaults;
+        var settings = new ControllerSettings(null!, defaults, 1, default!, 1, 1, null!, null!, null!) { HasSharedStore = true };
+        var none = ClusterImage.Empty.TopicDefaults;
+        var image = ClusterImage.Empty.With(MetadataState.ImageOf(new TopicCreated(Guid.AllBitsSet, "orders", false, [[1]], []))) with
+        {
+            TopicDefaults = none.Add("remote.storage.enable", "true"),
+        };
+
+        Assert.Contains("deletes the uploaded records", StoreRules.WhyNotChange(settings, image, null, none), StringComparison.Ordinal);
+        Assert.Null(StoreRules.WhyNotChange(settings, image, null, none.Add("remote.log.delete.on.disable", "true")));
+    }
+
     private static async Task<T> ReadAsync<T>(JsonTypeInfo<T> type, string text)
         where T : class
     {
