@@ -1,19 +1,23 @@
+using System.Collections.Concurrent;
+
 namespace ActorBroker.Objects;
 
 #pragma warning disable RS0030 // only the real stores use it, and the simulation replaces them
-#pragma warning disable CA1001 // the semaphore has no wait handle, and calls may outlive their store
+#pragma warning disable CA1001 // the semaphores have no wait handle, and calls may outlive their store
 
 /// <summary>Runs blocking calls on threads of their own, so that a hung mount cannot starve the pool that actors run on.</summary>
 internal sealed class BlockingCalls
 {
     public const int ThreadsMax = 16;
 
-    /// <summary>Callers must not continue on these threads: buffers that they return to the shared pool would die with them.</summary>
-    private const TaskCreationOptions Options = TaskCreationOptions.LongRunning | TaskCreationOptions.RunContinuationsAsynchronously;
-
+    /// <summary>Threads are reused for this long, because starting one blocks the caller until it runs.</summary>
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan QueueTimeout = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(10);
     private readonly SemaphoreSlim _threads = new(ThreadsMax);
+    private readonly SemaphoreSlim _wakeUps = new(0);
+    private readonly ConcurrentQueue<Action> _calls = [];
+    private int _idle;
 
     /// <summary>Waits for the running calls, unless one of them hangs.</summary>
     public void Drain()
@@ -38,13 +42,59 @@ internal sealed class BlockingCalls
             throw new IOException($"earlier requests have kept all {ThreadsMax} threads busy for {QueueTimeout.TotalMinutes} minutes");
         }
 
-        try
+        // Callers must not continue on these threads: buffers that they return to the shared pool would die with them.
+        var result = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _calls.Enqueue(() =>
         {
-            return await Task.Factory.StartNew(call, ct, Options, TaskScheduler.Default).ConfigureAwait(false);
+            try
+            {
+                result.SetResult(call());
+            }
+            catch (Exception failure)
+            {
+                result.SetException(failure);
+            }
+        });
+        if (TryTakeIdle())
+        {
+            _wakeUps.Release();
         }
-        finally
+        else
         {
+            new Thread(Work) { IsBackground = true, Name = "object-store" }.UnsafeStart();
+        }
+
+        return await result.Task.ConfigureAwait(false);
+    }
+
+    /// <summary>Each start and each wake-up is for exactly one call.</summary>
+    private void Work()
+    {
+        while (_calls.TryDequeue(out var call))
+        {
+            call();
+            Interlocked.Increment(ref _idle);
             _threads.Release();
+            while (!_wakeUps.Wait(IdleTimeout))
+            {
+                if (TryTakeIdle())
+                {
+                    return;
+                }
+            }
         }
+    }
+
+    private bool TryTakeIdle()
+    {
+        while (Volatile.Read(ref _idle) is > 0 and var idle)
+        {
+            if (Interlocked.CompareExchange(ref _idle, idle - 1, idle) == idle)
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 }
