@@ -68,6 +68,7 @@ internal static class CommandLine
             Topics(io),
             ProduceCommand.Create(io),
             ConsumeCommand.Create(io),
+            QueryCommand.Create(io),
             ConnectCommand.Create(io),
             BackupCommand.Create(io),
             RestoreCommand.Create(io),

@@ -6,6 +6,7 @@ using ActorBroker.Objects;
 using ActorBroker.Storage;
 using Akka.Configuration;
 using Connect::ActorBroker.Connect;
+using Connect::ActorBroker.Connect.Catalogs;
 using Connect::ActorBroker.Connect.Tables;
 
 namespace ActorBroker.Node;
@@ -41,8 +42,11 @@ internal static class ConnectCommand
         var config = NodeConfig.Build(options with { Set = [.. options.Set, OwnClient.ContactPoints(bootstrap)] });
         var bucket = ObjectStoreSettings.Read(new SettingsReader(config, ObjectStoreSettings.Section)).Options;
         using var store = bucket.Url.Length > 0 ? ObjectStores.Open(bucket) : null;
-        var tables = store is null ? null : new TableSite(store, Environment.ProcessorCount);
-        var connect = TableConnector.AddTo(ConnectSettings.Read(config).ToOptions(), tables);
+        var settings = ConnectSettings.Read(config);
+        using var catalog = settings.TableCatalog is { } external ? new ExternalCatalog(external) : null;
+        var tables = store is null ? null
+            : new TableSite(store, Environment.ProcessorCount) { AfterCommit = catalog is null ? null : catalog.PublishAsync };
+        var connect = TableConnector.AddTo(settings.ToOptions(), tables);
         await using (var client = new OwnClient(config, bootstrap, "connect"))
         await using (ConnectWorker.Start(client.System, connect))
         {

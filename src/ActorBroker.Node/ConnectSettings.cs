@@ -4,6 +4,7 @@ using ActorBroker.Client.Connectors;
 using ActorBroker.Messages.Configuration;
 using Akka.Configuration;
 using Connect::ActorBroker.Connect;
+using Connect::ActorBroker.Connect.Catalogs;
 
 namespace ActorBroker.Node;
 
@@ -12,6 +13,9 @@ namespace ActorBroker.Node;
 internal sealed record ConnectSettings(bool IsEnabled = true, string Group = ConnectorCatalog.DefaultGroup, IReadOnlyList<string>? Folders = null, string? SecretsFolder = null)
 {
     private const string Path = "actorbroker.connect";
+
+    /// <summary>Null: tables are committed to no external catalog.</summary>
+    public RestCatalogOptions? TableCatalog { get; init; }
 
     /// <exception cref="SettingsException">One is unknown, or cannot be used.</exception>
     public static ConnectSettings Read(Config config) => config.HasPath(Path) ? ReadGiven(config) : new();
@@ -36,7 +40,8 @@ internal sealed record ConnectSettings(bool IsEnabled = true, string Group = Con
                 "folders" when at.List(name) is { Count: > 0 } folders && !folders.Any(string.IsNullOrWhiteSpace) => settings with { Folders = [.. folders] },
                 "folders" => throw Wrong(name, "names no folder. Write one or more: [\"connect\", \"/srv/lake\"]."),
                 "secrets-folder" => settings with { SecretsFolder = at.OptionalText(name) ?? throw Wrong(name, "is empty. Name a folder.") },
-                _ => throw Wrong(name, "is unknown. There are: enabled, group, folders, secrets-folder."),
+                TableCatalogSettings.Name => settings with { TableCatalog = TableCatalogSettings.Read(at) },
+                _ => throw Wrong(name, "is unknown. There are: enabled, group, folders, secrets-folder, table-catalog."),
             };
         }
 

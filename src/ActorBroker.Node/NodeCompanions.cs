@@ -14,7 +14,7 @@ internal sealed class NodeCompanions : IAsyncDisposable
         _health = health;
         _client = new OwnClient(node.System.Settings.Config, node.Advertised[0].ToString(), $"node-{node.NodeId}") { Shortcut = node.Bootstrap };
         _worker = new NodeWorker(node, _client, connect);
-        _apis = new NodeApis(node, _client);
+        _apis = new NodeApis(node, _client, connect.Group);
         health?.Apis = _apis;
     }
 

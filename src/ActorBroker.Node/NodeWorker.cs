@@ -3,6 +3,7 @@ extern alias Connect;
 using ActorBroker.Storage;
 using Akka.Event;
 using Connect::ActorBroker.Connect;
+using Connect::ActorBroker.Connect.Catalogs;
 using Connect::ActorBroker.Connect.Tables;
 
 namespace ActorBroker.Node;
@@ -13,6 +14,7 @@ internal sealed class NodeWorker : IAsyncDisposable
     private readonly CancellationTokenSource _end = new();
     private readonly Task _started;
     private IAsyncDisposable? _worker;
+    private ExternalCatalog? _catalog;
 
     public NodeWorker(BrokerNode node, OwnClient client, ConnectSettings settings) => _started = Task.WhenAll(
         TableWatch.RunAsync(node, client, settings.Group, _end.Token),
@@ -23,14 +25,18 @@ internal sealed class NodeWorker : IAsyncDisposable
         await _end.CancelAsync().ConfigureAwait(false);
         await _started.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (_worker is not null) await _worker.DisposeAsync().ConfigureAwait(false);
+        _catalog?.Dispose();
         _end.Dispose();
     }
 
-    private static ConnectWorker Start(BrokerNode node, OwnClient client, ConnectSettings settings)
+    private ConnectWorker Start(BrokerNode node, OwnClient client, ConnectSettings settings)
     {
+        _catalog = settings.TableCatalog is { } external ? new ExternalCatalog(external) : null;
+
         // Tables leave at least half of the cores to the broker.
         var tables = new TableSite(node.Bucket.Store, Math.Clamp(Environment.ProcessorCount / 2, 1, 4))
         {
+            AfterCommit = _catalog is null ? null : _catalog.PublishAsync,
             WhyUnusable = () => node.Bucket.IsShared || node.Metadata.Current.Nodes.Count <= 1 ? null : NodeBucket.NotShared,
         };
         var options = settings.ToOptions() with { Worker = $"node {node.NodeId}" };

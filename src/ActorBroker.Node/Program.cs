@@ -1,6 +1,14 @@
-using ActorBroker.Node;
 using ActorBroker.Sessions.Transport;
 
-InlineCompletions.EnableForBrokerSocketsOnly();
-using var reclaimer = new MemoryReclaimer(TimeProvider.System);
-return await NodeCommand.RunAsync(args, Console.Out, Console.Error).ConfigureAwait(false);
+namespace ActorBroker.Node;
+
+/// <summary>Not top-level statements, whose class ASP.NET Core would make public.</summary>
+internal static class Program
+{
+    private static async Task<int> Main(string[] args)
+    {
+        InlineCompletions.EnableForBrokerSocketsOnly();
+        using var reclaimer = new MemoryReclaimer(TimeProvider.System);
+        return await NodeCommand.RunAsync(args, Console.Out, Console.Error).ConfigureAwait(false);
+    }
+}

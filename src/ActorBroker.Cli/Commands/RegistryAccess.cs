@@ -31,6 +31,20 @@ internal static class RegistryAccess
                 "credentials go into the client config as basic.auth.user.info");
     }
 
+    /// <summary>A client with the HTTP credentials and certificate authorities of the client config.</summary>
+    public static HttpClient HttpClientOf(Dictionary<string, string> settings)
+    {
+        var http = new HttpClient(Handler(Setting("schema.registry.ssl.ca.location") ?? Setting("ssl.ca.location")));
+        if ((Setting("schema.registry.basic.auth.user.info") ?? Setting("basic.auth.user.info")) is { } credentials)
+        {
+            http.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes(credentials)));
+        }
+
+        return http;
+
+        string? Setting(string name) => settings.GetValueOrDefault(name) is [_, ..] value ? value : null;
+    }
+
     private static RegistryClient BuiltIn(CommandContext context)
     {
         SchemaRegistry? registry = null;
@@ -65,14 +79,9 @@ internal static class RegistryAccess
             message.Content = new ReadOnlyMemoryContent(request.Body) { Headers = { ContentType = new(RegistryAnswer.ContentType) } };
         }
 
-        if ((Setting("schema.registry.basic.auth.user.info") ?? Setting("basic.auth.user.info")) is { } credentials)
-        {
-            message.Headers.Authorization = new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes(credentials)));
-        }
-
         try
         {
-            using var http = new HttpClient(Handler(Setting("schema.registry.ssl.ca.location") ?? Setting("ssl.ca.location")));
+            using var http = HttpClientOf(settings);
             http.MaxResponseContentBufferSize = ResponseBytesMax;
             using var response = await http.SendAsync(message, ct);
             return (int)response.StatusCode == 401
@@ -80,13 +89,11 @@ internal static class RegistryAccess
                     $"the schema registry {root} answers 401: set basic.auth.user.info=USER:PASSWORD in the client config")
                 : new((int)response.StatusCode, Encoding.UTF8.GetString(await response.Content.ReadAsByteArrayAsync(ct)));
         }
-        catch (Exception cause) when (cause is HttpRequestException or OperationCanceledException or CryptographicException)
+        catch (Exception cause) when (cause is HttpRequestException or OperationCanceledException)
         {
             var why = cause is OperationCanceledException ? "no response in time" : cause.GetBaseException().Message;
             throw new CliException($"the schema registry {root} cannot be reached: {why}", cause);
         }
-
-        string? Setting(string name) => settings.GetValueOrDefault(name) is [_, ..] value ? value : null;
     }
 
     private static SocketsHttpHandler Handler(string? authorities)
@@ -94,7 +101,15 @@ internal static class RegistryAccess
         var handler = new SocketsHttpHandler { AllowAutoRedirect = false };
         if (authorities is null) return handler;
         var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
-        policy.CustomTrustStore.ImportFromPemFile(authorities);
+        try
+        {
+            policy.CustomTrustStore.ImportFromPemFile(authorities);
+        }
+        catch (CryptographicException cause)
+        {
+            throw new CliException($"the certificates in {authorities} (ssl.ca.location) cannot be read: {cause.Message}", cause);
+        }
+
         handler.SslOptions.CertificateChainPolicy = policy;
         return handler;
     }

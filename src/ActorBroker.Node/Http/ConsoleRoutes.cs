@@ -31,7 +31,7 @@ internal sealed class ConsoleRoutes(NodeApis apis, OwnClient client) : IAsyncDis
 
     public Task ShowPageAsync(HttpContext context) => _console.Value.ShowPageAsync(context);
 
-    public Task ServeAsync(HttpContext context, IServiceProvider services) => _console.Value.ServeAsync(context, services);
+    public Task ServeAsync(HttpContext context) => _console.Value.ServeAsync(context);
 
     public ValueTask DisposeAsync() => _console.IsValueCreated ? _console.Value.DisposeAsync() : ValueTask.CompletedTask;
 
@@ -42,9 +42,9 @@ internal sealed class ConsoleRoutes(NodeApis apis, OwnClient client) : IAsyncDis
 
         public Task ShowPageAsync(HttpContext context) => _site.ShowPageAsync(context);
 
-        public async Task ServeAsync(HttpContext context, IServiceProvider services)
+        public async Task ServeAsync(HttpContext context)
         {
-            await LazyInitializer.EnsureInitialized(ref _router, () => HttpServer.Router(services, Map))(context);
+            await LazyInitializer.EnsureInitialized(ref _router, () => HttpServer.Router(Map))(context);
             if (context.GetEndpoint() is RouteEndpoint) return;
 
             // Routing has set a status, but no message.

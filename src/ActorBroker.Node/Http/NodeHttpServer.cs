@@ -33,7 +33,7 @@ internal sealed class NodeHttpServer : IAsyncDisposable
             if (certificates is not null) UseTls(endpoint, certificates);
         }));
         _web.Urls.Add(string.Create(CultureInfo.InvariantCulture, $"http://{settings.HttpHost}:{settings.HttpPort}"));
-        var router = HttpServer.Router(_web.Services, Map);
+        var router = HttpServer.Router(Map);
         _web.Run(context => connections.AnswerAsync(context, router));
     }
 
@@ -97,16 +97,21 @@ internal sealed class NodeHttpServer : IAsyncDisposable
         routes.MapGet("/health/ready", _health.ReadyAsync);
         routes.MapGet("/metrics", _health.MetricsAsync);
 
+#pragma warning disable ASP0022 // not ambiguous: a parameter takes precedence over a catch-all
         routes.MapPost("/topics/{topic}", Data(data => data.ProduceAsync));
         routes.Map("/topics/{**rest}", Data(_ => DataRoutes.RefuseOtherTopicRouteAsync));
+#pragma warning restore ASP0022
         foreach (var root in DataRoutes.RegistryRoots)
         {
             routes.Map($"/{root}/{{**rest}}", Data(data => data.ServeRegistryAsync));
         }
 
+        routes.Map(
+            $"/{CatalogRoutes.Name}/{{**rest}}",
+            WhenReady(CatalogRoutes.Api, (apis, context) => apis.Catalog.ServeAsync(context)));
         if (_settings.HttpHasConsole)
         {
-            routes.Map("/api/{**rest}", WhenReady(ConsoleRoutes.Api, (apis, context) => apis.Console.ServeAsync(context, _web.Services)));
+            routes.Map("/api/{**rest}", WhenReady(ConsoleRoutes.Api, (apis, context) => apis.Console.ServeAsync(context)));
 
             // Other sites may link to pages, which hold no data and cannot be framed.
             all.MapGet("/", ShowPageAsync);

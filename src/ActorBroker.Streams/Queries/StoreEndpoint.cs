@@ -38,7 +38,7 @@ internal sealed class StoreEndpoint : IAsyncDisposable
             server.Limits.MaxRequestLineSize = RequestLineBytesMax;
             server.Listen(local);
         });
-        _router = HttpServer.Router(_web.Services, Map);
+        _router = HttpServer.Router(Map);
         _web.Run(ServeAsync);
     }
 

@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Text.Json.Nodes;
 using ActorBroker.Client;
 using ActorBroker.Messages;
 using Npgsql;
@@ -7,7 +9,8 @@ namespace ActorBroker.Samples.Bookshop;
 
 /// <summary>Holds all that has come out against a plain calculation over what was sold.</summary>
 /// <param name="lake">The folder with the Parquet files.</param>
-internal sealed class Audit(IReadOnlyList<Order> sold, BrokerClient client, Database database, string lake, TextWriter output)
+/// <param name="catalog">A node's Iceberg catalog.</param>
+internal sealed class Audit(IReadOnlyList<Order> sold, BrokerClient client, Database database, string lake, Uri catalog, TextWriter output)
 {
     /// <summary>For what is still on its way.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
@@ -30,6 +33,7 @@ internal sealed class Audit(IReadOnlyList<Order> sold, BrokerClient client, Data
         await SameAsync("of them found by the word sea", seas, () => FindAsync("_search @@ 'sea'", ct), ct);
         await SameAsync("orders in Parquet files", Ids(_ => true), () => LakeAsync(Names.Orders, "id", ct), ct);
         await SameAsync("metrics in Parquet files", Ids(_ => true), () => LakeAsync(Names.Metrics, nameof(Metric.Order), ct), ct);
+        await SameAsync("rows in the Iceberg table", Ids(_ => true), async () => Enumerable.Range(1, await TableRowsAsync(ct)), ct);
     }
 
     private int[] Ids(Func<Order, bool> isMeant) => [.. sold.Where(isMeant).Select(order => order.Id)];
@@ -84,6 +88,18 @@ internal sealed class Audit(IReadOnlyList<Order> sold, BrokerClient client, Data
         {
             return [];
         }
+    }
+
+    /// <summary>The number of rows, by the summary of the table's current snapshot.</summary>
+    private async Task<int> TableRowsAsync(CancellationToken ct)
+    {
+        using var http = new HttpClient();
+        using var response = await http.GetAsync(new Uri(catalog, $"v1/namespaces/default/tables/{Names.Orders}"), ct);
+        var snapshots = JsonNode.Parse(await response.Content.ReadAsStringAsync(ct))?["metadata"]?["snapshots"]?.AsArray();
+        var summary = snapshots?.MaxBy(snapshot => (long)snapshot!["sequence-number"]!)?["summary"];
+        return Count("total-records") - Count("total-position-deletes");
+
+        int Count(string name) => int.Parse((string?)summary?[name] ?? "0", CultureInfo.InvariantCulture);
     }
 
     private async Task<IEnumerable<int>> LakeAsync(string topic, string column, CancellationToken ct)

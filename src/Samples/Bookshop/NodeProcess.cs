@@ -3,7 +3,8 @@ using System.Diagnostics;
 namespace ActorBroker.Samples.Bookshop;
 
 /// <summary>One of the shop's nodes, as a process of its own, so that it can be killed.</summary>
-/// <param name="folder">Shared by all nodes: whichever runs the connector of the lake writes to <c>connect/lake</c> there.</param>
+/// <param name="folder">Shared by all nodes: whichever runs the connector of the lake writes to <c>connect/lake</c> there.
+/// Its folder <c>bucket</c> stands in for S3.</param>
 internal sealed class NodeProcess(int id, string folder, int kafkaPort, int httpPort, int akkaPort) : IDisposable
 {
     private Process? _process;
@@ -23,6 +24,7 @@ internal sealed class NodeProcess(int id, string folder, int kafkaPort, int http
         [
             Path.Combine(AppContext.BaseDirectory, "actorbroker-node.dll"), "--node-id", $"{id}", "--data", $"node-{id}",
             "--kafka-port", $"{kafkaPort}", "--http-port", $"{httpPort}", "--akka-port", $"{akkaPort}",
+            "--set", "broker.object-store.url=bucket",
             .. cluster.SelectMany(node => (string[])["--seed", node.Akka]),
         ];
         var start = new ProcessStartInfo("dotnet", arguments) { WorkingDirectory = folder, RedirectStandardOutput = true };

@@ -6,6 +6,15 @@ namespace ActorBroker.Samples.Bookshop;
 /// <summary>What is made of the shop's events: connectors, which run in the nodes, and topologies, which run in the shop.</summary>
 internal static class Pipelines
 {
+    /// <summary>The settings that make a topic an Iceberg table with the current row of each key.</summary>
+    public static Dictionary<string, string> TableSettings() => new()
+    {
+        ["table.enable"] = "true",
+        ["table.mode"] = "upsert",
+        ["table.columns"] = "total:decimal(10,2)",
+        ["table.commit.interval.ms"] = "2000",
+    };
+
     public static IEnumerable<ConnectorDescription> Connectors(string database) =>
     [
         new("shop", "postgres", new Dictionary<string, string> { ["from"] = database, ["tables"] = "public.orders", ["format"] = "after" }),

@@ -85,7 +85,8 @@ public sealed class Shop : IAsyncDisposable
     /// <exception cref="ShopException">One of them is wrong.</exception>
     public async Task AuditAsync(CancellationToken ct)
     {
-        var audit = new Audit(_sold, Client, _database, Path.Combine(_folder.FullName, "connect", "lake"), _output).RunAsync(ct);
+        var lake = Path.Combine(_folder.FullName, "connect", "lake");
+        var audit = new Audit(_sold, Client, _database, lake, new Uri(_nodes[1].Http, "iceberg/"), _output).RunAsync(ct);
         await await Task.WhenAny([audit, .. _services]);    // a service ends only by a failure
     }
 
@@ -102,6 +103,7 @@ public sealed class Shop : IAsyncDisposable
 
     private async Task StartAsync(CancellationToken ct)
     {
+        _folder.CreateSubdirectory("bucket");
         await _database.StartAsync(ct);
         await foreach (var start in Task.WhenEach([.. _nodes.Select(node => node.StartAsync(_nodes, ct))]))
         {
@@ -116,7 +118,8 @@ public sealed class Shop : IAsyncDisposable
 
         foreach (var topic in (string[])[Names.Orders, Names.Logins, Names.Metrics, Names.Sales, Names.Alarms, Names.Parcels])
         {
-            await Client.Admin.EnsureTopicAsync(new NewTopic(topic, Partitions, ReplicationFactor: 3), ct);
+            var settings = topic == Names.Orders ? Pipelines.TableSettings() : null;
+            await Client.Admin.EnsureTopicAsync(new NewTopic(topic, Partitions, ReplicationFactor: 3, settings), ct);
         }
 
         var catalog = new ConnectorCatalog(Client);
@@ -129,5 +132,7 @@ public sealed class Shop : IAsyncDisposable
         _services.Add(Pipelines.FraudAlarm().RunAsync(_system, ct: _end.Token));
         _services.Add(Shipping.RunAsync(Client, _end.Token));
         await _output.WriteLineAsync($"The shop is open. Watch it at {ConsoleAddress} or with: actorbroker top -b {_nodes[0].Kafka}");
+        await _output.WriteLineAsync(
+            $"Query it: actorbroker query -b {_nodes[0].Kafka} \"select country, sum(total) from {Names.Orders} group by 1\"");
     }
 }

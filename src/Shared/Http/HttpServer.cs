@@ -1,3 +1,5 @@
+using System.Diagnostics;
+using System.Diagnostics.Metrics;
 using System.Net;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -7,6 +9,7 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Hosting.Internal;
 
 namespace ActorBroker;
 
@@ -19,20 +22,25 @@ internal static class HttpServer
     /// <summary>The delay before a 401 response, which slows password guessing.</summary>
     public static readonly TimeSpan ChallengeDelay = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>Routing requires these. They register themselves process-wide, so all routers share them and need no disposal.</summary>
+    private static readonly DiagnosticListener Diagnostics = new("ActorBroker.Http");
+    private static readonly IMeterFactory Meters =
+        new ServiceCollection().AddMetrics().BuildServiceProvider().GetRequiredService<IMeterFactory>();
+
     /// <summary>Creates a server that reads no configuration, writes no log and accepts no body unless a route allows one.</summary>
     public static WebApplication Create(Action<KestrelServerOptions> configure)
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.Services.AddRoutingCore().AddSingleton<IHostLifetime>(new NoSignalLifetime());
+        builder.Services.AddSingleton<IHostLifetime>(new NoSignalLifetime());
         builder.WebHost.UseKestrelCore().ConfigureKestrel(server => server.Limits.MaxRequestBodySize = 0).ConfigureKestrel(configure);
         return builder.Build();
     }
 
     /// <summary>Returns a router that is built by its first request, and so costs nothing at start-up. Routers can be nested.</summary>
     /// <remarks>It matches the path as sent. In Kestrel's decoded path, the names <c>a/b</c> and <c>a%2Fb</c> are the same.</remarks>
-    public static RequestDelegate Router(IServiceProvider services, Action<IEndpointRouteBuilder> map)
+    public static RequestDelegate Router(Action<IEndpointRouteBuilder> map)
     {
-        var router = new Lazy<RequestDelegate>(() => new ApplicationBuilder(services).UseRouting().UseEndpoints(map).Build());
+        var router = new Lazy<RequestDelegate>(() => Build(map));
         return context =>
         {
             var target = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
@@ -53,6 +61,13 @@ internal static class HttpServer
         || (request.Headers.Origin is [{ Length: > 0 } origin] && origin != $"{request.Scheme}://{request.Headers.Host}")
         || (listensOnLoopback && new HostString(request.Headers.Host.ToString()).Host is { Length: > 0 } host
             && host != "localhost" && !IPAddress.TryParse(host, out _));
+
+    private static RequestDelegate Build(Action<IEndpointRouteBuilder> map)
+    {
+        var services = new ServiceCollection().AddLogging().AddRoutingCore()
+            .AddSingleton<IHostEnvironment>(new HostingEnvironment()).AddSingleton(Diagnostics).AddSingleton(Meters);
+        return new ApplicationBuilder(services.BuildServiceProvider()).UseRouting().UseEndpoints(map).Build();
+    }
 
     /// <summary>The default lifetime would swallow SIGINT and SIGTERM, which belong to the program.</summary>
     private sealed class NoSignalLifetime : IHostLifetime

@@ -32,7 +32,7 @@ public sealed class HostedWorkerTests(ClosedNode node)
     public async Task An_unknown_setting_ends_the_start()
     {
         using var wrong = NodeProcess.Start("--set", "actorbroker.connect.folder=x");
-        Assert.Equal((1, "actorbroker-node: --set: actorbroker.connect.folder is unknown. There are: enabled, group, folders, secrets-folder."), await wrong.EndAsync());
+        Assert.Equal((1, "actorbroker-node: --set: actorbroker.connect.folder is unknown. There are: enabled, group, folders, secrets-folder, table-catalog."), await wrong.EndAsync());
     }
 
     [Fact]

@@ -29,6 +29,8 @@ public static class BannedCalls
             new Allowance("src/ActorBroker.Client/Producing/", "records are dated"),
             new Allowance("src/ActorBroker.Client/DeadLetters/", "records are dated"),
             new Allowance(Cli, "records are dated"),
+            new Allowance("src/ActorBroker.Query/", "compares with the dates of records and cached files"),
+            new Allowance(Node + "Http/CatalogTokens.cs", "other nodes check a token's expiry"),
             new Allowance("src/ActorBroker.Objects/MemoryObjectStore.cs", "objects are dated"),
             new Allowance(Broker + "Restore/", "snapshots are dated, and outlive the cluster"),
             new Allowance("src/Samples/Retries/ConfluentByHand.cs", "shows what it takes where no broker keeps the time"),

@@ -25,7 +25,7 @@ public static class Layers
     {
         ["ActorBroker.Cli"] = ["Output", "Input", "Administration", "Security", "Backup", "Bench", "Commands", "Connectors", "Migration", "DeadLetters", "Doctor", "Top", "Completion"],
         ["ActorBroker.Client"] = ["Errors", "Serialization", "Groups", "Wire", "Cluster", "Admin", "Links", "DeadLetters", "Retrying", "Consuming", "Producing", "Processing", "Sharing", "Connectors"],
-        ["ActorBroker.Connect"] = ["Schemas", "Rows", "Codecs", "Text", "Running", "Files", "Http", "Postgres", "Lake", "Mirror", "Search", "Sql", "Tables", "Testing"],
+        ["ActorBroker.Connect"] = ["Schemas", "Rows", "Codecs", "Text", "Running", "Files", "Http", "Postgres", "Lake", "Mirror", "Search", "Sql", "Tables", "Catalogs", "Testing"],
         ["ActorBroker.Streams"] = ["Flows", "State", "Tasks", "Windows", "Queries", "Topologies", "Running", "Testing"],
         ["ActorBroker.WebConsole"] = ["Figures", "Http", "Records", "Api"],
     };

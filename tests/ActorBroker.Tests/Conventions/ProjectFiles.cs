@@ -25,6 +25,7 @@ public static class ProjectFiles
         ["ActorBroker.Samples"] = ["ActorBroker.Streams", "ActorBroker.Connect"],
         ["ActorBroker.WebConsole"] = ["ActorBroker", "ActorBroker.Connect"],
         ["ActorBroker.Node"] = ["ActorBroker", "ActorBroker.Connect", "ActorBroker.WebConsole"],
+        ["ActorBroker.Query"] = ["ActorBroker.Cli", "ActorBroker.Connect"],
         ["ActorBroker.Cli"] = ["ActorBroker.Client", "ActorBroker.Connect", "ActorBroker.Kafka", "ActorBroker.Log"],
     };
 

@@ -27,6 +27,7 @@ public sealed class BookshopTests(Stage stage)
         Assert.All(
             ["120 orders for 3058.80", "120 orders in the log", " 3 fraud alarms", "118 parcels", " 2 dead letters", "120 rows of the search table", "48 of them", "120 orders in Parquet", "120 metrics"],
             line => Assert.Contains(line, output.ToString(), StringComparison.Ordinal));
+        Assert.Contains("120 rows in the Iceberg table", output.ToString(), StringComparison.Ordinal);
         await using var tab = await browser.OpenAsync(shop.ConsoleAddress, "");
         await Expect(tab.Rows("Nodes")).ToContainTextAsync(["online", "online", "online"]);
         await tab.FollowAsync("Streams");

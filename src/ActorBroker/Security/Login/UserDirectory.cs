@@ -22,6 +22,10 @@ internal sealed class UserDirectory(Func<string, IReadOnlyList<ScramCredential>>
     /// <summary>Whether the user still has the password that a login was by.</summary>
     public bool Has(string user, ScramCredential password) => find(user).Any(each => each.StoredKey.AsSpan().SequenceEqual(password.StoredKey));
 
+    /// <summary>A key that all nodes have, and that changes with any of the user's passwords; null for an unknown user.</summary>
+    public byte[]? SigningKeyOf(string user) =>
+        find(user) is [_, ..] known ? [.. known.OrderBy(each => each.Mechanism).SelectMany(each => each.ServerKey)] : null;
+
     /// <summary>Always the same for a name, another one for each mechanism as with real users, and no password fits.</summary>
     private ScramCredential Decoy(string user, ScramMechanism mechanism)
     {

@@ -1,0 +1,61 @@
+using System.CommandLine;
+using System.CommandLine.Parsing;
+using System.Diagnostics;
+using ActorBroker.Cli.Input;
+
+namespace ActorBroker.Cli.Commands;
+
+/// <summary><c>query</c>. DuckDB is large, so the engine is a separate tool, which runs this same command line.</summary>
+internal static class QueryCommand
+{
+    public const string Name = "query", Program = "actorbroker-query";
+
+    public static readonly Argument<string> Sql = new("SQL") { Description = "One SELECT in DuckDB's dialect. Topics are its tables." };
+
+    public static readonly Option<string> Format = Opt.Choice("--format", "Output format.", "table", "table", "csv", "json");
+
+    public static readonly Option<string?> Since = Opt.Text(
+        "--since", $"Only rows with this record timestamp or a later one; older files are not read. {Times.LocalHelp}", "TIME");
+
+    public static readonly Option<string?> Catalog = Opt.Text(
+        "--catalog", "Read tables and schemas through a node, as in http://HOST:9644/iceberg. Default: from the bucket.", "URL");
+
+    public static readonly Option<string?> Cache = Opt.Text(
+        "--cache", "Directory for downloaded table files. Default: the user's local application data.", "DIR");
+
+    private static readonly TimeSpan ExitTimeout = TimeSpan.FromSeconds(5);
+
+    public static Command Create(CliIo io) =>
+        new Command(Name, $"Run SQL over topics: each one's Iceberg table plus the log after it. Needs the tool {Program}.")
+        {
+            Sql, Format, Since, Catalog, Cache,
+        }.Does(io, io.QueryEngine ?? StartEngineAsync);
+
+    private static async Task StartEngineAsync(CommandContext context)
+    {
+        var arguments = context.Parsed.Tokens.Where(token => token.Type != TokenType.Command).Select(token => token.Value);
+        using var engine = Process.Start(FindEngine(), arguments);
+        await engine.WaitForExitAsync(context.Cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        // Ctrl-C reaches both processes, and the engine removes its temporary files. Another signal reaches only this one.
+        if (!engine.WaitForExit(ExitTimeout))
+        {
+            engine.Kill();
+            context.Cancellation.ThrowIfCancellationRequested();
+        }
+
+        context.ExitCode = engine.ExitCode;
+    }
+
+    /// <summary>Beside this program, or on the PATH. <see cref="Process"/> itself would also search the current directory.</summary>
+    private static string FindEngine()
+    {
+        var path = Environment.GetEnvironmentVariable("PATH") ?? "";
+        string[] folders =
+            [AppContext.BaseDirectory, Path.GetDirectoryName(Environment.ProcessPath) ?? "", .. path.Split(Path.PathSeparator)];
+        var name = OperatingSystem.IsWindows() ? $"{Program}.exe" : Program;
+        return folders.Where(folder => Path.IsPathRooted(folder)).Select(folder => Path.Combine(folder, name)).FirstOrDefault(File.Exists)
+            ?? throw new CliException(
+                $"queries need the tool {Program}, which is not on the PATH. Install it: dotnet tool install --global ActorBroker.Query");
+    }
+}

@@ -1,0 +1,37 @@
+using ActorBroker.Cli;
+using ActorBroker.Cli.Commands;
+using ActorBroker.Client;
+using ActorBroker.Connect.Catalogs;
+using ActorBroker.Objects;
+
+namespace ActorBroker.Query;
+
+/// <summary>Finds tables through the connectors' topics, and reads their files with the credentials in the environment.</summary>
+internal sealed class BucketSource(CommandContext context) : ITableSource
+{
+    private const string Hint = "To read through a node, give --catalog http://HOST:9644/iceberg";
+    private readonly List<IObjectStore> _stores = [];
+
+    public string? RegistryUrl => null;
+
+    public async Task<StoredTable?> FindAsync(TopicDescription topic, CancellationToken ct)
+    {
+        try
+        {
+            if (await new TableLocator(await context.ClientAsync()).FindAsync(topic.Name, topic.Id, ct) is not { } url) return null;
+            var options = ObjectStoreOptions.FromEnvironment(StoredTable.LocationOf(url, topic), context.Io.Variable);
+            var store = ObjectStores.Open(options);
+            _stores.Add(store);
+            return await store.StatAsync(url[(options.Url.Length + 1)..], ct) is null
+                ? throw new CliException($"the table {topic.Name} is in {options.Url}, and was not found from this machine. {Hint}")
+                : new StoredTable(url, options.Url, store.ReadAsync, options.Folder);
+        }
+        catch (Exception failed)
+            when (failed is ObjectStoreException or ArgumentException or BrokerException { Error: SessionError.NotAllowed })
+        {
+            throw new CliException($"the table {topic.Name} cannot be read: {failed.Message.TrimEnd('.')}. {Hint}", failed);
+        }
+    }
+
+    public void Dispose() => _stores.ForEach(store => store.Dispose());
+}

@@ -1,0 +1,97 @@
+using System.Net;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using ActorBroker.Cli;
+using ActorBroker.Cli.Commands;
+using ActorBroker.Cli.Input;
+using ActorBroker.Cli.Output;
+using ActorBroker.Client;
+using ActorBroker.Connect.Catalogs;
+
+namespace ActorBroker.Query;
+
+/// <summary>Reads tables and their files through a node's catalog. That needs Read on the topic, and no access to the bucket.</summary>
+internal sealed class CatalogSource : ITableSource
+{
+    private const int ResponseBytesMax = 32 * ByteSizes.MiB;
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
+    private readonly HttpClient _http;
+    private readonly TimeProvider _clock;
+
+    /// <exception cref="UsageException">The URL is invalid.</exception>
+    public CatalogSource(CommandContext context, string url)
+    {
+        if (!Uri.TryCreate($"{url.TrimEnd('/')}/", UriKind.Absolute, out var root)
+            || root is not { Scheme: "http" or "https", UserInfo: "" })
+        {
+            throw new UsageException("--catalog must be a URL without credentials, such as http://127.0.0.1:9644/iceberg");
+        }
+
+        (_clock, RegistryUrl) = (context.Io.Clock, new Uri(root, "..").AbsoluteUri);
+        _http = RegistryAccess.HttpClientOf(ClientConfigFile.Properties(context.Get(SharedOptions.ClientConfig)));
+        (_http.BaseAddress, _http.MaxResponseContentBufferSize) = (root, ResponseBytesMax);
+        _http.Timeout = TimeSpan.FromSeconds(context.Get(SharedOptions.Timeout));
+    }
+
+    public string RegistryUrl { get; }
+
+    public async Task<StoredTable?> FindAsync(TopicDescription topic, CancellationToken ct)
+    {
+        var path = $"v1/namespaces/{TableLocator.Namespace}/tables/{Uri.EscapeDataString(topic.Name)}";
+        var response = await GetAsync(path, ct);
+        var body = Parse(response.Body);
+        if ((body?["error"] as JsonObject)?["type"]?.ToString() == "NoSuchTableException") return null;
+        var url = body?["metadata-location"]?.ToString() ?? throw FailureOf(response);
+        var location = StoredTable.LocationOf(url, topic);
+        return new StoredTable(url, location, async (name, position, into, cancel) =>
+        {
+            var file = Uri.EscapeDataString($"{location}/{name}");
+            var range = await GetAsync($"{path}/file?url={file}&position={position}&length={into.Length}", cancel);
+            return range.Status == HttpStatusCode.OK && range.Body.AsMemory().TryCopyTo(into) ? range.Body.Length : throw FailureOf(range);
+        });
+    }
+
+    public void Dispose() => _http.Dispose();
+
+    private static JsonObject? Parse(byte[] body)
+    {
+        try
+        {
+            return JsonNode.Parse(body) as JsonObject;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+
+    private async Task<Response> GetAsync(string path, CancellationToken ct)
+    {
+        try
+        {
+            // A user's concurrent queries share one request limit.
+            for (var began = _clock.GetTimestamp(); ; await Task.Delay(RetryDelay, _clock, ct))
+            {
+                using var response = await _http.GetAsync(new Uri(path, UriKind.Relative), ct);
+                if (response.StatusCode != HttpStatusCode.TooManyRequests || _clock.GetElapsedTime(began) > _http.Timeout)
+                {
+                    return new(response.StatusCode, await response.Content.ReadAsByteArrayAsync(ct));
+                }
+            }
+        }
+        catch (Exception cause) when (cause is HttpRequestException or OperationCanceledException && !ct.IsCancellationRequested)
+        {
+            throw new CliException($"the catalog {_http.BaseAddress} cannot be reached: {cause.GetBaseException().Message}", cause);
+        }
+    }
+
+    private CliException FailureOf(Response response)
+    {
+        var why = response.Status == HttpStatusCode.Unauthorized
+            ? "set basic.auth.user.info=USER:PASSWORD in the client config"
+            : (Parse(response.Body)?["error"] as JsonObject)?["message"]?.ToString() ?? "the URL of a node's catalog ends in /iceberg";
+        return new CliException($"the catalog {_http.BaseAddress} returned {(int)response.Status}: {TextTable.Printable(why)}");
+    }
+
+    private readonly record struct Response(HttpStatusCode Status, byte[] Body);
+}

@@ -1,0 +1,52 @@
+using ActorBroker.Connect.Catalogs;
+using ActorBroker.Objects;
+
+namespace ActorBroker.Query;
+
+/// <summary>A table's object store with a temporary folder laid over it. Reads see both; all else affects only the folder.</summary>
+/// <param name="stored">Null: there is only the folder.</param>
+internal sealed class OverlayStore(StoredTable? stored, FileCache cache, string scratch) : IObjectStore
+{
+    private readonly FolderObjectStore _written = new(scratch);
+
+    public string Location => stored?.Location ?? _written.Location;
+
+    /// <summary>Returns a local file with an object's content, downloading it if necessary.</summary>
+    public Task<string> PathOfUrlAsync(string url, CancellationToken ct) =>
+        PathOfAsync(url.StartsWith($"{Location}/", StringComparison.Ordinal) ? url[(Location.Length + 1)..] : url, ct);
+
+    public async Task<int> ReadAsync(string name, long position, Memory<byte> into, CancellationToken ct)
+    {
+        await using var file = File.OpenRead(await PathOfAsync(name, ct));
+        file.Position = position;
+        return await file.ReadAtLeastAsync(into, into.Length, throwOnEndOfStream: false, ct);
+    }
+
+    public async Task<byte[]> ReadAllAsync(string name, int bytesMax, CancellationToken ct)
+    {
+        var path = await PathOfAsync(name, ct);
+        ObjectStoreException.ThrowIfLarger(this, name, new FileInfo(path).Length, bytesMax);
+        return await File.ReadAllBytesAsync(path, ct);
+    }
+
+    public Task PutAsync(string name, Stream content, CancellationToken ct) => _written.PutAsync(name, content, ct);
+
+    public Task<ObjectInfo?> StatAsync(string name, CancellationToken ct) => _written.StatAsync(name, ct);
+
+    public IAsyncEnumerable<ObjectInfo> ListAsync(string folder, CancellationToken ct) => _written.ListAsync(folder, ct);
+
+    public Task<IReadOnlyList<string>> ListFoldersAsync(string folder, CancellationToken ct) => _written.ListFoldersAsync(folder, ct);
+
+    public Task DeleteAsync(IReadOnlyList<string> names, CancellationToken ct) => _written.DeleteAsync(names, ct);
+
+    public void Dispose() => _written.Dispose();
+
+    private async Task<string> PathOfAsync(string name, CancellationToken ct)
+    {
+        if (!TableLocator.IsObjectName(name)) throw new InvalidDataException($"The table names a file outside {Location}: {name}");
+        var written = Path.Combine(scratch, name);
+        return stored is null || File.Exists(written) ? written
+            : stored.Folder is { } folder ? Path.Combine(folder, name)
+            : await cache.GetAsync(name, stored.ReadAsync, ct);
+    }
+}

@@ -1,0 +1,90 @@
+using ActorBroker.Cli;
+using ActorBroker.Cli.Commands;
+using ActorBroker.Cli.Input;
+using ActorBroker.Client;
+using ActorBroker.Connect;
+using ActorBroker.Connect.Catalogs;
+using ActorBroker.Connect.Codecs;
+using ActorBroker.Connect.Tables;
+using DuckDB.NET.Data;
+
+namespace ActorBroker.Query;
+
+/// <summary>One query: makes each topic that it names a view, runs it, and prints the result.</summary>
+/// <remarks>The table's own writer applies the log after the snapshot's offsets, into a temporary folder. So those records become
+/// the same rows, updates and deletes that they will be in the table.</remarks>
+internal sealed class QueryRun(CommandContext context, ITableSource source, string scratch)
+{
+    private const int DownloadsMax = 8;
+    private readonly FileCache _cache = new(context.Get(QueryCommand.Cache), context.Io.Clock);
+    private readonly RecordCodecs _codecs = new(RegistryAccess.Open(context, source.RegistryUrl));
+    private readonly DateTimeOffset? _since = Times.Local("--since", context.Get(QueryCommand.Since), context.Io.Clock.GetUtcNow());
+
+    private CancellationToken Ct => context.Cancellation;
+
+    public static async Task RunAsync(CommandContext context)
+    {
+        using ITableSource source =
+            context.Get(QueryCommand.Catalog) is { } url ? new CatalogSource(context, url) : new BucketSource(context);
+        var scratch = Directory.CreateTempSubdirectory("actorbroker-query-");
+        try
+        {
+            await new QueryRun(context, source, scratch.FullName).ExecuteAsync(context.Get(QueryCommand.Sql));
+        }
+        catch (Exception failed) when (failed is DuckDBException or ConnectorException or InvalidDataException)
+        {
+            context.Cancellation.ThrowIfCancellationRequested();
+            throw new CliException(SqlEngine.MessageOf(failed), failed);
+        }
+        finally
+        {
+            scratch.Delete(recursive: true);
+        }
+    }
+
+    private async Task ExecuteAsync(string sql)
+    {
+        _ = context.ClientAsync();    // starts while DuckDB loads
+        using var engine = new SqlEngine(Path.Combine(scratch, "spill"), Ct);
+        var names = engine.TablesIn(sql);
+        var topics = (names.Count == 0 ? [] : await context.Admin.ListTopicsAsync(ct: Ct)).ToDictionary(topic => topic.Name);
+        _cache.RemoveUnused();
+
+        // A name that is no topic is left to DuckDB: it may be a common table expression or a file.
+        foreach (var spellings in names.GroupBy(name => TableLocator.TopicFor(string.Join('.', name), topics.Keys)))
+        {
+            if (spellings.Key is { } topic) engine.CreateViews(spellings, await ViewOfAsync(topics[topic]));
+        }
+
+        var format = context.IsJson ? "json" : context.Get(QueryCommand.Format);
+        await (format == "table"
+            ? ResultPrinter.PrintTableAsync(engine, sql, context.Output, context.Io)
+            : ResultPrinter.ExportAsync(engine, sql, format, Path.Combine(scratch, "result"), context.Io, Ct));
+    }
+
+    private async Task<string> ViewOfAsync(TopicDescription topic)
+    {
+        var stored = await source.FindAsync(topic, Ct);
+        if (stored is null) await context.Io.WarnAsync($"topic {topic.Name} has no table (table.enable): reading all that its log retains");
+
+        using var store = new OverlayStore(stored, _cache, scratch);
+        var (site, clock) = (new TableSite(store), context.Io.Clock);
+        using var table = stored is null
+            ? TableWriter.Create(site, await TableOptions.ReadAsync(context.Admin, topic.Name, topic.Id, Ct), clock)
+            : await TableWriter.OpenAsync(site, stored.MetadataUrl, clock, Ct);
+        if (await TableTail.CatchUpAsync(table, await context.ClientAsync(), _codecs, Ct) is > 0 and var rejected)
+        {
+            await context.Io.WarnAsync($"topic {topic.Name}: left out {rejected} of the log's records, which do not fit the columns");
+        }
+
+        var isHourly = table.Metadata.Layout.Partitioning == "hour";
+        var first = _since?.ToUnixTimeSeconds() / (isHourly ? TimeSpan.SecondsPerHour : TimeSpan.SecondsPerDay);
+        List<TableFile> local = [];
+        foreach (var files in table.Files.Where(file => first is null || file.Partition >= first).Chunk(DownloadsMax))
+        {
+            local.AddRange(await Task.WhenAll(files.Select(async file => file with { Path = await store.PathOfUrlAsync(file.Path, Ct) })));
+        }
+
+        return TableView.Of(table.Columns, local, _since);
+    }
+}

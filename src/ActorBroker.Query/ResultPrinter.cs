@@ -1,0 +1,32 @@
+using ActorBroker.Cli;
+using ActorBroker.Cli.Output;
+
+namespace ActorBroker.Query;
+
+/// <summary>Runs the user's statement and prints its result. DuckDB formats the values, so every SQL type is supported.</summary>
+internal static class ResultPrinter
+{
+    private const int TableRowsMax = 10_000;
+
+    public static async Task PrintTableAsync(SqlEngine engine, string sql, ByteOutput output, CliIo io)
+    {
+        var rows = engine.Read($"SELECT COLUMNS(*)::VARCHAR FROM {SourceOf(sql)} LIMIT {TableRowsMax + 1}").ToList();
+        var table = new TextTable([.. rows[0].Select(name => TextTable.Printable(name!))]);
+        foreach (var row in rows.Skip(1).Take(TableRowsMax)) table.Add([.. row]);
+        table.WriteTo(output);
+        await output.FlushAsync(CancellationToken.None);
+        if (rows.Count - 1 > TableRowsMax) await io.WarnAsync($"only the first {TableRowsMax} rows are shown: use --format csv or json");
+    }
+
+    /// <summary>Goes through a file, so that a result may exceed memory and a failed query prints no rows.</summary>
+    /// <param name="format">csv or json.</param>
+    public static async Task ExportAsync(SqlEngine engine, string sql, string format, string file, CliIo io, CancellationToken ct)
+    {
+        engine.Execute($"COPY (FROM {SourceOf(sql)}) TO {SqlEngine.Literal(file)} (FORMAT {format})");
+        await using var result = File.OpenRead(file);
+        await result.CopyToAsync(io.Output, ct);
+    }
+
+    /// <summary>As a literal, the statement may end in a semicolon or a comment.</summary>
+    private static string SourceOf(string sql) => $"query({SqlEngine.Literal(sql)})";
+}

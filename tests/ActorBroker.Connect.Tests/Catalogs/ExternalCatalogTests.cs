@@ -1,0 +1,73 @@
+using ActorBroker.Cli.Tests.Support;
+using ActorBroker.Clients.Acceptance.Programs;
+using ActorBroker.Connect.Catalogs;
+using ActorBroker.Connect.Tests.Hosting;
+using ActorBroker.Node.Tests;
+
+namespace ActorBroker.Connect.Tests.Catalogs;
+
+[Collection(nameof(CatalogNode))]
+[Trait(Tier.Name, Tier.Integration)]
+public sealed class ExternalCatalogTests(ClosedNode node) : IAsyncLifetime
+{
+    private static readonly HttpClient Http = new();
+    private ChildProcess? _server;
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public Task DisposeAsync() => _server?.DisposeAsync().AsTask() ?? Task.CompletedTask;
+
+    [SkippableFact]
+    public async Task The_catalog_follows_the_table_through_lost_responses_late_calls_new_columns_and_expiry()
+    {
+        var url = await StartServerAsync();
+        using var catalog = new ExternalCatalog(new(url) { Warehouse = "lake", Client = new("broker", "pencil") });
+        await node.CreateTableAsync("outside", "upsert", ("a", """{"n":1}"""));
+        var first = await node.CommitAsync("outside", ("b", """{"n":2}"""));
+        var second = await node.CommitAsync("outside", ("a", """{"n":3,"note":"new"}"""));
+        var current = (long)second["current-snapshot-id"]!;
+        second["snapshots"]!.AsArray().RemoveAll(snapshot => (long)snapshot!["snapshot-id"]! != current);
+
+        var lost = await Assert.ThrowsAsync<IOException>(() => PublishAsync(first.ToBytes()));
+        Assert.Contains("returned 504", lost.Message, StringComparison.Ordinal);
+        await PublishAsync(first.ToBytes());
+        Assert.Equal("[[1, null], [2, null]]", await Http.GetStringAsync(new Uri(url, "rows/outside")));
+        await PublishAsync(second.ToBytes());
+        await PublishAsync(first.ToBytes());
+        Assert.Equal("""[[2, null], [3, "new"]]""", await Http.GetStringAsync(new Uri(url, "rows/outside")));
+        Assert.Equal($"[{current}]", await Http.GetStringAsync(new Uri(url, "snapshots/outside")));
+
+        second["location"] = "file:///another/table";
+        var refusal = await Assert.ThrowsAsync<IOException>(() => PublishAsync(second.ToBytes()));
+        Assert.Contains("drop it without purging", refusal.Message, StringComparison.Ordinal);
+
+        Task PublishAsync(byte[] metadata) => catalog.PublishAsync(new("outside", "", metadata), CancellationToken.None);
+    }
+
+    [SkippableFact]
+    public async Task A_node_commits_its_tables_to_the_configured_catalog()
+    {
+        var url = await StartServerAsync();
+        string[] settings = [$"url=\"{url}\"", "warehouse=lake", "client-id=broker", "client-secret=pencil"];
+        using var process = NodeProcess.Start(
+        [
+            "--data", "{folder}/data", "--kafka-port", "0", "--akka-port", "0", "--http-port", "0",
+            .. settings.SelectMany(setting => (string[])["--set", $"actorbroker.connect.table-catalog.{setting}"]),
+        ]);
+        var kafka = (await process.ReadyAsync())["kafka"];
+
+        (await CliRun.OfAsync(
+            "topics", "create", "sent", "-b", kafka, "--config", "table.enable=true", "table.commit.interval.ms=100")).Ok();
+        (await CliRun.WithInputAsync("""{"n":7}""", "produce", "sent", "-b", kafka)).Ok();
+
+        await Eventually.GetAsync(() => Http.GetStringAsync(new Uri(url, "rows/sent")), rows => rows == "[[7, null]]", ConnectBed.Patience);
+    }
+
+    private async Task<Uri> StartServerAsync()
+    {
+        await CatalogScript.RequireAsync();
+        var port = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _server = CatalogScript.Start(line => port.TrySetResult(line), "serve");
+        return new Uri($"http://127.0.0.1:{await port.Task.WaitAsync(TimeSpan.FromMinutes(3))}/");
+    }
+}

@@ -1,0 +1,94 @@
+using System.Globalization;
+using ActorBroker.Cli.Tests.Support;
+using ActorBroker.Client;
+using ActorBroker.Connect.Catalogs;
+using ActorBroker.Query;
+
+namespace ActorBroker.Connect.Tests.Catalogs;
+
+/// <summary>SQL over topics that have no table.</summary>
+public sealed class QueryTests(SharedBed shared) : IClassFixture<SharedBed>, IDisposable
+{
+    private readonly TemporaryFolder _cache = new();
+
+    public void Dispose() => _cache.Dispose();
+
+    [Fact]
+    public async Task Results_are_a_table_CSV_or_JSON_and_records_that_do_not_fit_are_reported()
+    {
+        const string Sql = "select item, sum(\"it's \"\"n\"\"\") total from Sales group by 1 order by 1; -- by item";
+        await shared.Bed.Client.Admin.CreateTopicAsync(new NewTopic("sales", 2));
+        const string Records = """
+            {"item":"tea, \u001b","it's \"n\"":2}
+            {"item":"milk","it's \"n\"":30}
+            {"item":"tea, \u001b","it's \"n\"":5}
+            not JSON
+            """;
+        (await CliRun.WithInputAsync(Records, "produce", "sales", "-b", shared.Bed.Node.Bootstrap)).Ok();
+
+        var table = (await QueryAsync(Sql)).Ok();
+
+        Assert.Equal(["item         total", "milk            30", @"tea, \u001b      7"], table.Lines);
+        Assert.Contains("left out 1 ", table.Error, StringComparison.Ordinal);
+        Assert.Equal(["item,total", "milk,30", "\"tea, \u001b\",7"], (await QueryAsync(Sql, "--format", "csv")).Ok().Lines);
+        Assert.Equal([30, 7], (await QueryAsync(Sql, "--json")).Ok().Json.Select(row => row.GetProperty("total").GetInt32()));
+    }
+
+    [Fact]
+    public async Task Since_keeps_the_rows_from_that_instant_on()
+    {
+        await shared.Bed.Client.Admin.CreateTopicAsync(new NewTopic("dated", Configs: ConnectBed.Settings("retention.ms=-1")));
+        await using var producer = shared.Bed.Client.CreateProducer<string, string>();
+        foreach (var time in (string[])["2024-05-01T12:00:00Z", "2024-05-02T11:59:59Z", "2024-05-02T12:00:00Z", "2024-05-03T01:00:00Z"])
+        {
+            var timestamp = DateTimeOffset.Parse(time, CultureInfo.InvariantCulture);
+            await producer.SendAsync(new("dated", null, """{"n":1}""") { Timestamp = timestamp });
+        }
+
+        var run = await QueryAsync("select _timestamp t from dated order by 1", "--since", "2024-05-02T12:00:00Z");
+
+        Assert.Equal(["t", "2024-05-02 12:00:00+00", "2024-05-03 01:00:00+00"], run.Ok().Lines);
+    }
+
+    [Fact]
+    public async Task Extensions_are_neither_downloaded_nor_loaded()
+    {
+        var run = await QueryAsync("select value from duckdb_settings() where name like 'auto%_known_extensions'");
+
+        Assert.Equal(["value", "false", "false"], run.Ok().Lines);
+    }
+
+    [Theory]
+    [InlineData("selec 1", 1, "syntax error")]
+    [InlineData("from nowhere", 1, "nowhere does not exist")]
+    [InlineData("set autoinstall_known_extensions = true", 2, "one SELECT")]
+    [InlineData("select 1; select 2", 2, "one SELECT")]
+    [InlineData("", 2, "one SELECT")]
+    public async Task A_bad_statement_fails_with_one_line(string sql, int exitCode, string message) =>
+        Assert.Contains(message, (await QueryAsync(sql)).FailedWith(exitCode).Error, StringComparison.Ordinal);
+
+    [Fact]
+    public async Task The_cache_keeps_only_complete_files_and_drops_unused_ones()
+    {
+        var (cache, content) = (new FileCache(_cache.Path, TimeProvider.System), new byte[TableLocator.ReadBytesMax + 10]);
+        new Random(1).NextBytes(content);
+
+        await Assert.ThrowsAsync<IOException>(() => GetAsync(failsAt: 1));
+        var path = await GetAsync(failsAt: long.MaxValue);
+        cache.RemoveUnused();
+        Assert.Equal(content, await File.ReadAllBytesAsync(await GetAsync(failsAt: 0)));
+        File.SetLastWriteTimeUtc(path, DateTime.UnixEpoch);
+        cache.RemoveUnused();
+
+        Assert.Empty(Directory.GetFiles(_cache.Path, "*", SearchOption.AllDirectories));
+
+        Task<string> GetAsync(long failsAt) => cache.GetAsync(
+            "tables/a.parquet",
+            (_, position, into, _) => position >= failsAt
+                ? throw new IOException("The connection was lost.")
+                : Task.FromResult(new MemoryStream(content) { Position = position }.Read(into.Span)),
+            CancellationToken.None);
+    }
+
+    private Task<CliRun> QueryAsync(params string[] arguments) => CatalogNode.QueryAsync(shared.Bed.Node.Bootstrap, _cache.Path, arguments);
+}
