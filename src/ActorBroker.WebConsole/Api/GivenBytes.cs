@@ -37,7 +37,9 @@ internal sealed record GivenBytes(
         if (SchemaId is not null) throw Refusal.BadRequest("schemaId cannot be used in a header, or with isHex.");
         try
         {
-            return IsHex ? Convert.FromHexString(string.Concat(Text.Where(letter => !char.IsWhiteSpace(letter)))) : Encoding.UTF8.GetBytes(Text);
+            return IsHex
+                ? Convert.FromHexString(string.Concat(Text.Where(letter => !char.IsWhiteSpace(letter))))
+                : Encoding.UTF8.GetBytes(Text);
         }
         catch (FormatException)
         {

@@ -38,7 +38,8 @@ internal static class HealthApi
     private static bool MaySee(Call call, Sample sample, Finding finding)
     {
         var (caller, image, subject) = (call.Caller, call.Image, finding.Subject);
-        var (isTopic, isGroup) = (image.Topic(subject) is not null, sample.States.ContainsKey(subject) || sample.Positions.Contains(subject));
+        var (isTopic, isGroup) =
+            (image.Topic(subject) is not null, sample.States.ContainsKey(subject) || sample.Positions.Contains(subject));
         var named = finding.Text.Split(Separators).Concat(finding.Command).Append(subject).Where(image.Topics.ContainsKey);
         return named.All(caller.SeesTopic) && finding.Check switch
         {
@@ -47,7 +48,8 @@ internal static class HealthApi
 
             // Its text is an error message, which can name anything.
             Diagnosis.NotChecked => caller.SeesCluster && image.Topics.Keys.All(caller.SeesTopic) && sample.Groups.All(caller.SeesGroup),
-            _ when subject.Length == 0 || image.Nodes.Keys.Any(node => $"{node}" == subject) => caller.SeesCluster && (!isGroup || SeesGroup()),
+            _ when subject.Length == 0 || image.Nodes.Keys.Any(node => $"{node}" == subject) =>
+                caller.SeesCluster && (!isGroup || SeesGroup()),
             _ => isGroup ? SeesGroup() : isTopic,
         };
 

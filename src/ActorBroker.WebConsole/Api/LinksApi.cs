@@ -60,12 +60,14 @@ internal static class LinksApi
     private static LinkedTopic? TopicOf(Call call, Sample sample, string key, string value)
     {
         if (key.Split(' ') is not ["topic", var name] || !call.Caller.SeesTopic(name)
-            || value.Split(' ', 3) is not [var state, var number, var detail] || !long.TryParse(number, CultureInfo.InvariantCulture, out var lag))
+            || value.Split(' ', 3) is not [var state, var number, var detail]
+            || !long.TryParse(number, CultureInfo.InvariantCulture, out var lag))
         {
             return null;
         }
 
-        var copied = call.Image.Topic(name)?.Partitions.Aggregate((long?)0, (sum, each) => sum + sample.Led(new(name, each.Number))?.HighWatermark);
+        var copied =
+            call.Image.Topic(name)?.Partitions.Aggregate((long?)0, (sum, each) => sum + sample.Led(new(name, each.Number))?.HighWatermark);
         return new(name, state.ToLowerInvariant(), lag > 0 || state is "Following" or "Promoted" ? lag : null, copied, detail);
     }
 }

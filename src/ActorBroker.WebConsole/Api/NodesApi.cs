@@ -125,6 +125,7 @@ internal static class NodesApi
         var (name, move) = (new TopicPartition(topic, partition.Number), partition.Move!);
         var bytes = sample.Led(name)?.Bytes ?? 0;
         var copied = move.To == NodeId.None ? bytes : Math.Min(bytes, sample.BytesAt(name, move.To));
-        return new MoveView(topic, partition.Number, PartitionPlace.NumberOf(move.From), PartitionPlace.NumberOf(move.To), sample.Led(name)?.Bytes, copied);
+        return new MoveView(
+            topic, partition.Number, PartitionPlace.NumberOf(move.From), PartitionPlace.NumberOf(move.To), sample.Led(name)?.Bytes, copied);
     }
 }

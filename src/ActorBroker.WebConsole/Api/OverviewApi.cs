@@ -78,7 +78,8 @@ internal static class OverviewApi
         var (sum, ofInternal) = (rows.Sum(count), rows.Where(row => Sample.IsInternal(row.Name)).Sum(count));
         var topics = rows.Where(row => count(row) > 0).Select(row => row.Name)
             .OrderBy(Sample.IsInternal).ThenBy(name => name, StringComparer.Ordinal).ToList();
-        var text = $"{Words.Count(sum, "partition")}{(ofInternal > 0 ? $" ({ofInternal} internal)" : "")} {(sum == 1 ? "is" : "are")} {what}.";
+        var text =
+            $"{Words.Count(sum, "partition")}{(ofInternal > 0 ? $" ({ofInternal} internal)" : "")} {(sum == 1 ? "is" : "are")} {what}.";
         return sum == 0 ? null : new(severity, text, [.. topics.Take(NamedMax)]) { MoreTopics = Math.Max(0, topics.Count - NamedMax) };
     }
 

@@ -32,7 +32,8 @@ internal static class QuotasApi
 
         QuotaEntity[] entity = [.. quota.Entity.Select(part => new QuotaEntity(part.Key, part.Value))];
         var set = quota.Limits.Where(limit => limit.Value is not null).ToDictionary(limit => limit.Key, limit => limit.Value!.Value);
-        call.Details = $"{NameOf(entity)}: {string.Join(", ", quota.Limits.Select(limit => $"{limit.Key}={limit.Value ?? (object)"(none)"}"))}";
+        call.Details =
+            $"{NameOf(entity)}: {string.Join(", ", quota.Limits.Select(limit => $"{limit.Key}={limit.Value ?? (object)"(none)"}"))}";
         return call.Admin.AlterQuotaAsync(entity, set, [.. quota.Limits.Keys.Except(set.Keys)], ct: call.Ct);
     }
 

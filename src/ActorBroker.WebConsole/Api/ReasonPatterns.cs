@@ -17,9 +17,11 @@ internal static partial class ReasonPatterns
         .OrderByDescending(each => each.Count);
 
     /// <param name="wanted">A reason or a pattern; null matches all.</param>
-    public static Func<string, bool> Matching(string? wanted) => reason => wanted is null || reason == wanted || PatternOf(reason) == wanted;
+    public static Func<string, bool> Matching(string? wanted) => reason =>
+        wanted is null || reason == wanted || PatternOf(reason) == wanted;
 
-    private static string PatternOf(string reason) => Word().Replace(reason, word => word.Value.Any(char.IsAsciiDigit) ? "<id>" : word.Value);
+    private static string PatternOf(string reason) =>
+        Word().Replace(reason, word => word.Value.Any(char.IsAsciiDigit) ? "<id>" : word.Value);
 
     [GeneratedRegex(@"[\w-]+")]
     private static partial Regex Word();

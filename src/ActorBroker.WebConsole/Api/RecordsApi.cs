@@ -60,7 +60,8 @@ internal static class RecordsApi
 
     public static async Task<RecordView> ReadAsync(Call call)
     {
-        var viewer = new RecordViewer(call, RecordViewer.WholeBytesMax) { KeyDecoder = Of("keyDecoder"), ValueDecoder = Of("valueDecoder") };
+        var viewer =
+            new RecordViewer(call, RecordViewer.WholeBytesMax) { KeyDecoder = Of("keyDecoder"), ValueDecoder = Of("valueDecoder") };
         return await viewer.ShowAsync(await FindAsync(call));
 
         DecoderChoice Of(string name) =>

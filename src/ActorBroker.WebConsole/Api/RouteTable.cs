@@ -43,7 +43,7 @@ internal static class RouteTable
         {
             Query = RecordsApi.ReadQuery,
         }.Tells(RecordsApi.ReadAsync),
-        new Route("DownloadRecord", Get, "topics/{topic}/partitions/{partition}/records/{offset}/raw", "A whole key and value.", OnTopic(Read))
+        new Route("DownloadRecord", Get, "topics/{topic}/partitions/{partition}/records/{offset}/raw", "The stored bytes.", OnTopic(Read))
             .Tells(RecordsApi.DownloadAsync),
         new Route("Produce", Post, "topics/{topic}/records", "Writes a record.", OnTopic(Write)).Tells<NewRecord, RecordPlace>(RecordsApi.ProduceAsync).AsChange(),
         new Route("CopyRecords", Post, "topics/{topic}/copy/{target}", "Copies search results to another topic, oldest first.",
@@ -89,7 +89,7 @@ internal static class RouteTable
         new Route("ListLinks", Get, "links", "Cluster links and their topics' progress.") { Query = Call.Paging }.Tells(LinksApi.ListAsync),
 
         new Route("ListSubjects", Get, "schemas", "Schema subjects.") { Query = SchemasApi.ListQuery }.Tells(SchemasApi.ListAsync),
-        new Route("DescribeSubject", Get, "schemas/{subject}", "A schema version. Needs Describe on its topic.") { Query = SchemasApi.Query }
+        new Route("DescribeSubject", Get, "schemas/{subject}", "A version. Needs Describe on its topic.") { Query = SchemasApi.Query }
             .Tells(SchemasApi.DescribeAsync),
         new Route("CheckSchema", Post, "schemas/{subject}/check", "Checks compatibility. Needs Describe on the subject's topic.")
             .Tells<NewSchema, CompatibilityView>(SchemasApi.CheckAsync),

@@ -19,7 +19,8 @@ internal sealed record SubjectRow(
 
 internal sealed record SchemaImportView(string Name, string Subject, int Version);
 
-internal sealed record SchemaVersionView(int Version, int Id, string Schema, string SchemaType = "AVRO", SchemaImportView[]? References = null);
+internal sealed record SchemaVersionView(
+    int Version, int Id, string Schema, string SchemaType = "AVRO", SchemaImportView[]? References = null);
 
 internal sealed record SubjectView(SchemaVersionView Schema, int[] Versions, string Compatibility, string? Topic, bool MayRegister);
 
@@ -73,7 +74,8 @@ internal static class SchemasApi
 
     public static async Task<CompatibilityView> CheckAsync(Call call, NewSchema schema)
     {
-        var verdict = await SendAsync<Verdict>(call, ["compatibility", "subjects", SubjectOf(call, AccessOperation.Describe), "versions"], schema);
+        var verdict =
+            await SendAsync<Verdict>(call, ["compatibility", "subjects", SubjectOf(call, AccessOperation.Describe), "versions"], schema);
         return new(verdict.IsCompatible, verdict.Messages);
     }
 
@@ -96,7 +98,8 @@ internal static class SchemasApi
     private static async Task<T> SendAsync<T>(Call call, string[] path, NewSchema? body = null)
     {
         var bytes = JsonSerializer.SerializeToUtf8Bytes(body, ApiJson.Options);
-        var request = new RegistryRequest(body is null ? "GET" : "POST", path, name => name is "verbose" or "defaultToGlobal" ? "true" : null, bytes)
+        var request =
+            new RegistryRequest(body is null ? "GET" : "POST", path, name => name is "verbose" or "defaultToGlobal" ? "true" : null, bytes)
         {
             Allows = RegisteredSchemas.PermissionsOf(call),
             User = call.Caller.BoundUser,

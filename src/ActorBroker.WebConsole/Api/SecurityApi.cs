@@ -7,7 +7,8 @@ using ActorBroker.WebConsole.Http;
 namespace ActorBroker.WebConsole.Api;
 
 internal sealed record UserRow(
-    string Name, [property: Description("Empty for a super-user without a stored password.")] IReadOnlyList<string> Mechanisms, bool IsSuperUser);
+    string Name, [property: Description("Empty for a super-user without a stored password.")] IReadOnlyList<string> Mechanisms,
+    bool IsSuperUser);
 
 internal sealed record NewPassword(string Password)
 {
@@ -98,7 +99,8 @@ internal static class SecurityApi
     {
         var principal = acl.Principal.Contains(':', StringComparison.Ordinal) ? acl.Principal : AccessRule.UserPrefix + acl.Principal;
         var rule = new AccessRule(
-            Parse<ResourceKind>(acl.Resource), acl.Name, acl.IsPrefix, principal, acl.Host, Parse<AccessOperation>(acl.Operation), acl.IsAllowed);
+            Parse<ResourceKind>(acl.Resource), acl.Name, acl.IsPrefix, principal, acl.Host, Parse<AccessOperation>(acl.Operation),
+            acl.IsAllowed);
 
         // This refuses Any too, which would make a deletion match other ACLs.
         return AclValidation.WhyInvalid(rule) is { } problem ? throw Refusal.BadRequest($"The ACL is invalid: {problem}.") : rule;

@@ -18,7 +18,8 @@ internal sealed record StreamPart(string[] Operators, StreamEdge[] Reads, Stream
 
 internal sealed record StreamMember(string Name, string? Address, int Partitions, long? Lag, double ReadRate, double WriteRate);
 
-internal sealed record StreamRow(string Name, [property: Description("Members that have reported recently.")] int Members, long? Lag, double ReadRate, double WriteRate);
+internal sealed record StreamRow(
+    string Name, [property: Description("Members that have reported recently.")] int Members, long? Lag, double ReadRate, double WriteRate);
 
 internal sealed record StreamView(StreamRow Stream, [property: Description("Empty where no member has reported them.")] StreamPart[] Parts, StreamMember[] Members);
 
@@ -51,11 +52,15 @@ internal static class StreamsApi
         var topic = call.Image.Topic(name + OwnNames.MembersSuffix) ?? throw Refusal.NotFound("There is no such topology: none has run in this cluster.");
         var (newest, alive) = await ReadAsync(call, topic);
         StreamMember[] members = [.. alive.OrderBy(each => each.Member, StringComparer.Ordinal).Select(each => new StreamMember(
-            each.Member, each.Address, each.Partitions.Length, SumOf(each.Partitions.Select(partition => partition.Lag)), each.ReadRate, each.WriteRate))];
+            each.Member, each.Address, each.Partitions.Length, SumOf(each.Partitions.Select(partition => partition.Lag)), each.ReadRate,
+            each.WriteRate))];
         var lags = alive.SelectMany(each => each.Partitions).ToLookup(each => each.Topic, each => each.Lag);
         var parts = (newest?.Parts ?? []).Select((part, index) => new StreamPart(
             part.Operators,
-            [.. part.Reads.Select(edge => new StreamEdge(edge.Topic, RateOf(index, each => each.Reads, edge.Topic)) { Lag = alive.Count == 0 ? null : SumOf(lags[edge.Topic]) })],
+            [.. part.Reads.Select(edge => new StreamEdge(edge.Topic, RateOf(index, each => each.Reads, edge.Topic))
+            {
+                Lag = alive.Count == 0 ? null : SumOf(lags[edge.Topic]),
+            })],
             [.. part.Writes.Select(edge => new StreamEdge(edge.Topic, RateOf(index, each => each.Writes, edge.Topic)))]));
         var lag = alive.Count == 0 ? null : SumOf(members.Select(each => each.Lag));
         var row = new StreamRow(name, members.Length, lag, members.Sum(each => each.ReadRate), members.Sum(each => each.WriteRate));

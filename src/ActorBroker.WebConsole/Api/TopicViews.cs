@@ -30,7 +30,8 @@ internal sealed record TopicRow(
             else if (partition.Replicas.Any(replica => !image.IsInSync(partition, replica))) behind++;
         }
 
-        return new(topic.Name, topic.Partitions.Length, topic.Partitions[0].Replicas.Length, sample.BytesOf(topic), sample.RatesOf(topic), offline, behind);
+        return new(topic.Name, topic.Partitions.Length, topic.Partitions[0].Replicas.Length, sample.BytesOf(topic), sample.RatesOf(topic),
+            offline, behind);
     }
 }
 

@@ -101,7 +101,9 @@ internal static class TopicsApi
         ];
 
         long? RecordsIn(TopicPartition partition) =>
-            sample.Led(partition)?.HighWatermark - starts?.GetValueOrDefault(partition)?.Offset.Value is { } span ? Math.Max(0, span) : null;
+            sample.Led(partition)?.HighWatermark - starts?.GetValueOrDefault(partition)?.Offset.Value is { } span
+                ? Math.Max(0, span)
+                : null;
 
         static IEnumerable<TopicPartition> PartitionsOf(Cluster.TopicImage topic) =>
             topic.Partitions.Select(each => new TopicPartition(topic.Name, each.Number));

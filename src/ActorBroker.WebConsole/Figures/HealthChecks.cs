@@ -67,7 +67,8 @@ internal sealed class HealthChecks(ConsoleHost host, CancellationToken end)
     /// <summary>Counting reads the topics, which shows in their rates, so it is repeated only when their logs change.</summary>
     private async Task<IEnumerable<Finding>> CountDeadLettersAsync(BrokerAdmin admin, ClusterLoad load, CancellationToken ct)
     {
-        var logs = string.Join(' ', load.Ends.Where(each => Matters(each.Key.Topic)).Select(each => $"{each}").Order(StringComparer.Ordinal));
+        var logs =
+            string.Join(' ', load.Ends.Where(each => Matters(each.Key.Topic)).Select(each => $"{each}").Order(StringComparer.Ordinal));
         if (_deadLetters is not { } counted || counted.Logs != logs || host.Clock.GetElapsedTime(counted.At) > RecountAfter)
         {
             _deadLetters = (logs, host.Clock.GetTimestamp(), [.. await new GroupChecks(admin, load, ct).OfDeadLettersAsync()]);

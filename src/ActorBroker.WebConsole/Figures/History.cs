@@ -18,7 +18,8 @@ internal sealed class History<TKey>(int seriesMax)
     /// <param name="values">NaN is unknown. A key that is not among them is 0.</param>
     /// <param name="isNew">Whether a key's earlier values are unknown, instead of 0.</param>
     /// <param name="isPartial">A key that is not among the values is unknown, instead of 0.</param>
-    public void Add(DateTimeOffset time, IEnumerable<(TKey Key, double Value)> values, Func<TKey, bool>? isNew = null, bool isPartial = false)
+    public void Add(
+        DateTimeOffset time, IEnumerable<(TKey Key, double Value)> values, Func<TKey, bool>? isNew = null, bool isPartial = false)
     {
         var place = (int)(_count % Places);
         _timesMs[place] = time.ToUnixTimeMilliseconds();

@@ -111,7 +111,8 @@ internal sealed class Sampler
         var nodes = asked.Where(each => each.Value is { IsCompletedSuccessfully: true, Result: not null }).ToDictionary(each => each.Key, each => each.Value.Result!);
         var states = listing.IsCompletedSuccessfully ? listing.Result.ToDictionary(group => group.GroupId, group => group.State) : null;
         var since = _base is null ? TimeSpan.Zero : Clock.GetElapsedTime(_base.At, began);
-        var sample = new Sample(image, nodes, states, since < 2 * UnwatchedInterval ? _base?.Sample : null, since, (_latest ?? _base)?.Sample)
+        var sample =
+            new Sample(image, nodes, states, since < 2 * UnwatchedInterval ? _base?.Sample : null, since, (_latest ?? _base)?.Sample)
         {
             Silent = [.. asked.Where(each => !each.Value.IsCompletedSuccessfully).Select(each => each.Key)],
             Trouble = asked.Where(each => !nodes.ContainsKey(each.Key))

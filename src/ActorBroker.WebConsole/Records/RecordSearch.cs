@@ -52,7 +52,8 @@ internal sealed class RecordSearch
         var (host, ct) = (call.Services.Host, call.Ct);
         if (query.Limit < 1 || query.Limit > limitMax) throw Refusal.BadRequest($"limit = {query.Limit}: use 1 to {limitMax}.");
         if (query.WorkBytes is < 1 or > SearchQuery.WorkBytesMax) throw Refusal.BadRequest($"workBytes = {query.WorkBytes}: use 1 to {SearchQuery.WorkBytesMax}.");
-        if (new[] { query.Key, query.Text, query.Header, query.Where }.Max(text => text?.Length) is > RecordFilter.LettersMax and var letters)
+        if (new[] { query.Key, query.Text, query.Header, query.Where }.Max(text => text?.Length)
+            is > RecordFilter.LettersMax and var letters)
         {
             throw Refusal.BadRequest($"The search text has {letters} characters, and the limit is {RecordFilter.LettersMax}. Search for a part of it.");
         }

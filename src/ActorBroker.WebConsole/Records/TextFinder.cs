@@ -34,7 +34,9 @@ internal sealed class TextFinder
 
     /// <summary>Parses 0x03e9, which is how the console shows binary data.</summary>
     public static byte[]? BinaryOf(string? text) =>
-        text is ['0', 'x', _, ..] && text.Length % 2 == 0 && text.Skip(2).All(char.IsAsciiHexDigit) ? Convert.FromHexString(text.AsSpan(2)) : null;
+        text is ['0', 'x', _, ..] && text.Length % 2 == 0 && text.Skip(2).All(char.IsAsciiHexDigit)
+            ? Convert.FromHexString(text.AsSpan(2))
+            : null;
 
     /// <summary>False if no part of the bytes can match.</summary>
     public bool MayBeIn(ReadOnlySpan<byte> bytes)
@@ -48,7 +50,8 @@ internal sealed class TextFinder
         return true;
     }
 
-    public bool IsIn(ReadOnlySpan<byte> bytes) => MayBeIn(bytes) && (_compact is null || Has(bytes, _text) || Has(Compact(bytes), _compact));
+    public bool IsIn(ReadOnlySpan<byte> bytes) =>
+        MayBeIn(bytes) && (_compact is null || Has(bytes, _text) || Has(Compact(bytes), _compact));
 
     private static byte[] Folded(string text)
     {

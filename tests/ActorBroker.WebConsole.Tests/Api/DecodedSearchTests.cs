@@ -40,7 +40,8 @@ public sealed class DecodedSearchTests(Stage stage)
     [InlineData("\"to\": {   \"city\": \"new york\" }", true)]
     [InlineData("\"city\": \"NewYork\"", false)]
     [InlineData("\"note\": \"placed\"", false)]
-    public void Text_copied_from_indented_JSON_is_found(string text, bool matches) => Assert.Equal(matches, new TextFinder(text).IsIn(Order));
+    public void Text_copied_from_indented_JSON_is_found(string text, bool matches) =>
+        Assert.Equal(matches, new TextFinder(text).IsIn(Order));
 
     [Fact]
     public async Task Avro_records_are_shown_found_and_produced_with_their_logical_types()

@@ -110,7 +110,8 @@ public sealed class SearchTests(Stage stage)
     [InlineData("GET", "topics/asked/partitions/x/records/0", null, 400, "partition=x")]
     [InlineData("GET", "topics?take=100000", null, 400, "take=100000")]
     [InlineData("GET", "groups/nobody", null, 404, "no such group")]
-    [InlineData("POST", "acls", """[{"principal": "a", "resource": "Topic", "name": "t", "operation": "Read, Write"}]""", 400, "not one of")]
+    [InlineData(
+        "POST", "acls", """[{"principal": "a", "resource": "Topic", "name": "t", "operation": "Read, Write"}]""", 400, "not one of")]
     [InlineData("POST", "acls", """[{"principal": "a", "resource": "Topic", "name": "t*", "operation": "Read"}]""", 400, "wildcard")]
     [InlineData("POST", "acls/delete", """[{"principal": "a", "resource": "Topic", "name": "t", "operation": "Any"}]""", 400, "invalid")]
     [InlineData("PUT", "users/nobody", """{"password": ""}""", 400, "empty")]

@@ -27,7 +27,8 @@ public sealed class AdminPagesTests(Stage stage)
         await SubmitAsync("Add", ("User", "User:grocer"), ("Name", "fruit*"));
         await tab.SeeRowsAsync("ACLs", "allow Read");
         await tab.InspectAsync("acls");
-        Assert.Contains(new(ResourceKind.Topic, "fruit", true, "User:grocer", "*", AccessOperation.Read, true), await cluster.Admin.ListAccessAsync());
+        Assert.Contains(
+            new(ResourceKind.Topic, "fruit", true, "User:grocer", "*", AccessOperation.Read, true), await cluster.Admin.ListAccessAsync());
         await tab.PressAsync("Delete: allow User:grocer Read on Topic fruit*");
         await tab.PressAsync("Delete");
         await tab.SeeAsync("No matching ACLs.");

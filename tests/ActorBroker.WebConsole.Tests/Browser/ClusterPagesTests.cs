@@ -71,12 +71,14 @@ public sealed partial class ClusterPagesTests(Stage stage)
     {
         // Pictures need charts with something in them.
         var points = Tab.Screenshots is null ? 1 : 20;
-        await shop.SellUntilAsync(() => shop.Cluster.Api.GetAsync("overview"), overview => overview["rates"]!["recordsIn"]!.AsArray().Count(rate => (double?)rate > 0) >= points);
+        await shop.SellUntilAsync(() => shop.Cluster.Api.GetAsync("overview"), overview =>
+            overview["rates"]!["recordsIn"]!.AsArray().Count(rate => (double?)rate > 0) >= points);
         await tab.SeeAsync("No problems or warnings");
         await tab.SeeAsync("group billing has no members");
         await Expect(tab.Rows("Worst lags").First).ToContainTextAsync("billing");
         await Expect(tab.Rows("Nodes")).ToContainTextAsync([DiskLeft(), DiskLeft(), DiskLeft()]);
-        await shop.SellUntilAsync(() => tab.Page.Locator(".figure .value").First.TextContentAsync(), rate => rate is not ("0/s" or "unknown"));
+        await shop.SellUntilAsync(() => tab.Page.Locator(".figure .value").First.TextContentAsync(), rate =>
+            rate is not ("0/s" or "unknown"));
         await tab.InspectAsync("overview");
 
         await tab.FollowAsync("Streams");
