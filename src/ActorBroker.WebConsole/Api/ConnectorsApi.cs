@@ -28,19 +28,26 @@ internal static partial class ConnectorsApi
     /// <summary>Workers speak every ten seconds.</summary>
     private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(30);
 
+    public static IEnumerable<string> WorkerGroups(Call call) => call.Image.Topics.Keys.Select(topic => Descriptions().Match(topic))
+        .Where(match => match.Success).Select(match => match.Groups["workers"].Value).Order(StringComparer.Ordinal);
+
+    /// <returns>Null unless a worker has recently reported on this revision.</returns>
+    public static ConnectorStatus? StatusOf(Call call, ConnectorDescription connector, IReadOnlyDictionary<string, ConnectorStatus?> all) =>
+        all.GetValueOrDefault(connector.Name) is { } status && status.Revision == connector.Revision
+        && call.Services.Host.Clock.GetUtcNow() - status.Time < SilenceMax ? status : null;
+
     public static async Task<ConnectorView[]> ListAsync(Call call)
     {
         List<ConnectorView> all = [];
-        var groups = call.Image.Topics.Keys.Select(topic => Descriptions().Match(topic)).Where(match => match.Success).Select(match => match.Groups["workers"].Value);
-        foreach (var workers in groups.Order(StringComparer.Ordinal))
+        foreach (var workers in WorkerGroups(call))
         {
             var catalog = new ConnectorCatalog(call.Client, workers);
             if (!call.Caller.MayRead(catalog.Descriptions.Name) || !call.Caller.MayRead(catalog.Statuses.Name)) continue;
             var (connectors, statuses) = (await catalog.ListAsync(ct: call.Ct), await catalog.ReadStatusesAsync(call.Ct));
-            var (now, mayControl) = (call.Services.Host.Clock.GetUtcNow(), call.Caller.MayWrite(catalog.Descriptions.Name));
+            var mayControl = call.Caller.MayWrite(catalog.Descriptions.Name);
             foreach (var connector in connectors.Values.OrderBy(each => each.Name, StringComparer.Ordinal))
             {
-                var status = statuses.GetValueOrDefault(connector.Name) is { } said && said.Revision == connector.Revision && now - said.Time < SilenceMax ? said : null;
+                var status = StatusOf(call, connector, statuses);
                 all.Add(new ConnectorView(workers, connector.Name, connector.Kind, connector.Goal, status, mayControl));
             }
         }

@@ -36,6 +36,7 @@ internal static class RouteTable
             .Tells(TopicsApi.SettingsAsync),
         new Route("AlterConfigs", Patch, "topics/{topic}/settings", "Changes settings; null restores the default.", OnTopic(AlterConfigs))
             .Does<Dictionary<string, string?>>(TopicsApi.ChangeAsync).AsChange(),
+        new Route("DescribeTable", Get, "topics/{topic}/table", "The topic's Iceberg table.", OnTopic(Read)).Tells(TablesApi.DescribeAsync),
 
         new Route("SearchRecords", Post, "topics/{topic}/search", "Finds committed records in all partitions, with a limit on work.", OnTopic(Read))
             .Streams<SearchQuery, SearchLine>(RecordsApi.SearchAsync),

@@ -51,7 +51,8 @@ internal sealed record RateHistory(
 }
 
 internal sealed record TopicView(TopicRow Topic, RateHistory Rates,
-    [property: Description("The caller's permissions on it.")] AccessOperation[] May);
+    [property: Description("The caller's permissions on it.")] AccessOperation[] May,
+    [property: Description("Absent without tiered storage.")] TieringView? Tiering);
 
 internal sealed record PartitionPlace(
     int Number,
@@ -70,7 +71,7 @@ internal sealed record PartitionPlace(
     public static int? NumberOf(NodeId? node) => node == NodeId.None ? null : node?.Value;
 }
 
-internal sealed record PartitionView(PartitionPlace Place, int Epoch, long? Start, long? End, long? Bytes);
+internal sealed record PartitionView(PartitionPlace Place, int Epoch, long? Start, long? End, long? Bytes, UploadView? Uploads);
 
 internal sealed record SettingView(
     string Name, string? Value, ConfigSource Source, string? Description,

@@ -40,7 +40,9 @@ internal static class TopicsApi
     {
         var (topic, sample) = (call.Topic(), await call.SampleAsync());
         var rows = await RowsAsync(call, sample, [topic]);
-        return new TopicView(rows[0], RateHistory.Of(call, [topic.Name]), call.Caller.OperationsOn(ResourceKind.Topic, topic.Name));
+        return new TopicView(
+            rows[0], RateHistory.Of(call, [topic.Name]), call.Caller.OperationsOn(ResourceKind.Topic, topic.Name),
+            TieringView.Of(call, topic, sample));
     }
 
     public static async Task<Page<PartitionView>> PartitionsAsync(Call call)
@@ -53,7 +55,8 @@ internal static class TopicsApi
             each.Image.Epoch.Value,
             starts?.GetValueOrDefault(each.Name)?.Offset.Value,
             sample.Led(each.Name)?.HighWatermark,
-            sample.Led(each.Name)?.Bytes))]);
+            sample.Led(each.Name)?.Bytes,
+            UploadView.Of(sample.Led(each.Name))))]);
     }
 
     public static async Task<SettingView[]> SettingsAsync(Call call) =>
@@ -87,16 +90,19 @@ internal static class TopicsApi
         return call.Admin.AlterConfigsAsync(call.Topic().Name, set, [.. settings.Keys.Except(set.Keys)], ct: call.Ct);
     }
 
+    public static TopicSettings SettingsOf(Call call, Cluster.TopicImage topic) =>
+        call.Services.Host.Node.Settings.TopicDefaults.With(call.Image.ConfigsOf(topic));
+
     private static async Task<TopicRow[]> RowsAsync(Call call, Sample sample, IReadOnlyList<Cluster.TopicImage> topics)
     {
-        var (image, defaults) = (call.Image, call.Services.Host.Node.Settings.TopicDefaults);
+        var image = call.Image;
         var starts = await StartsAsync(call, sample, topics.SelectMany(PartitionsOf));
         return
         [
             .. topics.Select(topic => TopicRow.Of(topic, image, sample) with
             {
                 Records = PartitionsOf(topic).Aggregate((long?)0, (sum, partition) => sum + RecordsIn(partition)),
-                CleanupPolicy = TopicSetting.All["cleanup.policy"].Show(defaults.With(image.ConfigsOf(topic))),
+                CleanupPolicy = TopicSetting.All["cleanup.policy"].Show(SettingsOf(call, topic)),
             }),
         ];
 

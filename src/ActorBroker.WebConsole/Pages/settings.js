@@ -6,7 +6,7 @@ import { ask, check, field, input } from './forms.js';
 import { badge, button, filterField, live, muted, table } from './widgets.js';
 
 const common = ['cleanup.policy', 'retention.ms', 'retention.bytes', 'min.insync.replicas', 'max.message.bytes', 'compression.type', 'flush.policy',
-  'remote.storage.enable', 'local.retention.ms', 'local.retention.bytes', 'segment.bytes', 'segment.ms'];
+  'remote.storage.enable', 'local.retention.ms', 'local.retention.bytes', 'table.enable', 'segment.bytes', 'segment.ms'];
 const longMax = '9223372036854775807';
 const sources = { topic: 'this topic', node: 'this node', cluster: 'the cluster', 'node-file': 'node’s file', 'built-in': 'built in', unknown: 'unknown' };
 

@@ -4,19 +4,24 @@ import { h, update } from './dom.js';
 import { number, rate, size } from './format.js';
 import { ask, field, input } from './forms.js';
 import { groupTable } from './groups.js';
+import { tableTab } from './iceberg.js';
 import { move, replicasOf } from './nodes.js';
 import { produce } from './produce.js';
 import { subjectList } from './schemas.js';
 import { recordsTab } from './search.js';
 import { settingsTab } from './settings.js';
+import { tieringSummary, tieringTab, uploadLagOf } from './tiering.js';
 import { healthOf, recordsOf } from './topics.js';
 import { badge, button, card, empty, facts, heading, known, live, pager, tabBar, table } from './widgets.js';
 
+// Title, content, and what a tab shows of the header's data.
 const tabs = {
   records: ['Records', recordsTab],
-  partitions: ['Partitions', partitionsTab],
+  partitions: ['Partitions', partitionsTab, ({ rates, topic }) => rateCharts(rates, topic.rates ?? {})],
   groups: ['Groups', groupsTab],
   schemas: ['Schemas', (view, topic) => subjectList(view, { topic: topic.name })],
+  tiering: ['Tiering', tieringTab, tieringSummary],
+  table: ['Table', tableTab],
   settings: ['Settings', settingsTab],
 };
 
@@ -24,24 +29,25 @@ export function topicPage(view, name, tab = 'records') {
   if (!Object.hasOwn(tabs, tab)) tab = 'records';
   const actions = h('div.actions');
   const below = h('div.stack');
-  const charts = h('div');
+  const ofTab = h('div');
   const links = Object.entries(tabs).map(([key, [title]]) => [title, path`topics/${name}/${key}`, key === tab]);
 
   // What the tabs know of the topic; they are made when it has come for the first time.
   const topic = { name };
   const summary = live(view, () => get(path`topics/${name}`, {}, view.signal), told => {
-    Object.assign(topic, told.topic, { bytes: told.topic.bytes, may: right => told.may.includes(right) });
+    Object.assign(topic, told.topic, { bytes: told.topic.bytes, tiering: told.tiering, may: right => told.may.includes(right) });
     update(actions, actionsOf(view, topic));
-    if (tab === 'partitions') update(charts, rateCharts(told.rates, told.topic.rates ?? {}));
-    if (!below.hasChildNodes()) below.append(tabBar('Topic', links), charts, h('div.stack', tabs[tab][1](view, topic)));
+    update(ofTab, tabs[tab][2]?.(told));
+    if (!below.hasChildNodes()) below.append(tabBar('Topic', links), ofTab, h('div.stack', tabs[tab][1](view, topic)));
     return facts(
       ['Partitions', number(topic.partitions)],
       ['Replicas', topic.replicas],
       ['Cleanup', topic.cleanupPolicy || 'none'],
       ['Records', recordsOf(told.topic)],
-      ['Size', known(topic.bytes, size)],
+      [told.tiering ? 'On disk' : 'Size', known(topic.bytes, size)],
       ['In', known(told.topic.rates?.recordsIn, rate)],
       ['Out', known(told.topic.rates?.recordsOut, rate)],
+      told.tiering && ['Upload lag', uploadLagOf(told.tiering)],
       ['State', healthOf(topic) ?? badge('healthy', 'ok')]);
   });
   return [heading(view, name, { crumb: ['Topics', 'topics'], actions }), summary, below];
@@ -90,7 +96,7 @@ const remove = (view, topic) => ask(view, {
   title: `Delete ${topic.name}`,
   verb: 'Delete permanently',
   isDangerous: true,
-  content: [h('p', `All its records${topic.bytes ? ` (${size(topic.bytes)})` : ''} will be deleted. This cannot be undone.`), field('Type its name', input('name', { required: true }))],
+  content: [h('p', `All its records${topic.tiering ? ', including those in the object store,' : topic.bytes ? ` (${size(topic.bytes)})` : ''} will be deleted. This cannot be undone.`), field('Type its name', input('name', { required: true }))],
   async act({ name }) {
     if (name !== topic.name) throw new Error(`That is not its name, which is ${topic.name}.`);
     await send('DELETE', path`topics/${name}`);

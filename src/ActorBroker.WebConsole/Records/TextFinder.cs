@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Numerics;
 using System.Text;
 
@@ -8,6 +9,8 @@ namespace ActorBroker.WebConsole.Records;
 internal sealed class TextFinder
 {
     private const int FoldedBytesMax = 16 * ByteSizes.KiB;
+    private const string Marks = "{}[],:";
+    private static readonly SearchValues<byte> Punctuation = SearchValues.Create(Encoding.ASCII.GetBytes(Marks));
     private readonly byte[] _folded = new byte[FoldedBytesMax];
     private readonly byte[] _text;
     private readonly byte[]? _binary;
@@ -24,11 +27,9 @@ internal sealed class TextFinder
     {
         (_text, _binary) = (Folded(text), BinaryOf(text));
         _compact = _text.AsSpan().ContainsAny(Punctuation) ? Compact(_text).ToArray() : null;
-        var parts = text.Split([.. Encoding.ASCII.GetString(Punctuation)], StringSplitOptions.TrimEntries);
+        var parts = text.Split(Marks.ToCharArray(), StringSplitOptions.TrimEntries);
         _parts = _compact is null ? [_text] : [.. parts.OrderByDescending(part => part.Length).Take(3).Select(Folded)];
     }
-
-    private static ReadOnlySpan<byte> Punctuation => "{}[],:"u8;
 
     private static ReadOnlySpan<byte> Whitespace => " \t\r\n"u8;
 

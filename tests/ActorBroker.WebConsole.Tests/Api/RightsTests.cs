@@ -49,6 +49,7 @@ public sealed class RightsTests(Stage stage)
         ("DrainNode", "nodes/1/drain", """{"isDrained": false}""", "AlterConfigs Cluster"),
         ("MovePartition", "topics/w/partitions/0/replicas", """{"nodes": [1]}""", "Alter Cluster"),
         ("CancelMove", "topics/w/partitions/0/replicas", null, "Alter Cluster"),
+        ("DescribeTable", "topics/w/table", null, "Read Topic w"),
         ("DownloadRecord", "topics/w/partitions/0/records/0/raw", null, "Read Topic w"),
         ("RegisterSchema", "schemas/w-value", Schema, "Write Topic w"),
         ("DescribeSubject", "schemas/w-value", null, "Describe Topic w"),

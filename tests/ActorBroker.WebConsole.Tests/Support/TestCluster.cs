@@ -39,7 +39,7 @@ internal sealed class TestCluster : IAsyncDisposable
     public string Files => _files.Path;
 
     /// <param name="isClosed">Clients log in, rights are kept, and there is an audit log.</param>
-    public static async Task<TestCluster> StartAsync(int nodes = 1, bool isClosed = false)
+    public static async Task<TestCluster> StartAsync(int nodes = 1, bool isClosed = false, Objects.IObjectStore? store = null)
     {
         var cluster = new TestCluster();
         var config = "akka.loglevel = ERROR\nbroker { events.enabled = on, topics.auto-create = off }\n" + (!isClosed ? "" : $$"""
@@ -51,6 +51,7 @@ internal sealed class TestCluster : IAsyncDisposable
         {
             Config = config,
             HttpPort = 0,
+            ObjectStore = store,
             Prepare = async settings => cluster._health = (await NodeHttpServer.StartAsync(settings))!,
         });
         cluster._nodes.Add(first);
