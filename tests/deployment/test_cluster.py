@@ -39,6 +39,8 @@ class ClusterTests(unittest.TestCase):
             cls.s3 = subprocess.Popen(["s3rver", "--directory", SCRATCH / "s3", "--address", GATEWAY, "--port", "9000",
                                        "--configure-bucket", "logs"], stdout=log, stderr=log)
         eventually("the S3 server listens", lambda: "listening" in (SCRATCH / "s3.log").read_text())
+        # s3rver removes an emptied directory even while another node's probe is being written to it.
+        (SCRATCH / "s3/logs/kafka/cluster/probes/keep").mkdir(parents=True)
 
     @classmethod
     def tearDownClass(cls):
@@ -77,6 +79,7 @@ class ClusterTests(unittest.TestCase):
         self.assertEqual([(0, "zone-0"), (1, "zone-1"), (2, "zone-2"), (3, "zone-0")],
                          [(node["node"], node["rack"]) for node in self.tool("cluster nodes")])
         self.tool("topics create orders --partitions 4")
+        eventually("a node has written to the bucket", lambda: 'Stored object "kafka/' in (SCRATCH / "s3.log").read_text())
 
     def serve_http(self):
         endpoint, = self.cluster.objects["ServiceMonitor/kafka"]["spec"]["endpoints"]
