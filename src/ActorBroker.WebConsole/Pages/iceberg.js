@@ -2,7 +2,7 @@
 import { get, href, path, send } from './api.js';
 import { stateOf } from './connectors.js';
 import { h } from './dom.js';
-import { count, moment, number, shorten, size } from './format.js';
+import { clock, count, moment, number, shorten, size } from './format.js';
 import { ask } from './forms.js';
 import { badge, button, card, empty, facts, known, live, muted, notice } from './widgets.js';
 
@@ -25,7 +25,7 @@ const tableCard = (topic, { isEnabled, status, version, deadLetters }) => h('sec
     status?.lag?.alarm && status.lag.alarm !== status.error && notice('warning', shorten(status.lag.alarm, 1000)),
     !version ? muted('The table has no commit yet.') : [
       facts(['Rows', known(version.rows, number)], ['Files', known(version.files, number)], ['Size', known(version.bytes, size)],
-        isEnabled && ['Lag', known(status?.lag?.amount, amount => count(amount, 'record'))],
+        isEnabled && [status ? `Lag at ${clock(status.time)}` : 'Lag', known(status?.lag?.amount, amount => count(amount, 'record'))],
         ['Last commit', moment(version.committed)], ['Mode', version.mode], ['Partitioned by', version.partitioning]),
       line('Metadata file', version.metadata),
       line('Query', `actorbroker query 'select * from "${topic.name}" limit 10'`),

@@ -48,7 +48,7 @@ export function topicPage(view, name, tab = 'records') {
       ['In', known(told.topic.rates?.recordsIn, rate)],
       ['Out', known(told.topic.rates?.recordsOut, rate)],
       told.tiering && ['Upload lag', uploadLagOf(told.tiering)],
-      ['State', healthOf(topic) ?? badge('healthy', 'ok')]);
+      ['State', healthOf(topic) ?? (told.tiering?.problems.length ? badge('online') : badge('healthy', 'ok'))]);
   });
   return [heading(view, name, { crumb: ['Topics', 'topics'], actions }), summary, below];
 }
