@@ -116,18 +116,20 @@ internal static class CommandLine
             TopCommand.Create(io),
             DoctorCommand.Create(io),
             CompletionCommand.Create(io),
-            new Command("bench", "Benchmark one or more brokers: throughput, latency, connections.")
-            {
-                BenchProduceCommand.Create(io),
-                BenchConsumeCommand.Create(io),
-                BenchLatencyCommand.Create(io),
-                BenchConnectionsCommand.Create(io),
-                BenchSuiteCommand.Create(io),
-            },
+            Benchmarks(io),
         };
         root.HelpName = Name;
         return root;
     }
+
+    private static Command Benchmarks(CliIo io) => new("bench", "Benchmark one or more brokers: throughput, latency, connections.")
+    {
+        BenchProduceCommand.Create(io),
+        BenchConsumeCommand.Create(io),
+        BenchLatencyCommand.Create(io),
+        BenchConnectionsCommand.Create(io),
+        BenchSuiteCommand.Create(io),
+    };
 
     private static Command Topics(CliIo io) => new("topics", "Create, list, describe, alter, reassign and delete topics.")
     {
