@@ -20,6 +20,9 @@ internal sealed class ObjectStoreException(ObjectStoreError error, string messag
 {
     public ObjectStoreError Error { get; } = error;
 
+    /// <summary>The first offset after the records of a missing or damaged object; null if it is not a segment or a page.</summary>
+    public long? EndOffset { get; init; }
+
     public static ObjectStoreException NotFound(IObjectStore store, string name) =>
         new(ObjectStoreError.NotFound, $"cannot read {store.Location}/{name}: the object does not exist");
 

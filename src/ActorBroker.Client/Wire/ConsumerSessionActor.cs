@@ -196,7 +196,10 @@ internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
         if (answer.ErrorCode != 0)
         {
             _streams.Remove(stream.Number);
-            _client.Tell(new StreamEnded(stream.Number, answer.ErrorCode.ToSessionError(), highWatermark, logStart, ((ErrorCode)answer.ErrorCode).ToString()), Self);
+            var reason = Refusal.Explain(answer.ErrorCode, (ErrorCode)answer.ErrorCode == ErrorCode.CorruptMessage
+                ? $"the stored records at offset {stream.Next} are missing or damaged; see the log of the partition's leader"
+                : null);
+            _client.Tell(new StreamEnded(stream.Number, answer.ErrorCode.ToSessionError(), highWatermark, logStart, reason), Self);
             return;
         }
 

@@ -60,7 +60,7 @@ internal sealed class RemoteObjects(IObjectStore store, ObjectCache cache, Guid 
 
         if (_manifest is not { } known || known.Item1 != name)
         {
-            known = new(name, await LoadAsync(new(ManifestName(name.Id), name.Length), name.Length, RemoteManifest.Read, cancel));
+            known = new(name, await LoadAsync(new(ManifestName(name.Id), name.Length), name.Length, RemoteManifest.Read, null, cancel));
             _manifest = known;
         }
 
@@ -71,7 +71,7 @@ internal sealed class RemoteObjects(IObjectStore store, ObjectCache cache, Guid 
     {
         if (_page is not { } known || known.Item1 != page)
         {
-            var all = await LoadAsync(new(PageName(page.Id), page.Length), page.Length, RemoteExtent.ReadAll, cancel);
+            var all = await LoadAsync(new(PageName(page.Id), page.Length), page.Length, RemoteExtent.ReadAll, page.End, cancel);
             _page = known = new(page, RemoteExtent.Within(all, page.Base, page.End));
         }
 
@@ -82,7 +82,7 @@ internal sealed class RemoteObjects(IObjectStore store, ObjectCache cache, Guid 
     {
         if (_index is not { } known || known.Item1 != segment.Id)
         {
-            _index = known = new(segment.Id, await LoadAsync(RefOf(segment), segment.IndexLength, SegmentIndex.Read, cancel));
+            _index = known = new(segment.Id, await LoadAsync(RefOf(segment), segment.IndexLength, SegmentIndex.Read, segment.End, cancel));
         }
 
         return known.Item2;
@@ -114,7 +114,7 @@ internal sealed class RemoteObjects(IObjectStore store, ObjectCache cache, Guid 
         var (name, first) = (RefOf(segment), blocks[0].Position);
         for (var attempt = 0; attempt < 2; attempt++)    // the damage may be in the cache only
         {
-            await (ahead is { } window
+            await WithEndAsync(segment.End, () => ahead is { } window
                 ? cache.ReadAsync(name, segment.IndexLength + first, into, window, cancel)
                 : store.ReadAsync(name.Name, segment.IndexLength + first, into, cancel));
             if (blocks.All(block => Crc32C.Of(into.Span.Slice(block.Position - first, block.Length)) == block.Crc))
@@ -125,21 +125,34 @@ internal sealed class RemoteObjects(IObjectStore store, ObjectCache cache, Guid 
             cache.Forget(name.Name);
         }
 
-        throw Damaged(store, name.Name);
+        throw Damaged(store, name.Name, segment.End);
     }
 
     private static string FolderOf(Guid topicId, int partition) => $"topics/{topicId:N}/{partition}";
 
-    private static ObjectStoreException Damaged(IObjectStore store, string name) =>
-        new(ObjectStoreError.Damaged, $"{store.Location}/{name} is damaged: its checksum does not match");
+    private static ObjectStoreException Damaged(IObjectStore store, string name, long? end = null) =>
+        new(ObjectStoreError.Damaged, $"{store.Location}/{name} is damaged: its checksum does not match") { EndOffset = end };
 
-    private async Task<T> LoadAsync<T>(ObjectRef name, int length, Func<BinaryReader, T> read, CancellationToken cancel)
+    /// <summary>An object's name has no offsets, and an operator needs one to get past its loss.</summary>
+    private static async Task WithEndAsync(long? end, Func<Task> read)
+    {
+        try
+        {
+            await read();
+        }
+        catch (ObjectStoreException cause) when (IsLoss(cause))
+        {
+            throw new ObjectStoreException(cause.Error, cause.Message, cause) { EndOffset = end };
+        }
+    }
+
+    private async Task<T> LoadAsync<T>(ObjectRef name, int length, Func<BinaryReader, T> read, long? end, CancellationToken cancel)
         where T : class
     {
         var bytes = new byte[length];
         for (var attempt = 0; attempt < 2; attempt++)
         {
-            await cache.ReadAsync(name, 0, bytes, ReadAhead.None, cancel);
+            await WithEndAsync(end, () => cache.ReadAsync(name, 0, bytes, ReadAhead.None, cancel));
             if (RemoteCoding.Decode(bytes, read) is { } value)
             {
                 return value;
@@ -148,6 +161,6 @@ internal sealed class RemoteObjects(IObjectStore store, ObjectCache cache, Guid 
             cache.Forget(name.Name);
         }
 
-        throw Damaged(store, name.Name);
+        throw Damaged(store, name.Name, end);
     }
 }

@@ -189,10 +189,13 @@ internal sealed class RemoteRequests(
         var isLoss = RemoteObjects.IsLoss(cause);
         if ((isLoss ? identity.Tiering.Losses : identity.Tiering.Warnings).TryPass(out var held))
         {
+            var remedy = cause is ObjectStoreException { EndOffset: { } end }
+                ? $". Restore the object, or skip or delete the records before offset {end}"
+                : isLoss ? ". Restore the object" : "";
             logger.Log(isLoss ? LogLevel.ErrorLevel : LogLevel.WarningLevel, cause is IOException ? null : cause,
                 "{0}: cannot read {1} from the object store: {2}{3}{4}",
                 identity.Name, from == Offset.None ? "records" : $"offset {from}", cause.Message,
-                isLoss ? ". Restore the object, or delete the records up to its end" : "", LogGate.More(held));
+                remedy, LogGate.More(held));
         }
 
         return isLoss ? FetchError.RemoteDataLost : FetchError.DiskFailed;

@@ -5,6 +5,7 @@ using ActorBroker.Messages.Door;
 using ActorBroker.Objects;
 using ActorBroker.Tests.Support;
 using Akka.Actor;
+using Akka.Event;
 using Microsoft.Extensions.Time.Testing;
 
 namespace ActorBroker.Tests.Partitions.Tiering;
@@ -50,6 +51,30 @@ public sealed class TieredNodeTests
             clock.Advance(TimeSpan.FromSeconds(1));    // only between fetches
             return (await client.AskAsync<FetchResponse>(both, 11)).Responses[0].Partitions[0].Records?.Length > 0;
         });
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_lost_segment_is_logged_with_the_offset_at_which_reading_can_continue(bool isMissing)
+    {
+        using var store = new MemoryObjectStore(TimeProvider.System);
+        await using var node = await BrokerNode.StartAsync(
+            new BrokerNodeOptions { ObjectStore = store, Config = "akka { loglevel = ERROR, stdout-loglevel = OFF, loggers = [] }" });
+        await using var client = await OffloadAsync(node);
+        using var log = Inbox.Create(node.System);
+        node.System.EventStream.Subscribe(log.Receiver, typeof(Error));
+        foreach (var (name, bytes) in store.Objects.Where(each => each.Key.Contains("/segments/", StringComparison.Ordinal)).ToArray())
+        {
+            _ = isMissing ? store.Remove(name) : store.Set(name, [.. bytes[..^1], (byte)~bytes[^1]]);
+        }
+
+        await Eventually.GetAsync(
+            () => client.AskAsync<FetchResponse>(KafkaRequests.Fetch("t", 0, 0), 11),
+            answer => (ErrorCode)answer.Responses[0].Partitions[0].ErrorCode == ErrorCode.CorruptMessage);
+
+        var logged = Assert.IsType<Error>(await log.ReceiveAsync(TimeSpan.FromSeconds(30)));
+        Assert.EndsWith("Restore the object, or skip or delete the records before offset 2", $"{logged.Message}", StringComparison.Ordinal);
     }
 
     [Theory]
