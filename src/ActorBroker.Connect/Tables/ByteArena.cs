@@ -1,15 +1,22 @@
+using System.Collections.Concurrent;
+
 namespace ActorBroker.Connect.Tables;
 
-/// <summary>Holds the variable-length values of a batch in chunks, and counts the batch's memory.</summary>
+/// <summary>The memory of a batch: chunks with its variable-length values, and the pages of its columns.</summary>
 /// <remarks>A handle has 19 bits for the chunk, 16 for the start in it and 29 for the length.</remarks>
 internal sealed class ByteArena
 {
-    private const int LengthBits = 29, StartBits = 16, ChunkBytes = 1 << StartBits;
+    private const int LengthBits = 29, StartBits = 16, ChunkBytes = 1 << StartBits, PageBytes = ColumnVector.PageLength * sizeof(long);
+
+    /// <summary>A batch outlives several collections, which would copy all of it and pause the broker meanwhile.</summary>
+    private static readonly ConcurrentQueue<byte[]> FreeChunks = [];
+    private static readonly ConcurrentQueue<long[]> FreePages = [];
     private readonly List<byte[]> _chunks = [[]];
+    private readonly List<long[]> _pages = [];
     private int _open;
     private int _used;
 
-    public long AllocatedBytes { get; set; }
+    public long AllocatedBytes { get; private set; }
 
     public ReadOnlyMemory<byte> this[long handle] => new(
         _chunks[(int)(handle >>> (LengthBits + StartBits))], (ushort)(handle >> LengthBits), (int)(handle & ((1 << LengthBits) - 1)));
@@ -26,10 +33,29 @@ internal sealed class ByteArena
         return _chunks[chunk].AsSpan(start, length);
     }
 
+    /// <summary>A zeroed page of a <see cref="ColumnVector"/>.</summary>
+    public long[] AllocatePage()
+    {
+        if (FreePages.TryDequeue(out var page)) Array.Clear(page);
+        _pages.Add(page ?? new long[ColumnVector.PageLength]);
+        AllocatedBytes += PageBytes;
+        return _pages[^1];
+    }
+
+    /// <summary>Leaves the memory to later batches. No value may be read afterwards.</summary>
+    public void Release()
+    {
+        var chunks = _chunks.Where(chunk => chunk.Length == ChunkBytes);
+        foreach (var chunk in chunks.Take((RowBuffer.BytesMax / ChunkBytes) - FreeChunks.Count)) FreeChunks.Enqueue(chunk);
+        foreach (var page in _pages.Take((RowBuffer.BytesMax / PageBytes) - FreePages.Count)) FreePages.Enqueue(page);
+        _chunks.Clear();
+        _pages.Clear();
+    }
+
     private int AddChunk(int length)
     {
         AllocatedBytes += length;
-        _chunks.Add(GC.AllocateUninitializedArray<byte>(length));
+        _chunks.Add(length == ChunkBytes && FreeChunks.TryDequeue(out var free) ? free : GC.AllocateUninitializedArray<byte>(length));
         return _chunks.Count - 1;
     }
 }

@@ -39,6 +39,9 @@ internal sealed record Column(int Id, string Name, DataType Type)
     public static IEnumerable<Column> Flatten(IEnumerable<Column> columns) =>
         columns.SelectMany(column => Flatten(column.Children).Prepend(column));
 
+    public static Dictionary<int, DataKind> KindsOf(IEnumerable<Column> columns) =>
+        Flatten(columns).ToDictionary(column => column.Id, column => column.Type.Kind);
+
     public static int LastIdOf(IEnumerable<Column> columns) => Flatten(columns).Max(column => column.Id);
 
     public static string NameOf(DataType type) => type.Kind switch

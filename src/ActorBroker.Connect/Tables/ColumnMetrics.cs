@@ -26,12 +26,13 @@ internal sealed class ColumnMetrics(int id, DataKind kind)
     private (byte[]? Min, byte[]? Max) _bytes;
     private long _rows;
     private long _present;
+    private bool _isUnbounded = kind == DataKind.Uuid;
 
     /// <param name="slots">Those that are not null.</param>
     public void Add(ColumnVector column, ReadOnlySpan<int> slots, int rowCount)
     {
         (_rows, _present) = (_rows + rowCount, _present + slots.Length);
-        if (slots.IsEmpty || kind == DataKind.Uuid) return;
+        if (slots.IsEmpty || _isUnbounded) return;
         if (kind is DataKind.String or DataKind.Bytes)
         {
             AddBytes(column, slots);
@@ -51,10 +52,37 @@ internal sealed class ColumnMetrics(int id, DataKind kind)
         }
     }
 
+    /// <summary>Adds the rows of another file with the same schema.</summary>
+    public void Add(ColumnStatistics other)
+    {
+        (_rows, _present) = (_rows + other.Values, _present + other.Values - other.Nulls);
+        if (other is not { Lower: { } lower, Upper: { } upper })
+        {
+            _isUnbounded |= other.Values > other.Nulls;
+        }
+        else if (kind is DataKind.String or DataKind.Bytes)
+        {
+            if (_bytes.Min is null || lower.SequenceCompareTo(_bytes.Min) < 0) _bytes.Min = lower;
+            if (_bytes.Max is null || upper.SequenceCompareTo(_bytes.Max) > 0) _bytes.Max = upper;
+        }
+        else if (kind is DataKind.Float32 or DataKind.Float64)
+        {
+            _real = (Math.Min(_real.Min, Real(lower)), Math.Max(_real.Max, Real(upper)));
+        }
+        else
+        {
+            _whole = (Int128.Min(_whole.Min, Whole(lower)), Int128.Max(_whole.Max, Whole(upper)));
+        }
+
+        double Real(byte[] bound) => kind == DataKind.Float32 ? BitConverter.ToSingle(bound) : BitConverter.ToDouble(bound);
+
+        Int128 Whole(byte[] bound) => (Int128)new BigInteger(bound, isBigEndian: kind == DataKind.Decimal);
+    }
+
     /// <summary>Readers disagree about the order of UUIDs and of NaN, so such columns get no bounds.</summary>
     public ColumnStatistics ToStatistics()
     {
-        var (lower, upper) = _present == 0 || kind == DataKind.Uuid || double.IsNaN(_real.Min) ? (null, null)
+        var (lower, upper) = _present == 0 || _isUnbounded || double.IsNaN(_real.Min) ? (null, null)
             : _bytes is ({ } min, { } max) ? (LowerBound(min), UpperBound(max))
             : (Encode(_whole.Min, _real.Min), Encode(_whole.Max, _real.Max));
         return new(id, _rows, _rows - _present, upper is null ? null : lower, upper);

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Text;
 using ActorBroker.Connect.Rows;
@@ -10,7 +11,8 @@ namespace ActorBroker.Connect.Tables;
 internal sealed class ColumnVector(Column column, ByteArena arena)
 {
     /// <summary>Pages are allocated on first use, so a column that arrives late costs nothing for the rows before it.</summary>
-    private const int PageBits = 9, PageSlots = 1 << PageBits, PageLength = PageSlots + (PageSlots / 64);
+    public const int PageLength = PageSlots + (PageSlots / 64);
+    private const int PageBits = 9, PageSlots = 1 << PageBits;
     private long[]?[] _pages = [];
 
     public int Id => column.Id;
@@ -41,9 +43,11 @@ internal sealed class ColumnVector(Column column, ByteArena arena)
     public IEnumerable<ColumnVector[]> Leaves() => Children.SelectMany(child =>
         child.Children.Count == 0 ? [[child]] : child.Leaves().Select(ColumnVector[] (rest) => [child, .. rest]));
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool Has(int slot) =>
         slot >> PageBits < _pages.Length && _pages[slot >> PageBits] is { } page && (page[MaskOf(slot)] & (1L << slot)) != 0;
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void Set(int slot, long value)
     {
         var number = slot >> PageBits;
@@ -128,7 +132,6 @@ internal sealed class ColumnVector(Column column, ByteArena arena)
     private long[] AddPage(int number)
     {
         if (number >= _pages.Length) Array.Resize(ref _pages, (number + 1) * 2);
-        arena.AllocatedBytes += PageLength * sizeof(long);
-        return _pages[number] = new long[PageLength];
+        return _pages[number] = arena.AllocatePage();
     }
 }

@@ -34,8 +34,7 @@ internal sealed class DataFileWriter(IReadOnlyList<Column> columns, Stream to, b
     public async Task AddAsync(RowBuffer buffer, int[] rows, CancellationToken ct)
     {
         if (rows.Length == 0) return;
-        _writer ??= await ParquetWriter.CreateAsync(_schema, to, Options, cancellationToken: ct);
-        using var group = _writer.CreateRowGroup();
+        using var group = (await WriterAsync(ct)).CreateRowGroup();
         foreach (var (field, path) in _schema.GetDataFields().Zip(buffer.Root.Leaves()))
         {
             var column = path[^1];
@@ -49,14 +48,51 @@ internal sealed class DataFileWriter(IReadOnlyList<Column> columns, Stream to, b
         if (hasKeys) _keys.AddRange(rows.Select(row => RowKey.Of((int)buffer.Partition[row], buffer.Key.BytesAt(row).Span)));
     }
 
+    /// <summary>Copies the row groups of another data file without decoding them.</summary>
+    /// <returns>False if it has an earlier schema.</returns>
+    public async Task<bool> TryAppendAsync(byte[] file, IEnumerable<ColumnStatistics> statistics, byte[] keys, CancellationToken ct)
+    {
+        await using var reader = await ParquetReader.CreateAsync(new MemoryStream(file), Options, leaveStreamOpen: false, ct);
+        var (footer, source) = (ParquetFooter.Of(await WriterAsync(ct)), reader.Metadata!);
+        if (!footer.Schema.Select(ShapeOf).SequenceEqual(source.Schema.Select(ShapeOf))) return false;
+        foreach (var chunk in source.RowGroups.SelectMany(group => group.Columns))
+        {
+            var pages = file.AsMemory((int)chunk.MetaData!.DataPageOffset, (int)chunk.MetaData.TotalCompressedSize);
+            chunk.FileOffset = chunk.MetaData.DataPageOffset = to.Position;
+            await to.WriteAsync(pages, ct);
+        }
+
+        footer.RowGroups.AddRange(source.RowGroups);
+        (footer.NumRows, RowCount) = (footer.NumRows + source.NumRows, RowCount + source.NumRows);
+        _keys.AddRange(MemoryMarshal.Cast<byte, RowKey>(keys));
+        var kinds = Column.KindsOf(columns);
+        foreach (var column in statistics)
+        {
+            _metrics.TryAdd(column.Id, new(column.Id, kinds[column.Id]));
+            _metrics[column.Id].Add(column);
+        }
+
+        return true;
+    }
+
     /// <summary>Writes the footer of a file that has rows.</summary>
     public async Task<ColumnStatistics[]> CompleteAsync()
     {
-        var (footer, at, fields) = (ParquetFooter.Of(_writer!), 1, _schema.GetDataFields());
-        ParquetTypes.Annotate(columns, footer.Schema, ref at);
+        var (footer, fields) = (ParquetFooter.Of(_writer!), _schema.GetDataFields());
         ParquetFooter.RemoveBounds(footer, index => fields[index].ClrType != typeof(int) && fields[index].ClrType != typeof(long));
         await _writer!.DisposeAsync();
         return [.. _metrics.Values.Select(metrics => metrics.ToStatistics())];
+    }
+
+    private static (int?, Parquet.Meta.Type?, int?) ShapeOf(Parquet.Meta.SchemaElement each) => (each.FieldId, each.Type, each.Precision);
+
+    private async Task<ParquetWriter> WriterAsync(CancellationToken ct)
+    {
+        if (_writer is not null) return _writer;
+        _writer = await ParquetWriter.CreateAsync(_schema, to, Options, cancellationToken: ct);
+        var afterRoot = 1;
+        ParquetTypes.Annotate(columns, ParquetFooter.Of(_writer).Schema, ref afterRoot);
+        return _writer;
     }
 
     private Task WriteAsync(ParquetRowGroupWriter group, Leaf field, ColumnVector column, CancellationToken ct)

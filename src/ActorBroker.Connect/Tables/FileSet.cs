@@ -22,6 +22,10 @@ internal sealed class FileSet(TableFolder folder)
 
     public TableFile? DeletesOf(TableFile data) => _deletesByTarget.GetValueOrDefault(data.Path);
 
+    public async Task<IReadOnlyList<ColumnStatistics>> StatisticsOfAsync(TableFile committed, CancellationToken ct) => ManifestFormat
+        .ReadLiveEntries(await folder.ReadAsync(_manifestOf[committed.Path].Path, ct))
+        .First(entry => entry.File.Path == committed.Path).File.Statistics;
+
     public async Task LoadAsync(string manifestList, CancellationToken ct)
     {
         _manifests = ManifestFormat.ReadList(await folder.ReadAsync(manifestList, ct));
@@ -75,7 +79,7 @@ internal sealed class FileSet(TableFolder folder)
         List<ManifestEntry> entries = [.. Added.Where(file => file.Target is not null == hasDeletes)
             .Select(file => new ManifestEntry(EntryStatus.Added, snapshotId, table.NextSequence, file))];
         if (entries.Count == 0 && _outdated.All(manifest => manifest.HasDeletes != hasDeletes)) return;
-        var kinds = Column.Flatten(Column.FromStruct(table.Schema)).ToDictionary(column => column.Id, column => column.Type.Kind);
+        var kinds = Column.KindsOf(Column.FromStruct(table.Schema));
         foreach (var old in _manifests.FindAll(manifest => manifest.HasDeletes == hasDeletes))
         {
             if (old.LiveFiles == ManifestFilesMax && !_outdated.Contains(old)) continue;

@@ -20,7 +20,19 @@ internal sealed class LeafLevels
     {
         (_count, _slotCount) = (0, 0);
         Reserve(rows.Length);
-        foreach (var row in rows) Descend(path, row, 0, 0, 0);
+        if (path is not [var flat])
+        {
+            foreach (var row in rows) Descend(path, row, 0, 0, 0);
+            return;
+        }
+
+        // A top-level column has no repetition levels.
+        foreach (var row in rows)
+        {
+            var isPresent = flat.Has(row);
+            _definitions[_count++] = isPresent ? 1 : 0;
+            if (isPresent) _slots[_slotCount++] = row;
+        }
     }
 
     /// <summary>Makes room for levels that are read from a file.</summary>

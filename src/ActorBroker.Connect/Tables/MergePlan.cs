@@ -37,6 +37,9 @@ internal static class MergePlan
         return plan;
     }
 
+    /// <summary>Whether the file's row groups are worth keeping as they are.</summary>
+    public static bool IsLarge(TableFile file) => WeightOf(file) >= 2 * ByteSizes.MiB;
+
     private static long WeightOf(TableFile file) => file.Bytes + (file.Rows * RowWeight);
 
     /// <summary>Sizes differ by up to <see cref="FanIn"/> within a class.</summary>

@@ -45,6 +45,9 @@ internal sealed class RowBuffer
 
     public IReadOnlyList<Column> Columns => Root.ToColumn().Children;
 
+    /// <inheritdoc cref="ByteArena.Release"/>
+    public void Release() => _arena.Release();
+
     /// <returns>The number of the first new row.</returns>
     public int AddRows(int count)
     {

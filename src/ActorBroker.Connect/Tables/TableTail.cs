@@ -11,6 +11,9 @@ internal static class TableTail
     /// <summary>A consumer buffers at least one record batch of each of its partitions.</summary>
     private const int PartitionsAtOnceMax = 32;
 
+    /// <summary>What was prefetched when a batch is full is fetched again for the next one.</summary>
+    private const int PrefetchBytes = 4 * ByteSizes.MiB;
+
     /// <summary>An unavailable partition must not keep the worker's other tables waiting.</summary>
     private static readonly TimeSpan ReadTimeMax = TimeSpan.FromSeconds(10);
 
@@ -53,7 +56,7 @@ internal static class TableTail
         foreach (var group in ranges.Chunk(PartitionsAtOnceMax).TakeWhile(_ => !batch.IsFull && !timeout.IsCancellationRequested))
         {
             await using var consumer = client.CreateConsumer<byte[], byte[]>(
-                new() { IsolationLevel = IsolationLevel.ReadCommitted, OffsetReset = OffsetReset.Error });
+                new() { IsolationLevel = IsolationLevel.ReadCommitted, OffsetReset = OffsetReset.Error, BufferBytes = PrefetchBytes });
             consumer.Assign(group);
             var isComplete = false;
             try

@@ -70,7 +70,8 @@ internal sealed class TableWriter : IDisposable
         (Columns, Offsets, _hasRecords) = (batch.Rows.Columns, [.. batch.Offsets], true);
         Metadata.Layout = Metadata.Layout with { Mode = batch.Mode };
         await _keys.ApplyAsync(batch, ct);
-        foreach (var rows in batch.RowsByPartition()) await AddFileAsync(rows.Key, file => file.AddAsync(batch.Rows, [.. rows], ct), ct);
+        foreach (var rows in batch.RowsByPartition()) await AddFileAsync(rows.Key, 0, file => file.AddAsync(batch.Rows, [.. rows], ct), ct);
+        batch.Rows.Release();
     }
 
     /// <summary>One bounded step of merging small files and removing deleted rows.</summary>
@@ -79,7 +80,7 @@ internal sealed class TableWriter : IDisposable
         foreach (var group in MergePlan.Next(_files, Folder.NextVersion))
         {
             group.ForEach(_keys.Forget);
-            await AddFileAsync(group[0].Partition, file => CopyAsync(group, file, ct), ct);
+            await AddFileAsync(group[0].Partition, group.Sum(file => file.Bytes) * 21 / 20, file => CopyAsync(group, file, ct), ct);
             group.ForEach(_files.Remove);
             _hasMerges = true;
         }
@@ -91,8 +92,7 @@ internal sealed class TableWriter : IDisposable
     public async Task<TableCommit> PrepareAsync(TimeSpan snapshotRetention, CancellationToken ct)
     {
         Metadata.Touch(NowMs);
-        var kinds = Column.Flatten(Columns).ToDictionary(column => column.Id, column => column.Type.Kind);
-        var hasPromotions = Column.Flatten(Column.FromStruct(Metadata.Schema)).Any(old => old.Type.Kind != kinds[old.Id]);
+        var hasPromotions = Column.KindsOf(Column.FromStruct(Metadata.Schema)).Except(Column.KindsOf(Columns)).Any();
         Metadata.SetColumns(Columns);
         if (_hasRecords || _hasMerges)
         {
@@ -120,6 +120,7 @@ internal sealed class TableWriter : IDisposable
                 if (buffer.Bytes + group.Bytes > RowBuffer.BytesMax)
                 {
                     await visit(buffer, [.. rows]);
+                    buffer.Release();
                     (buffer, rows) = (new RowBuffer(Columns), []);
                 }
 
@@ -133,16 +134,27 @@ internal sealed class TableWriter : IDisposable
         }
 
         await visit(buffer, [.. rows]);
+        buffer.Release();
     }
 
     public void Dispose() => _keys.Dispose();
 
-    private Task CopyAsync(List<TableFile> from, DataFileWriter to, CancellationToken ct) =>
-        ScanAsync(from, (buffer, rows) => to.AddAsync(buffer, rows, ct), ct);
-
-    private async Task AddFileAsync(int? partition, Func<DataFileWriter, Task> fill, CancellationToken ct)
+    private async Task CopyAsync(List<TableFile> from, DataFileWriter to, CancellationToken ct)
     {
-        using var content = new MemoryStream();
+        List<TableFile> rest = [.. from];
+        foreach (var file in from.Where(file => MergePlan.IsLarge(file) && _files.DeletesOf(file) is null))
+        {
+            var keys = Metadata.Layout.Mode == TableMode.Upsert ? await Folder.ReadAsync(file.KeysPath, ct) : [];
+            var statistics = await _files.StatisticsOfAsync(file, ct);
+            if (await to.TryAppendAsync(await Folder.ReadAsync(file.Path, ct), statistics, keys, ct)) rest.Remove(file);
+        }
+
+        await ScanAsync(rest, (buffer, rows) => to.AddAsync(buffer, rows, ct), ct);
+    }
+
+    private async Task AddFileAsync(int? partition, long expectedBytes, Func<DataFileWriter, Task> fill, CancellationToken ct)
+    {
+        using var content = new MemoryStream((int)expectedBytes);
         var writer = new DataFileWriter(Columns, content, hasKeys: Metadata.Layout.Mode == TableMode.Upsert);
         await fill(writer);
         var statistics = await writer.CompleteAsync();

@@ -1,6 +1,7 @@
 using ActorBroker.Clients.Acceptance.Programs;
 using ActorBroker.Connect.Codecs;
 using ActorBroker.Connect.Rows;
+using ActorBroker.Connect.Tables;
 using ActorBroker.Objects;
 
 namespace ActorBroker.Connect.Tests.Tables;
@@ -65,6 +66,32 @@ public sealed class PyIcebergTests
                 TimestampMs = hour * 3_600_000L,
                 Headers = [new("h", [1]), new("h", null)],
             })));
+    }
+
+    /// <summary>The first file has an earlier schema and is decoded; the row groups of the others are copied.</summary>
+    [SkippableFact]
+    public async Task Large_files_are_merged_with_their_statistics_and_keys()
+    {
+        const string Script = """
+            table, = tables
+            print(*(row['n'] for row in rows(table)))
+            print(*(len(list(table.scan(condition).plan_files())) for condition in [
+                "true", "n = -4", "n = 3", "x = -3.5", "x = 3.5", "s = '3'", "x is null", "n > 3 or x < -3.5 or s > '3' or n is null"]))
+            """;
+        await ClientPrograms.PyIceberg.RequireAsync();
+        using var folder = new TemporaryFolder();
+        var (table, noise) = (new TableDriver(new FolderObjectStore(folder.Path), new(TableMode.Upsert)), new byte[2_200_000]);
+        new Random(1).NextBytes(noise);
+        for (var n = -4; n < 4; n++)
+        {
+            var value = n == -4 ? """{"n":-4}""" : $$"""{"n":{{n}},"x":{{n}}.5,"s":"{{n}}"}""";
+            await table.CommitAsync(TableDriver.Record($"{n}", value) with { Headers = [new("noise", noise)] });
+        }
+
+        await table.CommitAsync(TableDriver.Record("1", null));
+
+        Assert.Equal(7, (await table.RowsAsync()).Length);
+        Assert.Equal(["-4 -3 -2 -1 0 2 3", "1 1 1 1 1 1 1 0"], await TableBed.PyIcebergAsync(Script, table.Url!));
     }
 
     private static DataType TypeOf(bool isEvolved)

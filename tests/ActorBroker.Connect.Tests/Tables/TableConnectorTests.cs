@@ -1,5 +1,4 @@
 using System.Text;
-using ActorBroker.Client;
 using ActorBroker.Client.Connectors;
 using ActorBroker.Connect.Tables;
 using ActorBroker.Log;
