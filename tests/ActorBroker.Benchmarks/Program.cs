@@ -36,6 +36,8 @@ return args switch
     ["slow-disk"] => await SlowDiskBenchmark.RunAsync(),
     ["migration"] => await MigrationBenchmark.RunAsync(),
     ["postgres", var address, .. var rest] => await PostgresBenchmark.RunAsync(address, rest),
+    ["table", .. var rest] => await TableBenchmark.RunAsync(rest),
+    ["table-commits", var python] => await TableCommitsBenchmark.RunAsync(python),
     ["links"] => await LinkBenchmark.RunAsync(),
     ["segments", .. var rest] => SegmentsBenchmark.Run(rest),
     ["metadata"] => await MetadataBenchmark.RunAsync(),
@@ -56,6 +58,6 @@ return args switch
 static int Usage()
 {
     Console.Error.WriteLine(
-        "usage: ActorBroker.Benchmarks native | tiering PART | share-groups | librdkafka [--nodes 1|3] [--runs N] | transactions | delays [--waiting N] [--rate N] | streams [--only copy|count|count-once|streamiz] | standby [--gigabytes N] | idle | parts [--filter GLOB] | links | slow-disk | segments [--segments N] | metadata | console [--topics N] [--groups N] [--millions N] | cluster [--partitions N] [--logs DIR] [--set path=value] | fleet [--nodes N] [--partitions N] [--megabytes N] [--seconds N] [--logs DIR] [--set path=value] | partitions [--partitions N] [--set path=value] | scale [--partitions N] [--filled N] [--logs DIR] [--set path=value] | kill [--times N] [--seed N] | abuse [--seconds-factor F] [--only KIND]");
+        "usage: ActorBroker.Benchmarks native | table [--megabytes N] | table-commits PYTHON | tiering PART | share-groups | librdkafka [--nodes 1|3] [--runs N] | transactions | delays [--waiting N] [--rate N] | streams [--only copy|count|count-once|streamiz] | standby [--gigabytes N] | idle | parts [--filter GLOB] | links | slow-disk | segments [--segments N] | metadata | console [--topics N] [--groups N] [--millions N] | cluster [--partitions N] [--logs DIR] [--set path=value] | fleet [--nodes N] [--partitions N] [--megabytes N] [--seconds N] [--logs DIR] [--set path=value] | partitions [--partitions N] [--set path=value] | scale [--partitions N] [--filled N] [--logs DIR] [--set path=value] | kill [--times N] [--seed N] | abuse [--seconds-factor F] [--only KIND]");
     return 2;
 }

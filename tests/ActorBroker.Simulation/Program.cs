@@ -39,6 +39,7 @@ internal static class Program
         ["missed-changes"] = (seed, nodes, trace) => new MissedChanges(seed, nodes, trace),
         ["slow-opens"] = (seed, nodes, trace) => new SlowOpens(seed, nodes, trace),
         ["delete-records"] = (seed, nodes, trace) => new RecordDeletions(seed, nodes, trace),
+        ["tables"] = (seed, nodes, trace) => new TableWriters(seed, nodes, trace) { IsTiered = true },
         ["sink-tasks"] = (seed, nodes, trace) => new SinkTasks(seed, nodes, trace),
         ["share-groups"] = (seed, nodes, trace) => new ShareGroups(seed, nodes, trace),
         ["linked-clusters"] = (seed, nodes, trace) => new LinkedClusters(seed, nodes, trace),

@@ -97,6 +97,15 @@ public sealed class SimulationTests(ITestOutputHelper output)
 
     [Fact]
     [Trait(Tier.Name, Tier.Integration)]
+    public async Task Tables_have_each_committed_record_once_while_nodes_workers_and_the_store_fail()
+    {
+        var (exitCode, lines) = await RunAsync(["--scenario tables --lives 2"]);
+
+        Assert.Equal((0, 2), (exitCode, lines.Count(IsWithoutProblems)));
+    }
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Integration)]
     public async Task Sink_tasks_keep_order_and_offsets_while_workers_fail_and_their_count_changes()
     {
         var (exitCode, lines) = await RunAsync(["--scenario sink-tasks --lives 2"]);
