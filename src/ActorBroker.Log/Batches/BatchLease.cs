@@ -6,9 +6,9 @@ namespace ActorBroker.Log;
 /// <remarks>One owner at a time; ownership passes with the message that carries it. Not for use after <see cref="Dispose"/>.</remarks>
 public sealed class BatchLease : IDisposable
 {
-    private readonly SharedBytes? _shared;
     private readonly int _start;
     private readonly int _length;
+    private SharedBytes? _shared;
     private byte[]? _buffer;
 
     private BatchLease(byte[] buffer, int length) => (_buffer, _length) = (buffer, length);
@@ -35,6 +35,14 @@ public sealed class BatchLease : IDisposable
     {
         Check.AtMost(length, rented.Length);
         return new BatchLease(rented, length);
+    }
+
+    /// <summary>Another lease of the same bytes, which neither owner may change from then on.</summary>
+    /// <exception cref="ObjectDisposedException">The lease was given back.</exception>
+    public BatchLease Share()
+    {
+        ObjectDisposedException.ThrowIf(_buffer is null, this);
+        return (_shared ??= new SharedBytes(_buffer)).Lease(_start, _length);
     }
 
     public void Dispose()

@@ -16,6 +16,7 @@ internal sealed class ReplicatedLog
     private readonly IReplicatedLogHost _host;
     private readonly TimeProvider _clock;
     private Dictionary<long, BatchLease?>? _read;
+    private (long Id, (long From, long EndMax, int BytesMax) Range, Offset Next) _lastRead;
     private ReadOnlyMemory<byte> _received;
     private bool _isPersisting;
     private bool _isFlushing;
@@ -465,20 +466,29 @@ internal sealed class ReplicatedLog
             return;
         }
 
-        // Records may be deleted up to the middle of the first batch, which followers get whole.
-        var from = Offset.Max(new Offset(read.FromOffset), _log.Offsets.Start);
-        var (_, batches, next) = _log.Read(from, new Offset(read.EndMax), bytesMax, firstBatchWhole: true);
-        if (batches is not null)
-        {
-            batches = CompactedBatch.From(batches, new Offset(read.FromOffset));
-        }
-
+        var (batches, next) = ReadOrShare(read, bytesMax);
         (_read ??= [])[read.ReadId] = batches;
         if (!_core.EntriesRead(read.ReadId, batches is null ? read.FromOffset : next.Value, batches?.Length ?? 0))
         {
             _read.Remove(read.ReadId);
             batches?.Dispose();
         }
+    }
+
+    /// <summary>Followers in sync ask for the same range before any of it is sent.</summary>
+    private (BatchLease? Batches, Offset Next) ReadOrShare(ReadEntries read, int bytesMax)
+    {
+        var range = (read.FromOffset, read.EndMax, bytesMax);
+        if (range == _lastRead.Range && _read?.GetValueOrDefault(_lastRead.Id) is { } unsent)
+        {
+            return (unsent.Share(), _lastRead.Next);
+        }
+
+        // Records may be deleted up to the middle of the first batch, which followers get whole.
+        var from = Offset.Max(new Offset(read.FromOffset), _log.Offsets.Start);
+        var (_, batches, next) = _log.Read(from, new Offset(read.EndMax), bytesMax, firstBatchWhole: true);
+        _lastRead = (read.ReadId, range, next);
+        return (batches is null ? null : CompactedBatch.From(batches, new Offset(read.FromOffset)), next);
     }
 
     private void ForgetReads()
