@@ -35,13 +35,13 @@ internal sealed class ProducerSequences
         }
 
         // Producers retry in order. If a later batch returns first, the earlier ones were written through another node, or given up.
-        if (progress.Unwritten is { } unwritten && batch.Sequence > unwritten && batch.Sequence != progress.FirstBehind)
+        if (progress.Unwritten is { } unwritten && batch.Sequence > unwritten && batch.Sequence > progress.Last)
         {
-            progress = progress with { FirstBehind = Math.Min(progress.FirstBehind ?? int.MaxValue, batch.Sequence) };
+            progress = progress with { Last = batch.Sequence };
             return true;
         }
 
-        progress = progress with { Unwritten = progress.Unwritten is null ? null : batch.Sequence, FirstBehind = null };
+        progress = progress with { Unwritten = progress.Unwritten is null ? null : batch.Sequence, Last = batch.Sequence };
         return false;
     }
 
@@ -80,8 +80,8 @@ internal sealed class ProducerSequences
     /// what is missing.</param>
     private readonly record struct Progress(long ProducerId, short ProducerEpoch, int? Unwritten)
     {
-        /// <summary>First sequence number of the earliest batch that has arrived behind the unwritten one, since that last came.</summary>
-        public int? FirstBehind { get; init; }
+        /// <summary>First sequence number of the batch that arrived last.</summary>
+        public int Last { get; init; }
 
         /// <summary>First sequence number of the last batch that failed with a retriable error.</summary>
         public int Retriable { get; init; }

@@ -12,7 +12,9 @@ public sealed class ProducerSequencesTests
     public void A_refused_batch_that_was_written_through_another_node_does_not_block_its_producer()
     {
         _sequences.Begin(Batch(10));
+        _sequences.Begin(Batch(11));
         _sequences.End(Batch(10), ErrorCode.NotLeaderOrFollower);
+        _sequences.End(Batch(11), ErrorCode.NotLeaderOrFollower);
 
         Assert.True(_sequences.Begin(Batch(50)));
         Assert.Equal(ErrorCode.NotLeaderOrFollower, _sequences.End(Batch(50), ErrorCode.OutOfOrderSequenceNumber));
