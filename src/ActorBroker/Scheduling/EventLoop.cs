@@ -14,6 +14,12 @@ internal sealed class EventLoop(Epoll epoll, Func<bool> tryBeginRound)
 {
     private const int EventsPerRound = 64;
 
+    /// <summary>A pool thread empties its own queue first, so a busy session could keep peer links waiting in the shared one.</summary>
+    private const int LocalRunMax = 32;
+
+    [ThreadStatic]
+    private static uint _pooled;
+
     /// <summary>The loop that takes what this thread schedules.</summary>
     [ThreadStatic]
     private static EventLoop? _current;
@@ -42,7 +48,7 @@ internal sealed class EventLoop(Epoll epoll, Func<bool> tryBeginRound)
         }
         else
         {
-            ThreadPool.UnsafeQueueUserWorkItem(run, mailbox, preferLocal: !runsLast);
+            ThreadPool.UnsafeQueueUserWorkItem(run, mailbox, preferLocal: !runsLast && ++_pooled % LocalRunMax != 0);
         }
     }
 

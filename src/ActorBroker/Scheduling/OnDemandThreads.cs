@@ -42,8 +42,15 @@ internal sealed class OnDemandThreads(string name, int threadsMax)
         }
         else if (_threads < threadsMax)
         {
-            (_isWaking, _threads) = (true, _threads + 1);
-            new Thread(Work) { IsBackground = true, Name = name }.UnsafeStart();
+            try
+            {
+                new Thread(Work) { IsBackground = true, Name = name }.UnsafeStart();
+                (_isWaking, _threads) = (true, _threads + 1);
+            }
+            catch (OutOfMemoryException) when (_threads > 0)
+            {
+                // The system's thread limit is reached. A running thread takes the mailbox later.
+            }
         }
     }
 
