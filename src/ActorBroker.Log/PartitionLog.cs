@@ -568,7 +568,8 @@ public sealed class PartitionLog : IDisposable
     private int CountExpired(TimeSpan? age, long? bytes, Offset end)
     {
         var kept = Waiting is null ? end : Offset.Max(Waiting.Kept, Offsets.Start);    // a follower's lags behind its leader's
-        return Retention.CountExpired(_segments, Offsets.Start, age, bytes, Offset.Min(Offset.Min(end, Offsets.HighWatermark), kept), NowMs());
+        end = Offset.Min(Offset.Min(end, Offsets.HighWatermark), kept);
+        return Retention.CountExpired(_segments, Offsets.Start, age, bytes, end, NowMs());
     }
 
     private void MoveStart(Offset newStart)

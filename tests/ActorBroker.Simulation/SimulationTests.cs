@@ -82,7 +82,7 @@ public sealed class SimulationTests(ITestOutputHelper output)
             ("controller-failure", 3),
             ("controller-failure --nodes 5", 2),
             ("slow-disks", 2),
-            ("tiered --minutes 0.5", 2),
+            ("tiered --minutes 0.5 --seed 10", 2),
             ("tiered-links", 1),
             ("restore", 1),
             ("tiered-shares", 1),

@@ -82,9 +82,11 @@ internal sealed record PassivatedLog(
         question.CurrentEpoch != LeaderEpoch.None && question.CurrentEpoch != Epoch ? null
         : question is { Question: OffsetQuestion.Latest, IsCommittedOnly: true } && !HasPeers && !IsNew ? null    // open transactions
         : question.Question == OffsetQuestion.Latest ? new OffsetFound(question.Id, End, -1, Epoch)
-        : question.Question == OffsetQuestion.Earliest && WholeStart != Start ? new OffsetFound(question.Id, WholeStart, -1, LeaderEpoch.None)
+        : question.Question == OffsetQuestion.Earliest && WholeStart != Start
+            ? new OffsetFound(question.Id, WholeStart, -1, LeaderEpoch.None)
         : question.Question is OffsetQuestion.Earliest or OffsetQuestion.EarliestLocal ? new OffsetFound(question.Id, Start, -1, StartEpoch)
-        : question.Question is OffsetQuestion.LastTiered or OffsetQuestion.EarliestPendingUpload ? OffsetAnswers.FindTiered(question, Remote)
+        : question.Question is OffsetQuestion.LastTiered or OffsetQuestion.EarliestPendingUpload
+            ? OffsetAnswers.FindTiered(question, Remote)
         : WholeStart == End ? new OffsetFound(question.Id, Offset.None, -1, LeaderEpoch.None)
         : null;
 }

@@ -235,6 +235,9 @@ internal sealed class PassivatedRaft(
         {
             case Send { Message: AppendRequest } when exchange.OwesHeartbeat:
                 break;    // a new leader's first heartbeat: the one that also quiesces follows at once
+            case Send { Message: InstallRequest } when exchange.Summary.Log.Remote is not null:
+                exchange.NeedsLog = true;    // for the producer state
+                break;
             case Send send:
                 Send(exchange, send.Message);
                 break;
@@ -263,6 +266,7 @@ internal sealed class PassivatedRaft(
             {
                 Session = Peers.SessionWith(message.To.Node),
                 CleanedTo = message is AppendRequest ? summary.TombstonesMax : Math.Max(summary.CleanedTo, 0),
+                RemoteRoot = message is AppendRequest ? summary.Log.Remote?.Encode() : null,
             });
             if (_outbox.Count == 1)
             {

@@ -56,7 +56,8 @@ internal sealed class RemoteReader(RemoteObjects objects, RemoteManifest manifes
         {
             foreach (var block in await BlocksAsync(segment))
             {
-                if (block.MaxTimestamp >= timestamp && await SearchAsync(segment, block, timestamp) is { } hit && hit.Timestamp >= timestamp)
+                if (block.MaxTimestamp >= timestamp && await SearchAsync(segment, block, timestamp) is { } hit
+                    && hit.Timestamp >= timestamp)
                 {
                     return hit;
                 }

@@ -33,8 +33,9 @@ internal sealed record RemoteRoot(
 
     public bool IsAfter(RemoteRoot other) => (Epoch, Sequence).CompareTo((other.Epoch, other.Sequence)) > 0;
 
-    /// <summary>The local start can pass <see cref="End"/> only under a leader that regarded the log as not tiered.</summary>
-    public Offset StartWith(Offset localStart) => IsOff || localStart > End ? localStart : new Offset(Start);
+    /// <summary>A leader that missed the uncommitted first root may have moved the local start past it.</summary>
+    /// <remarks>Once there is a manifest, such a hole is damage: readers get an error, and no object is deleted.</remarks>
+    public Offset StartWith(Offset localStart) => IsOff || (localStart > End && Manifest == default) ? localStart : new Offset(Start);
 
     /// <param name="pendingBytes">Not uploaded yet. Records in both tiers count once.</param>
     /// <param name="startMax">Delayed records or the topic's table still need the records from here on.</param>

@@ -112,7 +112,8 @@ internal sealed class TierLeader : IDisposable
     }
 
     /// <summary>A power failure drops a no-op together with the unflushed records before it.</summary>
-    private bool IsProposalCommitted() => _proposal is var (index, end, _) && _replica.Raft.HasCommitted(index) && Log.Offsets.Flushed >= end;
+    private bool IsProposalCommitted() =>
+        _proposal is var (index, end, _) && _replica.Raft.HasCommitted(index) && Log.Offsets.Flushed >= end;
 
     private bool TryCompleteProposal()
     {

@@ -86,7 +86,7 @@ internal sealed class TieredLog
         ? _log.ProducersBefore(new Offset(install.StartOffset - install.ControlsBefore))
         : null;
 
-    /// <summary>A passivated leader sends its local start without its root, and a follower's root may be older.</summary>
+    /// <summary>Whatever a peer's local start is, records that are not uploaded stay.</summary>
     public Offset LimitDeletion(Offset before) => Active is { Manifest.Length: > 0 } root ? Offset.Min(before, root.End) : before;
 
     public void Stop() => _requests?.Dispose();

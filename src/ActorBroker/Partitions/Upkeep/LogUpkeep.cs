@@ -22,7 +22,7 @@ internal sealed class LogUpkeep(PartitionActor actor, ReplicatedLog raft, Partit
 
     private CleanedReplicas Cleaned => field ??= new CleanedReplicas();
 
-    /// <summary>Compaction keeps tombstones from this offset on, because other replicas or the remote tier may still hold what they delete.</summary>
+    /// <summary>Tombstones stay from this offset on: other replicas or the remote tier may still hold what they delete.</summary>
     public Offset TombstonesMax => Offset.Min(
         actor.HasPeers ? Cleaned.TombstonesMax(raft, log.CleanedTo) : new Offset(long.MaxValue),
         new Offset(tier.Active?.Summary.TombstonesEnd ?? long.MaxValue));

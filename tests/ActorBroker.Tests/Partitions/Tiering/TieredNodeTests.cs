@@ -26,7 +26,8 @@ public sealed class TieredNodeTests
             Assert.Equal((tiered, plain), (await OffsetAsync(client, "t", timestamp), await OffsetAsync(client, "plain", timestamp)));
         }
 
-        var read = await node.System.ActorSelection(BrokerDoor.Path).Ask<Records>(new Read("t", 0, Read.Earliest), TimeSpan.FromSeconds(30));
+        var gateway = node.System.ActorSelection(BrokerDoor.Path);
+        var read = await gateway.Ask<Records>(new Read("t", 0, Read.Earliest), TimeSpan.FromSeconds(30));
         Assert.Equal(["a", "b"], read.Items.Select(record => record.ValueText));
     }
 
@@ -105,7 +106,7 @@ public sealed class TieredNodeTests
 
     private static async Task<long> OffsetAsync(KafkaClient client, string topic, long timestamp)
     {
-        var request = new ListOffsetsRequest { ReplicaId = -1, Topics = [new() { Name = topic, Partitions = [new() { Timestamp = timestamp }] }] };
+        var request = new ListOffsetsRequest { Topics = [new() { Name = topic, Partitions = [new() { Timestamp = timestamp }] }] };
         var answer = (await client.AskAsync<ListOffsetsResponse>(request, 11)).Topics[0].Partitions[0];
         Assert.Equal(ErrorCode.None, (ErrorCode)answer.ErrorCode);
         return answer.Offset;

@@ -35,6 +35,39 @@ public sealed class TieredReplicaTests
         Assert.Equal(new EpochEnd(new(1), new(2)), epoch.End);
     }
 
+    [Fact]
+    public async Task A_replica_that_catches_up_from_a_passivated_leader_gets_the_root_and_the_producers()
+    {
+        await using var trio = await StartWithAsync(3, ["broker.partition.idle-timeout=100ms"]);
+        trio.CutOff(3);
+        await trio.OffloadAsync(KafkaRequests.IdempotentBatch(8, 0, "a"));
+        await Eventually.TrueAsync(() => trio[1].Directory.Find(ReplicaTrio.Name)!.Actor is PartitionRef { IsAsleep: true });
+
+        trio.CutOff(3, isCut: false);
+
+        await Eventually.TrueAsync(() => trio[3].Directory.Find(ReplicaTrio.Name)!.Figures!.End == 1);
+        Assert.Equal(1, trio.RootOf(3)?.End.Value);
+        await Eventually.TrueAsync(
+            async () => await trio.AskAsync(3, new ListProducers(default)) is ProducersListed(_, [{ ProducerId: 8 }]));
+    }
+
+    [Fact]
+    public async Task A_hole_between_the_tiers_is_an_error_and_not_a_new_log_start()
+    {
+        await using var trio = await StartAsync(1);
+        await trio.OffloadAsync("a");
+        var (path, stale) = (trio.RootPath(1), trio.RootOf(1)!.Encode());
+        await trio.OffloadAsync("b");
+        await trio.KillAsync(1);
+        await File.WriteAllBytesAsync(path, stale);
+
+        await trio.RestartAsync(1);
+
+        await trio.LeaderAsync(above: 1, 1);
+        Assert.Equal(0, await trio.OffsetAsync(Earliest));
+        Assert.Equal(FetchError.RemoteDataLost, Assert.IsType<FetchRefused>(await trio.AskAsync(1, From(1))).Error);
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
