@@ -71,6 +71,7 @@ internal sealed class RowBuffer
 
         // SQL engines ignore the case of names, and no column may be named like the partition field.
         var name = ColumnsOf(parent, source).Count == 0 ? source : $"{source}_{Column.NameOf(type).Split('(')[0]}";
+        name = name.Replace('.', '_');    // readers index columns by their dotted paths, and refuse a table in which two are equal
         while (name is "" or "_timestamp_day" or "_timestamp_hour"
             || parent.Children.Exists(other => other.Name.Equals(name, StringComparison.OrdinalIgnoreCase)))
         {

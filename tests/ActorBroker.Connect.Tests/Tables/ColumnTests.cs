@@ -53,7 +53,7 @@ public sealed class ColumnTests
         await table.WriteAsync("""{"a":1,"A":2,"_offset":3,"":4,"A_":5,"b.c d":6}""");
         await table.WriteAsync("""{"b.c d":6,"A_":5,"":4,"_offset":3,"A":2,"a":1}""");
 
-        Assert.Equal("a long, A_ long, _offset_ long, _ long, A__ long, b.c d long", await table.ColumnsAsync());
+        Assert.Equal("a long, A_ long, _offset_ long, _ long, A__ long, b_c d long", await table.ColumnsAsync());
         Assert.Equal(["1|2|3|4|5|6", "1|2|3|4|5|6"], await table.RowsAsync());
     }
 
