@@ -27,7 +27,7 @@ public sealed class PeerTransportTests : TestKit
     private readonly IActorRef _transport;
 
     public PeerTransportTests()
-        : base(TestKitConfig.VirtualTime)
+        : base(TestKitConfig.VirtualTime + "\nbroker.peer-link-dispatcher.type = Dispatcher")
     {
         (_broker, _controller, _peer) = (CreateTestProbe(), CreateTestProbe(), CreateTestProbe());
         var identity = new PeerIdentity(LinkedNodes.Sender, new PeerKey(new byte[PeerKey.Bytes]), [], null!);

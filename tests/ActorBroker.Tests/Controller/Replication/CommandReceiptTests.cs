@@ -29,9 +29,11 @@ public sealed class CommandReceiptTests
         Assert.Equal<MoveRefusal?>(outcome.Refusals, Assert.IsType<MovesPlanned>(reply).Refusals);
     }
 
+    /// <summary>Commands that are safe to repeat get no receipt.</summary>
     [Fact]
     public void Every_command_that_changes_metadata_can_be_answered_from_its_receipt() => Assert.All(
-        ControllerSamples.All().OfType<ForwardedCommand>().Where(each => each.Command is not (DescribeQuorum or ReserveProducerId)),
+        ControllerSamples.All().OfType<ForwardedCommand>()
+            .Where(each => each.Command is not (DescribeQuorum or ReserveProducerId or MetadataBarrier or RestoreMetadata)),
         each => Assert.IsNotType<ControllerRefused>(CommandOutcomes.ReplyOf(each.Command, new(Origin, 1), ClusterImage.Empty)));
 
     [Fact]
