@@ -100,14 +100,14 @@ internal static class SchemasApi
         var bytes = JsonSerializer.SerializeToUtf8Bytes(body, ApiJson.Options);
         var request =
             new RegistryRequest(body is null ? "GET" : "POST", path, name => name is "verbose" or "defaultToGlobal" ? "true" : null, bytes)
-        {
-            Allows = RegisteredSchemas.PermissionsOf(call),
-            User = call.Caller.BoundUser,
-            Audit = (what, refusal) =>
             {
-                if (refusal is not null) call.Caller.Audit("DescribeSubject", what, refusal);
-            },
-        };
+                Allows = RegisteredSchemas.PermissionsOf(call),
+                User = call.Caller.BoundUser,
+                Audit = (what, refusal) =>
+                {
+                    if (refusal is not null) call.Caller.Audit("DescribeSubject", what, refusal);
+                },
+            };
         var (status, json) = await call.Services.Host.Registry().AnswerAsync(request, call.Ct);
         return status == StatusCodes.Status200OK
             ? JsonSerializer.Deserialize<T>(json, JsonSerializerOptions.Web)!

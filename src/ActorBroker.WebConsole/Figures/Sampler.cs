@@ -113,11 +113,11 @@ internal sealed class Sampler
         var since = _base is null ? TimeSpan.Zero : Clock.GetElapsedTime(_base.At, began);
         var sample =
             new Sample(image, nodes, states, since < 2 * UnwatchedInterval ? _base?.Sample : null, since, (_latest ?? _base)?.Sample)
-        {
-            Silent = [.. asked.Where(each => !each.Value.IsCompletedSuccessfully).Select(each => each.Key)],
-            Trouble = asked.Where(each => !nodes.ContainsKey(each.Key))
+            {
+                Silent = [.. asked.Where(each => !each.Value.IsCompletedSuccessfully).Select(each => each.Key)],
+                Trouble = asked.Where(each => !nodes.ContainsKey(each.Key))
                 .Select(each => each.Value.Exception?.InnerException?.Message ?? $"Node {each.Key} runs a version that reports no metrics.").FirstOrDefault(),
-        };
+            };
         var taken = new Taken(sample, began);
         if (_base is null || since >= RatesOverMin)
         {
