@@ -20,14 +20,27 @@ namespace ActorBroker.Fire;
 internal sealed class FireRun(NodeCluster cluster, SmallDisk? disk, FirePlan plan, ITestOutputHelper output)
 {
     private static readonly TimeSpan EndedWithin = TimeSpan.FromMinutes(10);
-    private static readonly string[] Lasting = [OrdersLoad.Topic, PipelineLoad.Topic, StateLoad.Topic, RemindersLoad.Topic, TallyLoad.Topic, ConnectorsLoad.Topic];
+
+    private static readonly NewTopic[] Topics =
+    [
+        new(OrdersLoad.Topic, OrdersLoad.Partitions, 3, Tiering.Settings),
+        new(PipelineLoad.Topic, OrdersLoad.Partitions, 3, Tiering.Settings),
+        new(StateLoad.Topic, StateLoad.Partitions, 3, Tiering.With(StateLoad.Settings)),
+        new(RemindersLoad.Topic, RemindersLoad.Partitions, 3, Tiering.Settings),
+        new(TallyLoad.Topic, TallyLoad.Partitions, 3),
+        new(ConnectorsLoad.Topic, ConnectorsLoad.Partitions, 3),
+        new(JobsLoad.Topic, JobsLoad.Partitions, 3, Tiering.Settings),
+        new(TableLoad.Topic, TableLoad.Partitions, 3, TableLoad.Settings),
+    ];
+
     private readonly MemoryTrend _memory = new();
 
     public async Task RunAsync(CancellationToken end)
     {
         using var files = new GuardedFolder();
         using var closed = new ClosedCluster(cluster);
-        Prepare(files);
+        using var store = new GuardedFolder();
+        Prepare(files, store);
         await cluster.StartAsync();
         await CreateTopicsAsync(end);
         await closed.LetInAsync(end);
@@ -36,12 +49,15 @@ internal sealed class FireRun(NodeCluster cluster, SmallDisk? disk, FirePlan pla
         await using var orders = new OrdersLoad(application.Client, plan.Slowdown);
         var connectors = new ConnectorsLoad(administration.Client, files, plan.Slowdown);
         await connectors.DescribeAsync(end);
+        await JobsLoad.ConfigureGroupAsync(administration.Client.Admin, end);
+        var brokers = string.Join(',', cluster.Nodes.Select(node => $"127.0.0.1:{node.KafkaPort}"));
         IFireLoad[] loads =
         [
             orders, new PipelineLoad(closed, application.Client, orders), new StateLoad(application.Client, plan.Slowdown),
             new VisitorsLoad(closed, orders, plan.Seed),
             new RemindersLoad(application.Client, plan.Seed, plan.Slowdown), new TallyLoad(application, orders), connectors,
-            .. await RoundsAsync(string.Join(',', cluster.Nodes.Select(node => $"127.0.0.1:{node.KafkaPort}"))),
+            new JobsLoad(application.Client, plan.Slowdown), new TableLoad(administration.Client, brokers, plan.Slowdown),
+            .. await RoundsAsync(brokers),
         ];
         using var enough = CancellationTokenSource.CreateLinkedTokenSource(end);
         var working = loads.Select(load => Task.Run(() => load.RunAsync(enough.Token), CancellationToken.None)).ToArray();
@@ -56,6 +72,7 @@ internal sealed class FireRun(NodeCluster cluster, SmallDisk? disk, FirePlan pla
             () => Task.Run(() => NodeUse.Compare(first, last, output), end),
             () => Task.Run(() => _memory.Check(output), end),
             () => Task.WhenAll(cluster.Nodes.Select(node => cluster.StopAsync(node.Id))),
+            () => Task.Run(CheckOrdersAreTiered, end),
             () => Task.Run(() => NodeLogs.Check(cluster.Nodes.Select(node => node.Folder), output), end),
         ]);
     }
@@ -83,8 +100,13 @@ internal sealed class FireRun(NodeCluster cluster, SmallDisk? disk, FirePlan pla
     }
 
     /// <param name="files">Of connectors.</param>
-    private void Prepare(GuardedFolder files)
+    private void Prepare(GuardedFolder files, GuardedFolder store)
     {
+        foreach (var node in cluster.Nodes)
+        {
+            node.Config += $"\nbroker.object-store.url = \"{store.Path}\"";
+        }
+
         if (disk is not null)
         {
             cluster[FaultPlan.NodeWithSmallDisk].DataFolder = Path.Combine(disk.Path, "data");
@@ -192,20 +214,27 @@ internal sealed class FireRun(NodeCluster cluster, SmallDisk? disk, FirePlan pla
     private static async Task<bool> IsHealedAsync(ClusterNode node)
     {
         using var admin = node.Admin();
-        var topics = await admin.DescribeTopicsAsync(Lasting);
+        var topics = await admin.DescribeTopicsAsync([.. Topics.Select(topic => topic.Name)]);
         return topics.SelectMany(topic => topic.Partitions).All(partition => partition.Leader != NodeId.None && partition.InSync.Length == partition.Replicas.Length);
     }
 
     private async Task CreateTopicsAsync(CancellationToken end)
     {
         using var admin = cluster[1].Admin();
-        await admin.CreateTopicAsync(new NewTopic(OrdersLoad.Topic, OrdersLoad.Partitions, 3), ct: end);
-        await admin.CreateTopicAsync(new NewTopic(PipelineLoad.Topic, OrdersLoad.Partitions, 3), ct: end);
-        await admin.CreateTopicAsync(new NewTopic(StateLoad.Topic, StateLoad.Partitions, 3, StateLoad.Settings), ct: end);
-        await admin.CreateTopicAsync(new NewTopic(RemindersLoad.Topic, RemindersLoad.Partitions, 3), ct: end);
-        await admin.CreateTopicAsync(new NewTopic(TallyLoad.Topic, TallyLoad.Partitions, 3), ct: end);
-        await admin.CreateTopicAsync(new NewTopic(ConnectorsLoad.Topic, ConnectorsLoad.Partitions, 3), ct: end);
+        foreach (var topic in Topics)
+        {
+            await admin.CreateTopicAsync(topic, ct: end);
+        }
+
         await cluster.AwaitAllAsync(IsHealedAsync, "the topics are there");
+    }
+
+    /// <summary>Shows that the checks of the orders have read both tiers.</summary>
+    private void CheckOrdersAreTiered()
+    {
+        var logs = cluster.Nodes.SelectMany(node => Directory.GetDirectories(node.DataFolder, $"{OrdersLoad.Topic}-?", SearchOption.AllDirectories));
+        Assert.NotEmpty(logs);
+        Assert.All(logs, log => Assert.False(File.Exists(Path.Combine(log, $"{0:D20}.log")), $"{log} still has its first segment"));
     }
 
     private NodeUse[] MeasureNodes() => [.. cluster.Nodes.Select(node => NodeUse.Of(node.Role, node.Process.ProcessId))];

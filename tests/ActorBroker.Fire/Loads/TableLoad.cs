@@ -1,0 +1,60 @@
+using System.Diagnostics;
+using System.Globalization;
+using ActorBroker.Benchmarks.Cluster;
+using ActorBroker.Client;
+using ActorBroker.Client.Connectors;
+using ActorBroker.Tests.Support;
+
+namespace ActorBroker.Fire.Loads;
+
+/// <summary>Numbered JSON records in a tiered topic, which the nodes write to an Iceberg table.</summary>
+/// <param name="client">Of an administrator.</param>
+/// <param name="brokers">For the query tool, without authentication.</param>
+internal sealed class TableLoad(BrokerClient client, string brokers, int slowdown) : IFireLoad
+{
+    public const string Topic = "clicks";
+    public const int Partitions = 2;
+
+    public static readonly IReadOnlyDictionary<string, string> Settings =
+        Tiering.With([new("table.enable", "true"), new("table.commit.interval.ms", "5000"), new("table.cleanup.delay.ms", "60000")]);
+
+    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+
+    private int _written;
+
+    public async Task RunAsync(CancellationToken enough)
+    {
+        await using var producer = client.CreateProducer<int, string>();
+        for (; !enough.IsCancellationRequested; _written++)
+        {
+            var click = string.Create(CultureInfo.InvariantCulture, $"{{\"number\":{_written}}}");
+            await producer.SendAsync(new ProducerRecord<int, string>(Topic, _written, click), CancellationToken.None);
+            await Pause.ForAsync(Pace * slowdown, CancellationToken.None);
+        }
+    }
+
+    public async Task<string> VerifyAsync(CancellationToken end)
+    {
+        // A query would take from the log what the table still lacks.
+        var catalog = new ConnectorCatalog(client);
+        var writer = (await catalog.ListAsync(ct: end)).Values.Single(each => each.Kind == "table");
+        await Eventually.TrueAsync(async () => await CountRowsAsync() >= _written, Patience, "the table has all records");
+        Assert.Equal(Enumerable.Range(0, _written), await QueryNumbersAsync(end));
+        return string.Create(CultureInfo.InvariantCulture, $"{Topic}: {_written:N0} records, each once in an Iceberg table");
+
+        async Task<long> CountRowsAsync() =>
+            long.Parse((await catalog.ReadPositionsAsync(writer, ct: end)).GetValueOrDefault("rows", "0"), CultureInfo.InvariantCulture);
+    }
+
+    private async Task<IEnumerable<int>> QueryNumbersAsync(CancellationToken end)
+    {
+        var tool = Path.Combine(AppContext.BaseDirectory, "actorbroker-query.dll");
+        string[] arguments = [tool, $"select number from {Topic} order by 1", "--format", "csv", "--bootstrap", brokers];
+        using var query = Process.Start(new ProcessStartInfo("dotnet", arguments) { RedirectStandardOutput = true })!;
+        var csv = await query.StandardOutput.ReadToEndAsync(end);
+        await query.WaitForExitAsync(end);
+        Assert.Equal(0, query.ExitCode);
+        return csv.Split('\n', StringSplitOptions.RemoveEmptyEntries).Skip(1).Select(line => int.Parse(line, CultureInfo.InvariantCulture));
+    }
+}
