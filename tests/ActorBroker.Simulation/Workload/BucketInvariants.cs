@@ -46,12 +46,10 @@ internal static class BucketInvariants
         var listed = segments.Select(each => $"{folder}/segments/{each.Id}").ToArray();
         var found = objects.Keys.Where(key => key.StartsWith($"{folder}/segments/", StringComparison.Ordinal)).ToArray();
 
-        // Objects that are newer than the manifest, or arrived after a sweep, wait for the next one.
-        var orphans = found.Except(listed).Except(bucket.Late).Where(key => ObjectId.Parse(key)!.Value.IsBefore(root.Manifest.Id));
         return
         [
             .. listed.Except(found).Select(key => $"{key} of {name} is missing"),
-            .. orphans.Select(key => $"{key} of {name} is an orphan"),
+            .. found.Except(listed).Select(key => $"{key} of {name} is an orphan"),
             .. segments.Where(each => each.End <= root.Start).Select(each => $"{name} keeps deleted records in {each.Id}"),
             .. segments.Zip(segments.Skip(1)).Where(pair => pair.First.End != pair.Second.Base)
                 .Select(pair => $"the segments of {name} do not join at offset {pair.First.End}"),

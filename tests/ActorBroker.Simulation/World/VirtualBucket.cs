@@ -22,9 +22,6 @@ internal sealed class VirtualBucket(VirtualWorld world)
 
     public bool IsFaulty { get; set; } = true;
 
-    /// <summary>The objects that appeared after their writer had given up.</summary>
-    public HashSet<string> Late { get; } = [];
-
     public HashSet<string> Written { get; } = [];
 
     public List<string> Rewritten { get; } = [];
@@ -34,7 +31,8 @@ internal sealed class VirtualBucket(VirtualWorld world)
     public IObjectStore For(Machine machine) => new Client(this, machine);
 
     /// <summary>A request takes effect even if its machine has died meanwhile.</summary>
-    private Task<T> Request<T>(Machine machine, string name, Func<Task<T>> effect, CancellationToken cancel)
+    private Task<T> Request<T>(
+        Machine machine, string name, Func<Task<T>> effect, CancellationToken cancel, [CallerMemberName] string operation = "")
     {
         var response = new TaskCompletionSource<Task<T>>(TaskCreationOptions.RunContinuationsAsynchronously);
         if (machine.IsUp && !cancel.IsCancellationRequested)
@@ -42,12 +40,12 @@ internal sealed class VirtualBucket(VirtualWorld world)
             var draw = IsFaulty ? _world.Random.Next(1000) : int.MaxValue;
             _awayUntil = draw == 0 ? _world.Now + _world.UpTo(LateMax) : _awayUntil;
             var (fails, isLate, isLost) = (_world.Now < _awayUntil || draw < 15, draw < 20, draw < 35);
+            _world.Note(machine.Name, operation, (name, fails ? "fails" : isLate ? "is late" : isLost ? "loses its response" : "succeeds"));
             _world.After(_world.UpTo(DelayMax), null, () =>
             {
                 var result = fails || isLate ? null : effect();
                 if (isLate && !fails)
                 {
-                    Late.Add(name);
                     _world.After(_world.UpTo(LateMax), null, () => effect());
                 }
 

@@ -53,7 +53,7 @@ internal sealed record PassivatedLog(
     /// <summary>Whether this leader has work in the object store, or might have.</summary>
     public bool IsTieringDue(TopicSettings topic, long nowMs) => Epoch != LeaderEpoch.None && Remote switch
     {
-        { HasGarbage: true } => true,
+        { } any when any.HasGarbage || any.Sweep.IsDue(nowMs) => true,
         { IsOff: false } root => (topic.Tiering.Uploads && root.End < End) || topic.Tiering.DeletesAll
             || root.IsExpiryDue(topic, root.End < End ? Bytes : 0, End.Value, nowMs)
             || root.Summary.IsCompactionDue(topic, End.Value, nowMs),

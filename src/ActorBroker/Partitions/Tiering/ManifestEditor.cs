@@ -157,4 +157,8 @@ internal sealed class ManifestEditor(RemoteObjects objects, RemoteRoot root, Fun
 
 /// <param name="Garbage">The segments and pages that only the previous manifest lists.</param>
 /// <param name="NeedsSweep">There are more of them, which only a listing finds.</param>
-internal sealed record ManifestWritten(ManifestRef Name, RemoteSummary Summary, IReadOnlyList<string> Garbage, bool NeedsSweep);
+internal sealed record ManifestWritten(ManifestRef Name, RemoteSummary Summary, IReadOnlyList<string> Garbage, bool NeedsSweep)
+{
+    /// <summary>The sweep after that one.</summary>
+    public SweepPlan Sweep { get; init; }
+}

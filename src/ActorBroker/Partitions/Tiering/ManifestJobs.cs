@@ -19,14 +19,16 @@ internal sealed class ManifestJobs(PartitionActor actor, Replica replica, Upload
     private readonly TimeProvider _clock = actor.Identity.Storage.Clock;
     private readonly TierResources _resources = actor.Identity.Tiering;
 
-    /// <summary>After an unclean election, a new manifest replaces one that may have been collected.</summary>
-    private bool _isManifestInDoubt =
-        replica.Assignment.IsLeftAlone && replica.Tier.Root is { Manifest.Length: > 0 } root && root.Epoch != replica.Raft.Epoch;
-
     private CompactedPrefix? _compacted;
     private int _last = Compaction;
     private long _stamp;
     private bool _hasFailed;
+    private bool _hasStartedSinceFailure;
+
+    /// <summary>The inherited manifest must be replaced. After an unclean election it may have been collected. Nor can a sweep go by it:
+    /// a restore takes the newest manifest, which may be an uncommitted one that lists older objects from a compaction pass.</summary>
+    public bool NeedsOwnManifest { get; private set; } = replica.Tier.Active is { } root
+        && (root.HasGarbage || (replica.Assignment.IsLeftAlone && root.Manifest.Length > 0 && root.Epoch != replica.Raft.Epoch));
 
     public bool IsRunning => _tasks[_last].IsRunning || IsCompacting;
 
@@ -49,24 +51,31 @@ internal sealed class ManifestJobs(PartitionActor actor, Replica replica, Upload
     /// <summary>The result of a job that has succeeded, once.</summary>
     public ManifestWritten? Finish(RemoteRoot root)
     {
-        if (_pass.TryFinish(out var compacted))
+        var hasPassFailed = _pass.TryFinish(out var compacted) && (_compacted = compacted) is null;
+        if ((_tasks[_last].TryFinish(out var written) && written is null) || hasPassFailed)
         {
-            (_compacted, _hasFailed) = (compacted, _hasFailed || compacted is null);
+            (_hasFailed, _hasStartedSinceFailure) = (true, false);
         }
 
-        _hasFailed |= _tasks[_last].TryFinish(out var written) && written is null;
         if (written is null)
         {
             return null;
         }
 
-        // Failed jobs and earlier leaders leave orphans. So can a request that arrives long after its timeout, hence the daily sweep.
-        var (before, now) = (root.Manifest.Id, written.Name.Id);
-        var mayHaveOrphans = _hasFailed || before.Epoch != now.Epoch
-            || before.Stamp / TimeSpan.MillisecondsPerDay != now.Stamp / TimeSpan.MillisecondsPerDay;
-        (_hasFailed, _isManifestInDoubt) = (false, false);
+        // Failed jobs and earlier leaders leave orphans. A daily sweep finds those that arrive even after the planned ones.
+        var (before, nowMs) = (root.Manifest.Id, NowMs);
+        var mayHaveOrphans = _hasFailed || (before == default ? root.FirstEpoch : before.Epoch) != _epoch;
+        var isNewDay = before.Stamp / TimeSpan.MillisecondsPerDay != written.Name.Id.Stamp / TimeSpan.MillisecondsPerDay;
+        written = written with
+        {
+            NeedsSweep = written.NeedsSweep || mayHaveOrphans || isNewDay || NeedsOwnManifest || root.Sweep.IsDue(nowMs),
+            Sweep = mayHaveOrphans ? SweepPlan.First(nowMs) : root.Sweep.IsDue(nowMs) ? root.Sweep.Next(nowMs) : root.Sweep,
+        };
+
+        // A sweep finds only objects that are older than the manifest, and those of a failed pass can be newer.
+        (_hasFailed, NeedsOwnManifest) = (_hasFailed && !_hasStartedSinceFailure, false);
         _compacted = _last == Compaction ? null : _compacted;
-        return written with { NeedsSweep = written.NeedsSweep || mayHaveOrphans };
+        return written;
     }
 
     public void StartNext(RemoteRoot committed)
@@ -92,6 +101,7 @@ internal sealed class ManifestJobs(PartitionActor actor, Replica replica, Upload
             else if (_tasks[kind].MayStart && TryBegin(kind, committed) is { } job)
             {
                 _tasks[_last = kind].Start(job);
+                _hasStartedSinceFailure = true;
             }
         }
     }
@@ -99,9 +109,13 @@ internal sealed class ManifestJobs(PartitionActor actor, Replica replica, Upload
     private bool IsDue(int kind, RemoteRoot root) => kind switch
     {
         Upload => schedule.Due?.End > root.End,
-        Expiry => !IsCompacting && (_isManifestInDoubt || root.IsExpiryDue(actor.Topic, BytesAfter(root.End), KeptFrom.Value, NowMs)),
+        Expiry => !IsCompacting && (IsSweepDue(root) || root.IsExpiryDue(actor.Topic, BytesAfter(root.End), KeptFrom.Value, NowMs)),
         _ => _compacted is not null,
     };
+
+    /// <summary>A sweep follows a new manifest. After a failure the retry writes one, unless that work is no longer needed.</summary>
+    private bool IsSweepDue(RemoteRoot root) =>
+        NeedsOwnManifest || root.Sweep.IsDue(NowMs) || (_hasFailed && !IsDue(Upload, root) && !IsPassDue(root));
 
     private bool IsPassDue(RemoteRoot root) => root.Summary.IsCompactionDue(actor.Topic, KeptFrom.Value, NowMs);
 

@@ -9,11 +9,14 @@ namespace ActorBroker.Partitions.Tiering;
 /// <param name="Start">The start of the whole log.</param>
 /// <param name="Floor">Below it the local log has only placeholders, after a restore or an unclean election.</param>
 /// <param name="IsOff">Tiering was turned off, and the log is local again.</param>
-/// <param name="HasGarbage">Objects with records may await deletion, which a new leader takes over.</param>
+/// <param name="HasGarbage">Objects with records may await deletion, so a new leader writes a manifest and sweeps.</param>
 internal sealed record RemoteRoot(
     int Epoch, long Sequence, int FirstEpoch, long Start, long Floor, bool IsOff, bool HasGarbage, ManifestRef Manifest,
     RemoteSummary Summary)
 {
+    /// <summary>Encoded last, and only if there is one.</summary>
+    public SweepPlan Sweep { get; init; }
+
     /// <summary>Where the next upload begins.</summary>
     public Offset End => new(Math.Max(Start, Summary.End));
 
@@ -21,7 +24,10 @@ internal sealed record RemoteRoot(
 
     public static RemoteRoot? Decode(byte[] bytes) => RemoteCoding.Decode(bytes, r => new RemoteRoot(
         r.Int(), r.Long(), r.Int(), r.Long(), r.Long(), r.Long() != 0, r.Long() != 0, new ManifestRef(ObjectId.Read(r), r.Int()),
-        RemoteSummary.Read(r)));
+        RemoteSummary.Read(r))
+    {
+        Sweep = r.BaseStream.Position < r.BaseStream.Length ? new(r.Long(), r.Int()) : default,
+    });
 
     public byte[] Encode() => RemoteCoding.Encode(writer =>
     {
@@ -29,6 +35,10 @@ internal sealed record RemoteRoot(
         Manifest.Id.Write(writer);
         writer.Numbers(Manifest.Length);
         Summary.Write(writer);
+        if (Sweep != default)
+        {
+            writer.Numbers(Sweep.AtMs, Sweep.Step);
+        }
     });
 
     public bool IsAfter(RemoteRoot other) => (Epoch, Sequence).CompareTo((other.Epoch, other.Sequence)) > 0;

@@ -37,7 +37,7 @@ internal sealed class TierLeader : IDisposable
         (_actor, _replica, _role) = (actor, replica, role);
         _schedule = new UploadSchedule(Log, actor.Identity.Storage.Clock, isUrgent: Log.LastStable > Uploaded);
         _jobs = new ManifestJobs(actor, replica, _schedule, _stopped.Token);
-        _collector = new ObjectCollector(actor, Tier.Objects, needsSweep: Tier.Root is { HasGarbage: true }, _stopped.Token);
+        _collector = new(actor, Tier.Objects, needsSweep: Tier.Root is { IsOff: true, HasGarbage: true }, _stopped.Token);
         _restore = new("the restore from", actor);
         actor.ActorContext.Self.Tell(TierTick.Instance);
     }
@@ -46,7 +46,7 @@ internal sealed class TierLeader : IDisposable
     public bool ServesClients => Tier.Active is { } root ? root.End <= Log.Offsets.HighWatermark : !_replica.AwaitsRestore;
 
     public bool IsIdle => _proposal is null && !_jobs.IsRunning && _collector.IsIdle && _deletions.Count == 0 && ServesClients
-        && (Tier.Active is not { } root ? !Settings.IsEnabled
+        && (Tier.Active is not { } root ? !Settings.IsEnabled && Tier.Root?.Sweep.IsDue(NowMs) != true
             : _wantedStart.Value <= root.Start && !(Settings.Uploads && root.End < Log.LastStable) && !_jobs.IsAnyDue(root));
 
     private PartitionLog Log => _replica.Log;
@@ -55,10 +55,12 @@ internal sealed class TierLeader : IDisposable
 
     private TieringSettings Settings => _actor.Topic.Tiering;
 
+    private long NowMs => _actor.Identity.Storage.Clock.GetUtcNow().ToUnixTimeMilliseconds();
+
     private Offset Uploaded => Tier.Active?.End ?? Log.Offsets.Start;
 
     public static bool IsNeeded(TopicSettings topic, RemoteRoot? root) =>
-        topic.Tiering.IsEnabled || root is { IsOff: false } or { HasGarbage: true };
+        topic.Tiering.IsEnabled || root is { IsOff: false } or { HasGarbage: true } or { Sweep.AtMs: > 0 };
 
     /// <summary>Raises the start of the whole log with the next root.</summary>
     public void DeleteBefore(Offset start) => _wantedStart = Offset.Max(_wantedStart, start);
@@ -143,7 +145,8 @@ internal sealed class TierLeader : IDisposable
         }
         else if (root.Epoch != _role.Epoch.Value || (!root.IsOff && root.End > Log.Offsets.End))
         {
-            Propose(root);    // an inherited root may be uncommitted
+            // An inherited root may be uncommitted. The flag passes the need for a new manifest on to the next leader.
+            Propose(root with { HasGarbage = root.HasGarbage || _jobs.NeedsOwnManifest });
         }
         else
         {
@@ -185,9 +188,18 @@ internal sealed class TierLeader : IDisposable
         }
     }
 
-    private RemoteRoot NextWhileOff(RemoteRoot root) => !_collector.IsIdle ? root
-        : Settings.IsEnabled ? root with { IsOff = false, HasGarbage = false, Start = Log.Offsets.Start.Value }
-        : root with { HasGarbage = false };
+    private RemoteRoot NextWhileOff(RemoteRoot root)
+    {
+        if (root.Sweep.IsDue(NowMs))
+        {
+            _collector.Add([], withSweep: true);
+            return root with { HasGarbage = true, Sweep = root.Sweep.Next(NowMs) };
+        }
+
+        return !_collector.IsIdle ? root
+            : Settings.IsEnabled ? root with { IsOff = false, HasGarbage = false, Start = Log.Offsets.Start.Value }
+            : root with { HasGarbage = false };
+    }
 
     /// <summary>Acts on the committed root, and returns its successor or itself.</summary>
     private RemoteRoot Next(RemoteRoot root)
@@ -196,7 +208,7 @@ internal sealed class TierLeader : IDisposable
         var next = root with
         {
             Start = Offset.Max(Tier.Start, _wantedStart).Value,
-            HasGarbage = root.HasGarbage && !_collector.IsIdle,
+            HasGarbage = root.HasGarbage && (!_collector.IsIdle || _jobs.NeedsOwnManifest),
         };
         if (_jobs.Finish(root) is { } written)
         {
@@ -207,6 +219,7 @@ internal sealed class TierLeader : IDisposable
                 Start = Math.Max(next.Start, written.Summary.Start),
                 Manifest = written.Name,
                 Summary = written.Summary,
+                Sweep = written.Sweep,
                 HasGarbage = next.HasGarbage || written.NeedsSweep || written.Garbage.Count > 0,
             };
         }
@@ -214,7 +227,8 @@ internal sealed class TierLeader : IDisposable
         if (Settings.DeletesAll && next == root && !_jobs.IsRunning)
         {
             _collector.Add([], withSweep: true);
-            return RemoteRoot.New(root.FirstEpoch, Log.Offsets.Start.Value) with { IsOff = true, HasGarbage = true };
+            var off = RemoteRoot.New(root.FirstEpoch, Log.Offsets.Start.Value);
+            return off with { IsOff = true, HasGarbage = true, Sweep = SweepPlan.First(NowMs) };
         }
 
         if ((!Settings.DeletesAll || _jobs.IsCompacting) && root.End >= Log.Offsets.Start)

@@ -17,14 +17,14 @@ public sealed class TieredReplicaTests
         await using var trio = await StartAsync(1);
         await trio.TransactAsync(7, "k=aborted", ControlType.Abort);
         await trio.OffloadedAsync();
-        await RestartAsync(trio, 1);
+        await trio.RestartAndLeadAsync(1);
         await trio.OffloadAsync(KafkaRequests.IdempotentBatch(8, 0, "old"));
         trio.Configure("remote.log.copy.disable", "true");
         trio.Bucket.Faults = (_, _) => Failure;
         await trio.StoreAsync(1, "tail");
 
         await trio.MoveAsync(number: 1, from: 1, to: 2);
-        await RestartAsync(trio, 2);
+        await trio.RestartAndLeadAsync(2);
 
         Assert.Equal(["=tail"], trio.RecordsOf(2));
         Assert.Equal((0, 3), (await trio.OffsetAsync(Earliest, node: 2), await trio.OffsetAsync(EarliestLocal, node: 2)));
@@ -75,7 +75,7 @@ public sealed class TieredReplicaTests
     {
         await using var old = await StartAsync(1);
         await old.OffloadAsync("deleted");
-        await RestartAsync(old, 1);
+        await old.RestartAndLeadAsync(1);
         await old.DeleteBeforeAsync(1);
         await old.OffloadAsync("a", "b");
         await using var trio = await StartAsync(replicas);
@@ -117,6 +117,25 @@ public sealed class TieredReplicaTests
     }
 
     [Fact]
+    public async Task A_collected_manifest_is_replaced_even_if_the_leader_restarts_right_after_its_unclean_election()
+    {
+        await using var trio = await StartAsync(1);
+        await trio.OffloadAsync("a");
+        await Eventually.TrueAsync(() => trio.RootOf(1) is { HasGarbage: false });
+        var (name, id) = (trio.Names("manifests").Single(), trio.RootOf(1)!.Manifest.Id);
+        trio.Bucket.Faults = (_, _) => Failure;
+        trio.Bucket.Set(name.Replace($"{id}", $"{id with { Stamp = id.Stamp + 1 }}", StringComparison.Ordinal), trio.Bucket.Objects[name]);
+        trio.Bucket.Remove(name);
+        trio[1].Directory.Find(ReplicaTrio.Name)!.Actor.Tell(ReplicaTrio.ElectionAbove(10), null);
+        await trio.UploadFailedAsync();
+
+        await trio.RestartAndLeadAsync(1);
+        trio.Bucket.Faults = null;
+
+        await Eventually.TrueAsync(async () => await trio.AskAsync(1, From(0)) is Fetched { Batches: not null });
+    }
+
+    [Fact]
     public async Task A_single_replica_that_lost_its_disk_does_not_delete_its_earlier_objects()
     {
         await using var trio = await StartAsync(1);
@@ -143,14 +162,5 @@ public sealed class TieredReplicaTests
         await trio.RestartAsync(1);
 
         Assert.Contains(TieredLog.FileName, $"{await trio[1].NextAsync<PartitionFenced>()}", StringComparison.Ordinal);
-    }
-
-    private static async Task RestartAsync(ReplicaTrio trio, int node)
-    {
-        var epoch = trio.EpochOf(node);
-        await trio.KillAsync(node);
-        await trio.RestartAsync(node);
-        await trio.LeaderAsync(epoch, node);
-        trio.Publish(trio.Partition with { Epoch = new(trio.EpochOf(node)) });
     }
 }

@@ -108,6 +108,27 @@ internal static class TieredTrio
         }
     }
 
+    public static async Task RestartAndLeadAsync(this ReplicaTrio trio, int node)
+    {
+        var epoch = trio.EpochOf(node);
+        await trio.KillAsync(node);
+        await trio.RestartAsync(node);
+        await trio.LeaderAsync(epoch, node);
+        trio.Publish(trio.Partition with { Epoch = new(trio.EpochOf(node)) });
+    }
+
+    /// <summary>Delays the first read of a segment from now on, so that something else can overtake it.</summary>
+    /// <returns>Completes when that read has begun.</returns>
+    public static Task DelayNextReadAsync(this ReplicaTrio trio, TimeSpan delay)
+    {
+        var reached = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        trio.Bucket.Faults = (operation, name) =>
+            operation == ObjectOperation.Read && name.Contains("/segments/", StringComparison.Ordinal) && reached.TrySetResult()
+                ? new(delay)
+                : default;
+        return reached.Task.WaitAsync(TimeSpan.FromSeconds(30));
+    }
+
     public static async Task<int> FailOverAsync(this ReplicaTrio trio)
     {
         var epoch = trio.EpochOf(1);
