@@ -10,6 +10,9 @@ internal sealed class BlockingCalls
 {
     public const int ThreadsMax = 16;
 
+    /// <summary>Takes about 0.1 ms to copy.</summary>
+    private const int PieceBytes = 256 << 10;
+
     /// <summary>Threads are reused for this long, because starting one blocks the caller until it runs.</summary>
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan QueueTimeout = TimeSpan.FromMinutes(5);
@@ -18,6 +21,21 @@ internal sealed class BlockingCalls
     private readonly SemaphoreSlim _wakeUps = new(0);
     private readonly ConcurrentQueue<Action> _calls = [];
     private int _idle;
+
+    /// <summary>Splits a large read or write, and offers the core to other threads between the pieces.</summary>
+    /// <remarks>These threads can outnumber the cores, and a session's thread that wakes would wait for a whole time slice.</remarks>
+    public static IEnumerable<Range> Pieces(int length)
+    {
+        for (var at = 0; at < length; at += PieceBytes)
+        {
+            if (at > 0)
+            {
+                Thread.Yield();
+            }
+
+            yield return at..(at + Math.Min(PieceBytes, length - at));
+        }
+    }
 
     /// <summary>Waits for the running calls, unless one of them hangs.</summary>
     public void Drain()

@@ -57,7 +57,8 @@ internal sealed class FolderObjectStore(string root, bool isDurable = true) : IO
     {
         using var file = Open(name, path);
         file.Position = position;
-        return file.ReadAtLeast(into.Span, into.Length, throwOnEndOfStream: false);
+        return BlockingCalls.Pieces(into.Length).Select(piece => into[piece])
+            .Sum(piece => file.ReadAtLeast(piece.Span, piece.Length, throwOnEndOfStream: false));
     }, ct);
 
     public Task<byte[]> ReadAllAsync(string name, int bytesMax, CancellationToken ct) => RunAsync("read", name, path =>
@@ -130,6 +131,17 @@ internal sealed class FolderObjectStore(string root, bool isDurable = true) : IO
 
     private static void Copy(Stream from, FileStream to, CancellationToken ct)
     {
+        if (from is MemoryStream memory && memory.TryGetBuffer(out var bytes))
+        {
+            foreach (var piece in BlockingCalls.Pieces(bytes.Count))
+            {
+                ct.ThrowIfCancellationRequested();
+                to.Write(bytes.AsSpan(piece));
+            }
+
+            return;
+        }
+
         var buffer = Buffers.Rent(CopyBytes);
         from.Position = 0;
         while (from.Read(buffer) is > 0 and var count)

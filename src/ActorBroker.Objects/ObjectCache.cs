@@ -172,7 +172,11 @@ internal sealed class ObjectCache(IObjectStore store, ILogFiles files, string fo
             DeleteEvicted();
             files.CreateFolder(folder);
             using var file = files.Open(PathOf(chunk));
-            file.Write(buffer.AsSpan(0, chunk.Length), 0);
+            foreach (var piece in BlockingCalls.Pieces(chunk.Length))
+            {
+                file.Write(buffer.AsSpan(piece), piece.Start.Value);
+            }
+
             return true;
         }
         catch (LogIOException)

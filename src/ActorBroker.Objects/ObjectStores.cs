@@ -20,7 +20,7 @@ internal static class ObjectStores
     public static Task PutAsync(this IObjectStore store, string name, ReadOnlyMemory<byte> content, CancellationToken ct)
     {
         var bytes = MemoryMarshal.TryGetArray(content, out var array) ? array : content.ToArray();
-        return store.PutAsync(name, new MemoryStream(bytes.Array!, bytes.Offset, bytes.Count, writable: false), ct);
+        return store.PutAsync(name, new MemoryStream(bytes.Array!, bytes.Offset, bytes.Count, writable: false, publiclyVisible: true), ct);
     }
 
     /// <returns>Null if the object does not exist.</returns>

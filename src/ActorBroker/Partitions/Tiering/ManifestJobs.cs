@@ -155,7 +155,7 @@ internal sealed class ManifestJobs(PartitionActor actor, Replica replica, Upload
             {
                 return await EditAsync(root, async editor =>
                 {
-                    await new SegmentUpload(editor, _resources).RunAsync(slices);
+                    await new SegmentUpload(editor, _resources, actor.Identity.Storage.Bucket.Cache.DiskThreads).RunAsync(slices);
                     editor.Summary = editor.Summary.End < due.End.Value ? editor.Summary : editor.Summary with { CompleteMs = due.AtMs };
                 });
             }

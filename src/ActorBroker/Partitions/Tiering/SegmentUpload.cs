@@ -4,7 +4,8 @@ using ActorBroker.Objects;
 namespace ActorBroker.Partitions.Tiering;
 
 /// <summary>Copies slices of the local log into remote segments, several at a time.</summary>
-internal sealed class SegmentUpload(ManifestEditor editor, TierResources resources)
+/// <param name="diskThreads">Read and checksum the segments, which would hold pool threads for too long. Null does that inline.</param>
+internal sealed class SegmentUpload(ManifestEditor editor, TierResources resources, BlockingCalls? diskThreads)
 {
     /// <summary>A backlog is committed in steps of about this size, so that a failure repeats little.</summary>
     public const int StepBytes = 8 * TierResources.SegmentBytes;
@@ -23,9 +24,7 @@ internal sealed class SegmentUpload(ManifestEditor editor, TierResources resourc
             {
                 for (var position = 0; position < slice.Length && total < StepBytes && !_puts.Exists(put => put.IsFaulted);)
                 {
-                    await resources.Uploads.WaitAsync(editor.Cancel);
-                    var length = 0;
-                    _puts.Add(UploadAsync(slice, position, read => length = read));
+                    var length = await BeginAsync(slice, position);
                     (position, total) = (position + length, total + length);
                 }
             }
@@ -36,39 +35,67 @@ internal sealed class SegmentUpload(ManifestEditor editor, TierResources resourc
         }
     }
 
-    /// <summary>Reads and lists the next segment before it first waits, so segments are listed in order.</summary>
-    private async Task UploadAsync(LogSlice slice, int position, Action<int> onRead)
+    /// <summary>Lists the next segment and starts its upload.</summary>
+    /// <returns>The size of its batches.</returns>
+    private async Task<int> BeginAsync(LogSlice slice, int position)
     {
+        await resources.Uploads.WaitAsync(editor.Cancel);
         var rented = resources.Buffers.Rent(Math.Min(TierResources.SegmentBytes, IndexRoom + slice.Length - position));
         try
         {
-            var (buffer, length) = (rented, slice.ReadBatches(position, rented.AsSpan(IndexRoom)));
-            if (IndexRoom + length > buffer.Length)
-            {
-                buffer = new byte[IndexRoom + length];
-                slice.ReadBatches(position, buffer.AsSpan(IndexRoom));
-            }
+            var (segment, content) = diskThreads is null
+                ? Read(slice, position, rented)
+                : await diskThreads.RunAsync(() => Read(slice, position, rented), editor.Cancel);
+            _puts.Add(PutAsync(segment, content, rented));
+            return (int)segment.Bytes;
+        }
+        catch
+        {
+            Release(rented);
+            throw;
+        }
+    }
 
-            var (batches, from) = (buffer.AsMemory(IndexRoom, length), editor.Summary.End);
-            var index = SegmentIndex.Of(batches.Span, from, slice.Aborted);
-            var head = index.Encode();
-            var segment = new RemoteExtent(
-                editor.NextId(), head.Length + length, from, index.Blocks[^1].End, length, index.Blocks.Max(block => block.MaxTimestamp),
-                Inspect(batches.Span, from));
-            editor.Append(segment);
-            onRead(length);
+    private (RemoteExtent Segment, Memory<byte> Content) Read(LogSlice slice, int position, byte[] buffer)
+    {
+        var length = slice.ReadBatches(position, buffer.AsSpan(IndexRoom));
+        if (IndexRoom + length > buffer.Length)
+        {
+            buffer = new byte[IndexRoom + length];
+            slice.ReadBatches(position, buffer.AsSpan(IndexRoom));
+        }
 
-            var content = head.Length <= IndexRoom
-                ? buffer.AsMemory(IndexRoom - head.Length, segment.Length)
-                : (byte[])[.. head, .. batches.Span];
-            head.CopyTo(content);
+        var (batches, from) = (buffer.AsMemory(IndexRoom, length), editor.Summary.End);
+        var index = SegmentIndex.Of(batches.Span, from, slice.Aborted);
+        var head = index.Encode();
+        var segment = new RemoteExtent(
+            editor.NextId(), head.Length + length, from, index.Blocks[^1].End, length, index.Blocks.Max(block => block.MaxTimestamp),
+            Inspect(batches.Span, from));
+        editor.Append(segment);
+
+        var content = head.Length <= IndexRoom
+            ? buffer.AsMemory(IndexRoom - head.Length, segment.Length)
+            : (byte[])[.. head, .. batches.Span];
+        head.CopyTo(content);
+        return (segment, content);
+    }
+
+    private async Task PutAsync(RemoteExtent segment, Memory<byte> content, byte[] rented)
+    {
+        try
+        {
             await editor.Objects.Store.PutAsync(editor.Objects.SegmentName(segment.Id), content, editor.Cancel);
         }
         finally
         {
-            resources.Buffers.Return(rented);
-            resources.Uploads.Release();
+            Release(rented);
         }
+    }
+
+    private void Release(byte[] rented)
+    {
+        resources.Buffers.Return(rented);
+        resources.Uploads.Release();
     }
 
     /// <summary>Notes the epochs, and checks the offsets, which no local checksum covers.</summary>
