@@ -104,6 +104,8 @@ internal sealed class ClusterRestoreCommand
             $"restored {Words.Count(report.Partitions.DistinctBy(each => each.Topic).Count(), "topic")}, "
             + $"{Words.Count(report.Groups, "group")}, {Words.Count(report.Users, "user")} and {Words.Count(report.Acls, "ACL")} "
             + $"of cluster {report.SourceCluster}, as of {TextOf(report.SnapshotTime) ?? "an unknown time"}");
+        await context.Io.Error.WriteLineAsync(
+            "not restored: pending delayed records, open transactions, connectors, links and the event history");
         context.ExitCode = report.Partitions.Any(each => each.End is null) ? CommandLine.Failed : CommandLine.Ok;
     }
 
