@@ -105,6 +105,20 @@ public sealed class ObjectCacheTests : IDisposable
     }
 
     [Fact]
+    public async Task Chunk_that_is_forgotten_under_a_reader_keeps_its_file_until_the_reader_is_done()
+    {
+        await VerifyAsync(First, Chunk, 10);
+        _store.Faults = (_, _) => new(Latency);
+        var reader = VerifyAsync(First, 0, 2 * Chunk);
+
+        _cache.Forget(First.Name);
+        _clock.Advance(Latency);
+
+        await reader;
+        Assert.Equal((2, 0), (_store.Requests, _cache.Bytes));
+    }
+
+    [Fact]
     public async Task Reads_succeed_when_the_cache_loses_its_files_and_cannot_write()
     {
         await VerifyAsync(First, 0, 10);
