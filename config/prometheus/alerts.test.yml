@@ -24,6 +24,8 @@ tests:
         values: "90x60"
       - series: 'actorbroker_object_store_upload_lag_seconds{job="actorbroker", instance="one"}'
         values: "0+60x60"
+      - series: 'actorbroker_object_store_lost{job="actorbroker", instance="one"}'
+        values: "0x20 1x39"
       - series: 'actorbroker_memory_waiting{job="actorbroker", instance="one", pool="replies"}'
         values: "0x20 2x39"
       - series: 'actorbroker_consumer_group_lag{job="actorbroker", instance="one", group="billing", topic="orders", partition="0"}'
@@ -52,6 +54,8 @@ tests:
           - labels: '{alertname="BrokerDiskNearlyFull", instance="one"}'
             value: 1
           - labels: '{alertname="BrokerUploadsLag", instance="one"}'
+            value: 1
+          - labels: '{alertname="BrokerObjectLost", instance="one"}'
             value: 1
           - labels: '{alertname="BrokerClientsWaitForMemory", instance="one"}'
             value: 1

@@ -72,6 +72,14 @@ groups:
           summary: "Uploads of {{ $labels.instance }} to the object store fail or lag"
           description: "Its disk fills, and a restore would lose more. `actorbroker doctor` names the cause."
 
+      - alert: BrokerObjectLost
+        expr: actorbroker_object_store_lost > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "Readers of {{ $labels.instance }} have hit a missing or damaged object"
+          description: "Consumers stop at its records. `actorbroker doctor` names the object and the remedy."
+
       - alert: BrokerClientsWaitForMemory
         expr: min_over_time(actorbroker_memory_waiting[5m]) > 0
         labels: { severity: warning }

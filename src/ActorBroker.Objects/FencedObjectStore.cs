@@ -15,6 +15,11 @@ internal sealed class FencedObjectStore(IObjectStore inner, PrefixOwnership owne
         }
 
         await inner.PutAsync(name, content, ct).ConfigureAwait(false);
+        if (inner is FolderObjectStore)
+        {
+            // If the volume was unmounted during the lease, the object is in the bare mount point.
+            await ownership.RequireClaimedAsync(ct).ConfigureAwait(false);
+        }
     }
 
     public async Task DeleteAsync(IReadOnlyList<string> names, CancellationToken ct)

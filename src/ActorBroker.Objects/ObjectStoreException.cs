@@ -8,6 +8,8 @@ internal enum ObjectStoreError
 
     /// <summary>The credentials are wrong, or lack a permission.</summary>
     Denied,
+
+    /// <summary>The bucket or folder does not exist, or an empty one has taken its place.</summary>
     NoBucket,
 
     /// <summary>Another cluster owns the prefix.</summary>

@@ -28,7 +28,7 @@ internal sealed record PrefixOwner(long Generation, string ClusterId)
 /// <remarks>There is no conditional write. A cluster writes a claim under its own name, and then lists the claims. Of two concurrent
 /// claimants at least one sees the other, so they never both proceed. Claims are never withdrawn.</remarks>
 /// <param name="lease">How long a successful check covers writes.</param>
-internal sealed class PrefixOwnership(IObjectStore store, Func<StoreUser> user, TimeProvider clock, TimeSpan lease)
+internal sealed class PrefixOwnership(IObjectStore store, Func<StoreUser> user, TimeProvider clock, TimeSpan lease, ClaimMarker marker)
 {
     private volatile StrongBox<long>? _confirmedAt;
 
@@ -41,14 +41,20 @@ internal sealed class PrefixOwnership(IObjectStore store, Func<StoreUser> user, 
 
     public Task ClaimAsync(PrefixOwner owner, CancellationToken ct) => store.PutAsync(owner.Name, ReadOnlyMemory<byte>.Empty, ct);
 
-    /// <summary>Checks that this cluster owns the prefix, and claims one that is unused.</summary>
+    /// <summary>Checks that this cluster owns the prefix, and claims an unused one if it has never owned any.</summary>
     /// <exception cref="ObjectStoreException">It does not, or that cannot be determined now.</exception>
     public async Task RequireAsync(CancellationToken ct)
     {
-        var (self, began) = (user(), clock.GetTimestamp());
+        // The marker is read before the listing, because a concurrent check may claim the prefix meanwhile.
+        var (self, began, hasOwned) = (user(), clock.GetTimestamp(), marker.Exists);
         var cluster = self.ClusterId
             ?? throw new ObjectStoreException(ObjectStoreError.Unavailable, "the node has not joined its cluster yet");
         var owners = await PrefixOwner.FindAsync(store, ct).ConfigureAwait(false);
+        if (owners.Length == 0 && hasOwned)
+        {
+            throw Unclaimed(cluster);
+        }
+
         if (owners.Length == 0)
         {
             if (await IsUnusedAsync(new(cluster), ct).ConfigureAwait(false))
@@ -67,9 +73,20 @@ internal sealed class PrefixOwnership(IObjectStore store, Func<StoreUser> user, 
                 ObjectStoreError.Fenced, $"cluster {cluster} may not write to {store.Location}: {ReasonOf(owners)}");
         }
 
+        marker.Create();
         if (Interlocked.Exchange(ref _confirmedAt, new(began)) is null)
         {
             Acquired?.Invoke();
+        }
+    }
+
+    /// <summary>Tells a missing object from a missing store, in which every object is missing. Claims nothing.</summary>
+    /// <exception cref="ObjectStoreException">The store has no owner, or is unavailable.</exception>
+    public async Task RequireClaimedAsync(CancellationToken ct)
+    {
+        if (user().ClusterId is { } cluster && await PrefixOwner.FindAsync(store, ct).ConfigureAwait(false) is [])
+        {
+            throw Unclaimed(cluster);
         }
     }
 
@@ -80,6 +97,16 @@ internal sealed class PrefixOwnership(IObjectStore store, Func<StoreUser> user, 
             + "or restore that cluster into this one with `actorbroker cluster restore`",
         _ => $"several clusters claimed it at once. Delete all but one of {string.Join(", ", owners.Select(each => each.Name))}",
     };
+
+    private ObjectStoreException Unclaimed(string cluster)
+    {
+        _confirmedAt = null;
+        return new(
+            ObjectStoreError.NoBucket,
+            $"{store.Location} is not the store that cluster {cluster} has used: {ClusterObjects.Owners} is empty. Mount it, correct "
+            + "broker.object-store.url, or copy all objects of the old store to it. Only if they are lost or not needed, "
+            + $"create the empty object {new PrefixOwner(0, cluster).Name} in it");
+    }
 
     /// <summary>An owner deletes the topics that it does not know, so a lost claim must not hand the data to another cluster.</summary>
     private async Task<bool> IsUnusedAsync(ClusterObjects cluster, CancellationToken ct) =>

@@ -61,12 +61,25 @@ internal static class NodeChecks
             yield return uploads;
         }
 
+        foreach (var lost in OfLostObjects(figures))
+        {
+            yield return lost;
+        }
+
         if (figures.Disk?.IsFull != true && figures.Topics.Sum(topic => topic.Replicas.Count(replica => replica.IsFenced)) is > 0 and var fenced)
         {
             yield return new(Problem, "storage-error", id, $"{name} has fenced {Words.Count(fenced, "partition")} after a storage error",
                 "its log says which; fix the disk and restart it, or drain the node", "cluster", "drain", id, "--wait");
         }
     }
+
+    private static IEnumerable<Finding> OfLostObjects(NodeFigures figures) =>
+        from topic in figures.Topics
+        from replica in topic.Replicas
+        where replica.LostObject is not null
+        select new Finding(
+            Problem, "object-lost", topic.Name, $"{topic.Name}-{replica.Partition} has records that cannot be read: {replica.LostObject}",
+            "its consumers stop there; the leader notices by itself when the object is back or the records are deleted", "doctor");
 
     private static Finding? OfUploads(string id, string name, NodeFigures figures)
     {

@@ -41,6 +41,7 @@ public static class FiguresAdmin
             RemoteBytes = replica.RemoteBytes,
             UploadPendingBytes = replica.UploadPendingBytes,
             UploadLag = TimeSpan.FromMilliseconds(Math.Clamp(replica.UploadLagMs, 0, long.MaxValue / TimeSpan.TicksPerSecond)),
+            LostObject = replica.LostObject,
         };
 }
 
@@ -75,6 +76,9 @@ public readonly record struct ReplicaFigures(int Partition, bool IsLeader, bool 
 
     /// <summary>How long the oldest upload that is due has waited; zero on a follower.</summary>
     public TimeSpan UploadLag { get; init; }
+
+    /// <summary>Describes a missing or damaged object that a reader has hit; null if there is none, and on a follower.</summary>
+    public string? LostObject { get; init; }
 }
 
 /// <param name="Offset">Of the next record that the group reads.</param>

@@ -44,6 +44,7 @@ internal static class HealthApi
         return named.All(caller.SeesTopic) && finding.Check switch
         {
             "dead-letters" => caller.MayRead(subject),
+            "object-lost" => isTopic && caller.SeesCluster,    // its text has the store's URL
             "long-transaction" => caller.Has(new Need(AccessOperation.Describe, ResourceKind.TransactionalId, subject)),
 
             // Its text is an error message, which can name anything.

@@ -11,11 +11,12 @@ internal sealed class NodeBucket : IDisposable
 
     private static readonly TimeSpan LeaseMax = TimeSpan.FromSeconds(5);
     private readonly TimeProvider _clock;
+    private readonly ClaimMarker _marker;
 
     /// <param name="store">Replaces the configured store, in tests and the simulation.</param>
     public NodeBucket(ObjectStoreSettings settings, ILogFiles files, string dataFolder, TimeProvider clock, IObjectStore? store = null)
     {
-        (Settings, _clock) = (settings, clock);
+        (Settings, _clock, _marker) = (settings, clock, new(files, dataFolder));
         IsShared = store is not null || settings.IsConfigured;
         Options = settings.IsConfigured ? settings.Options : new(Path.Combine(dataFolder, "objects"));
         Store = Unfenced = store ?? (settings.IsConfigured ? settings.Open() : new FolderObjectStore(Options.Url));
@@ -56,14 +57,15 @@ internal sealed class NodeBucket : IDisposable
             lags.Sum(lag => lag.PendingBytes),
             lags.Select(lag => lag.Overdue).DefaultIfEmpty().Max(),
             Cache.Bytes,
-            Problem ?? lags.Find(lag => lag.Error is not null)?.Error);
+            Problem ?? lags.Find(lag => lag.Error is not null)?.Error,
+            lags.Sum(lag => lag.LostObjects.Count));
     }
 
     /// <summary>Called once, before the node's actors start.</summary>
     public PrefixOwnership Fence(Func<StoreUser> user)
     {
         Ownership = new PrefixOwnership(
-            Unfenced, user, _clock, Settings.SnapshotInterval < LeaseMax ? Settings.SnapshotInterval : LeaseMax);
+            Unfenced, user, _clock, Settings.SnapshotInterval < LeaseMax ? Settings.SnapshotInterval : LeaseMax, _marker);
         Store = new FencedObjectStore(Unfenced, Ownership);
         return Ownership;
     }

@@ -6,7 +6,9 @@ namespace ActorBroker.Storage;
 /// <param name="PendingBytes">Not yet in the object store.</param>
 /// <param name="Overdue">How long the oldest upload that is due has waited.</param>
 /// <param name="Error">Why the last attempt failed.</param>
-internal sealed record PartitionUploadLag(TopicPartition Partition, long PendingBytes, TimeSpan Overdue, string? Error);
+/// <param name="LostObjects">Describes the missing or damaged objects that readers have hit.</param>
+internal sealed record PartitionUploadLag(
+    TopicPartition Partition, long PendingBytes, TimeSpan Overdue, string? Error, IReadOnlyList<string> LostObjects);
 
 /// <summary>How far uploads lag in the partitions that this node leads. Safe from any thread.</summary>
 internal sealed class UploadLag(TimeProvider clock)
@@ -18,8 +20,7 @@ internal sealed class UploadLag(TimeProvider clock)
         report.Lag.Overdue > TimeSpan.Zero ? report.Lag with { Overdue = report.Lag.Overdue + clock.GetElapsedTime(report.At) }
             : report.Lag);
 
-    public void Report(TopicPartition partition, long pendingBytes, TimeSpan overdue, string? error) =>
-        _reports[partition] = (new(partition, pendingBytes, overdue, error), clock.GetTimestamp());
+    public void Report(PartitionUploadLag lag) => _reports[lag.Partition] = (lag, clock.GetTimestamp());
 
     public void Remove(TopicPartition partition) => _reports.TryRemove(partition, out _);
 }

@@ -115,6 +115,8 @@ public sealed class DoctorTests
         Assert.Equal("object-store: doctor", Check(well.With(Figures(free: 500) with { ObjectStoreProblem = "403" })));
         ReplicaFigures late = new() { UploadLag = TimeSpan.FromMinutes(6) };
         Assert.Equal("upload-lag: top", Check(well.With(Figures(free: 500) with { Topics = [new("t", 0, 0, 0, 0, [late])] })));
+        ReplicaFigures lost = new() { LostObject = "the object does not exist" };
+        Assert.Equal("object-lost: doctor", Check(well.With(Figures(free: 500) with { Topics = [new("t", 0, 0, 0, 0, [lost])] })));
 
         ClusterLoad Among(params NodeDescription[] all) => well with { State = well.State with { Cluster = well.State.Cluster with { Nodes = [.. all] } } };
 

@@ -1,13 +1,20 @@
+using ActorBroker.Log.Files;
 using ActorBroker.Objects;
+using ActorBroker.Partitions.Tiering;
+using ActorBroker.Tests.Support;
 using Microsoft.Extensions.Time.Testing;
 using static ActorBroker.Tests.Objects.StoreContract;
 
 namespace ActorBroker.Tests.Objects;
 
-public sealed class FenceTests
+public sealed class FenceTests : IDisposable
 {
     private static readonly TimeSpan Lease = TimeSpan.FromSeconds(5);
     private readonly FakeTimeProvider _clock = new();
+    private readonly TemporaryFolder _folder = new();
+    private int _dataFolders;
+
+    public void Dispose() => _folder.Dispose();
 
     /// <summary>Off the test's synchronization context, every request continues inside Advance.</summary>
     [Fact]
@@ -75,8 +82,56 @@ public sealed class FenceTests
         await WriteAsync(Fenced(store, "a", 2, 1), "x");
     }
 
+    [Fact]
+    public async Task Cluster_that_has_owned_a_store_uses_an_empty_one_only_after_the_operator_has_claimed_it()
+    {
+        var (data, empty) = (NewDataFolder(), new MemoryObjectStore());
+        await Ownership(new MemoryObjectStore(), "a", data).RequireAsync(default);
+        var restarted = new FencedObjectStore(empty, Ownership(empty, "a", data));
+
+        var refused = await Assert.ThrowsAsync<ObjectStoreException>(() => WriteAsync(restarted, "x"));
+
+        Assert.Equal(ObjectStoreError.NoBucket, await ErrorOfAsync(restarted.DeleteAsync(["x"], default)));
+        Assert.Empty(empty.Objects);
+        Assert.EndsWith("create the empty object cluster/owners/0000000000-a in it", refused.Message, StringComparison.Ordinal);
+        empty.Set("cluster/owners/0000000000-a", []);
+        await WriteAsync(restarted, "x");
+    }
+
+    [Fact]
+    public async Task Write_fails_if_the_volume_is_unmounted_during_the_lease()
+    {
+        var mount = NewDataFolder();
+        var store = new FolderObjectStore(mount, isDurable: false);
+        using var fenced = new FencedObjectStore(store, Ownership(store, "a", NewDataFolder()));
+        await WriteAsync(fenced, "x");
+
+        Directory.Move(mount, $"{mount}-away");
+        Directory.CreateDirectory(mount);
+
+        Assert.Equal(ObjectStoreError.NoBucket, await ErrorOfAsync(WriteAsync(fenced, new ClusterObjects("a").Heartbeat)));
+        Assert.Equal(ObjectStoreError.NoBucket, await ErrorOfAsync(WriteAsync(fenced, "y")));
+    }
+
+    [Fact]
+    public async Task Restored_partition_does_not_take_an_empty_mount_point_for_an_empty_history()
+    {
+        var (data, empty) = (NewDataFolder(), new MemoryObjectStore());
+        await Ownership(new MemoryObjectStore(), "a", data).RequireAsync(default);
+        using var cache = new ObjectCache(empty, new DiskFiles(isDurable: false), data, new(0, 1, 0, 1));
+
+        var found = new RemoteObjects(empty, cache, Guid.Empty, 0).FindRootAsync(Ownership(empty, "a", data), default);
+
+        Assert.Equal(ObjectStoreError.NoBucket, await ErrorOfAsync(found));
+    }
+
     private static Task WriteAsync(IObjectStore store, string name) => store.PutAsync(name, new byte[1], default);
 
     private FencedObjectStore Fenced(MemoryObjectStore store, string cluster, int node = 1, params int[] others) =>
-        new(store, new PrefixOwnership(store, () => new(cluster, node, [node, .. others]), _clock, Lease));
+        new(store, Ownership(store, cluster, NewDataFolder(), node, others));
+
+    private PrefixOwnership Ownership(IObjectStore store, string cluster, string dataFolder, int node = 1, params int[] others) =>
+        new(store, () => new(cluster, node, [node, .. others]), _clock, Lease, new(new DiskFiles(isDurable: false), dataFolder));
+
+    private string NewDataFolder() => Directory.CreateDirectory(Path.Combine(_folder.Path, $"{++_dataFolders}")).FullName;
 }

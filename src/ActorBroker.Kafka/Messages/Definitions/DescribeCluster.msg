@@ -39,6 +39,7 @@ response DescribeClusterResponse key=60 versions=0-2 flexible=0+
         RemoteBytes int64 0+ tag=1:0+ default=0
         UploadPendingBytes int64 0+ tag=2:0+ default=0
         UploadLagMs int64 0+ tag=3:0+ default=0
+        LostObject string 0+ null=0+ tag=4:0+ default=null
     Positions []PositionData 0+
       GroupId string 0+
       Topic string 0+

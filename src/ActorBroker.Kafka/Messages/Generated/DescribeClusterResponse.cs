@@ -408,6 +408,8 @@ public sealed class DescribeClusterResponse : IResponse
 
         public long UploadLagMs { get; set; }
 
+        public string? LostObject { get; set; }
+
         public static ReplicaData Read(ref WireReader reader, short version)
         {
             var message = new ReplicaData();
@@ -442,6 +444,10 @@ public sealed class DescribeClusterResponse : IResponse
                         break;
                     case 3:
                         message.UploadLagMs = reader.ReadInt64();
+                        reader.ExpectAt(end);
+                        break;
+                    case 4:
+                        message.LostObject = reader.ReadNullableString(true);
                         reader.ExpectAt(end);
                         break;
                     default:
@@ -486,6 +492,11 @@ public sealed class DescribeClusterResponse : IResponse
                 tags++;
             }
 
+            if (LostObject is not null)
+            {
+                tags++;
+            }
+
             writer.WriteUnsignedVarInt(tags);
             if (Waiting != 0)
             {
@@ -516,6 +527,14 @@ public sealed class DescribeClusterResponse : IResponse
                 writer.WriteTag(3, (Message: this, Version: version), static (inner, state) =>
                 {
                     inner.WriteInt64(state.Message.UploadLagMs);
+                });
+            }
+
+            if (LostObject is not null)
+            {
+                writer.WriteTag(4, (Message: this, Version: version), static (inner, state) =>
+                {
+                    inner.WriteNullableString(state.Message.LostObject, true);
                 });
             }
 

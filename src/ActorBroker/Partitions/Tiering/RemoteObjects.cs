@@ -49,6 +49,22 @@ internal sealed class RemoteObjects(IObjectStore store, ObjectCache cache, Guid 
 
     public ObjectRef RefOf(RemoteExtent segment) => new(SegmentName(segment.Id), segment.Length);
 
+    /// <summary>The root from which an empty partition continues.</summary>
+    /// <param name="ownership">Confirms that an empty folder is in the right store: sweeps would delete a history that was missed.</param>
+    public async Task<RemoteRoot> FindRootAsync(PrefixOwnership? ownership, CancellationToken cancel)
+    {
+        var newest = await NewestAsync(store, Folder, cancel);
+        if (newest is null && ownership is not null)
+        {
+            await ownership.RequireAsync(cancel);
+            newest = await NewestAsync(store, Folder, cancel);
+        }
+
+        return newest is var (name, manifest)
+            ? RemoteRoot.New(0, manifest.Summary.Start) with { Manifest = name, Summary = manifest.Summary }
+            : RemoteRoot.New(0, 0);
+    }
+
     public void Remember(ManifestRef name, RemoteManifest manifest) => _manifest = new(name, manifest);
 
     public async Task<RemoteManifest> ManifestAsync(ManifestRef name, CancellationToken cancel)

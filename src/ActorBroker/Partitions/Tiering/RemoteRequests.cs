@@ -10,7 +10,8 @@ namespace ActorBroker.Partitions.Tiering;
 /// <summary>Answers the requests that need the object store, without holding up the partition's actor.</summary>
 /// <remarks>Each request takes what it needs of the log while in the actor, and later replies from the thread pool, exactly once.</remarks>
 internal sealed class RemoteRequests(
-    TieredLog tier, RemoteObjects objects, PartitionLog log, PartitionIdentity identity, ILoggingAdapter logger) : IDisposable
+    TieredLog tier, RemoteObjects objects, LostObjects lost, PartitionLog log, PartitionIdentity identity, ILoggingAdapter logger)
+    : IDisposable
 {
     /// <summary>Kafka's remote.fetch.max.wait.ms. The download goes on, and the consumer's next fetch finds it in the cache.</summary>
     private static readonly TimeSpan FetchWaitMax = TimeSpan.FromMilliseconds(500);
@@ -167,6 +168,12 @@ internal sealed class RemoteRequests(
                 {
                     // The object was replaced or has expired during the read.
                 }
+                catch (ObjectStoreException cause) when (cause.Error == ObjectStoreError.NotFound
+                    && identity.Storage.Bucket.Ownership is { } ownership)
+                {
+                    await ownership.RequireClaimedAsync(cancel.Token);
+                    throw;
+                }
             }
         }
         catch (OperationCanceledException)
@@ -176,22 +183,35 @@ internal sealed class RemoteRequests(
         catch (Exception cause)
         {
             // A follower's root may be out of date, so only the leader can tell that an object is lost.
-            return !isLeader && RemoteObjects.IsLoss(cause) ? refused : refused with { Error = Report(cause, from) };
+            return !isLeader && RemoteObjects.IsLoss(cause) ? refused : refused with { Error = Report(cause, from, IsResolvedAsync) };
         }
         finally
         {
             Interlocked.Decrement(ref _pending);
         }
+
+        // Reads as a follower does, so that the same loss is not logged again.
+        async Task<bool> IsResolvedAsync()
+        {
+            var reply = await RunAsync(id, from, end, read, isLeader: false);
+            (reply as Fetched)?.Batches?.Dispose();
+            return reply is not FetchRefused { Error: not FetchError.OffsetOutOfRange };
+        }
     }
 
-    private FetchError Report(Exception cause, Offset from)
+    private FetchError Report(Exception cause, Offset from, Func<Task<bool>> isResolvedAsync)
     {
         var isLoss = RemoteObjects.IsLoss(cause);
+        var remedy = cause is ObjectStoreException { EndOffset: { } end }
+            ? $". Restore the object, or skip or delete the records before offset {end}"
+            : isLoss ? ". Restore the object" : "";
+        if (isLoss)
+        {
+            lost.Add(cause.Message + remedy, isResolvedAsync);
+        }
+
         if ((isLoss ? identity.Tiering.Losses : identity.Tiering.Warnings).TryPass(out var held))
         {
-            var remedy = cause is ObjectStoreException { EndOffset: { } end }
-                ? $". Restore the object, or skip or delete the records before offset {end}"
-                : isLoss ? ". Restore the object" : "";
             logger.Log(isLoss ? LogLevel.ErrorLevel : LogLevel.WarningLevel, cause is IOException ? null : cause,
                 "{0}: cannot read {1} from the object store: {2}{3}{4}",
                 identity.Name, from == Offset.None ? "records" : $"offset {from}", cause.Message,

@@ -46,6 +46,7 @@ internal sealed class TierLeader : IDisposable
     public bool ServesClients => Tier.Active is { } root ? root.End <= Log.Offsets.HighWatermark : !_replica.AwaitsRestore;
 
     public bool IsIdle => _proposal is null && !_jobs.IsRunning && _collector.IsIdle && _deletions.Count == 0 && ServesClients
+        && Tier.Lost.IsEmpty
         && (Tier.Active is not { } root ? !Settings.IsEnabled && Tier.Root?.Sweep.IsDue(NowMs) != true
             : _wantedStart.Value <= root.Start && !(Settings.Uploads && root.End < Log.LastStable) && !_jobs.IsAnyDue(root));
 
@@ -88,9 +89,7 @@ internal sealed class TierLeader : IDisposable
         _role.WriteCollected();
         _schedule.IsUrgent |= message is Passivate;
         _schedule.Update(Uploaded, Settings);
-        _actor.Identity.Storage.Bucket.Uploads.Report(
-            _actor.Identity.Name, Settings.Uploads ? _jobs.BytesAfter(Uploaded) : 0, _schedule.Overdue,
-            _jobs.Error ?? _collector.Error ?? _restore.Error);
+        Report();
         _tick?.Cancel();
         _tick = _actor.ActorContext.System.Scheduler.ScheduleTellOnceCancelable(
             Settings.UploadInterval < TickMax ? Settings.UploadInterval : TickMax, _actor.ActorContext.Self, TierTick.Instance, null);
@@ -106,11 +105,25 @@ internal sealed class TierLeader : IDisposable
         _tick?.Cancel();
         _stopped.Cancel();
         _stopped.Dispose();
+        Tier.Lost.Clear();
         _actor.Identity.Storage.Bucket.Uploads.Remove(_actor.Identity.Name);
         while (_deletions.TryDequeue(out var next))
         {
             _role.Readers.Refuse(next.Id, FetchError.NotLeader, next.Client);
         }
+    }
+
+    private void Report()
+    {
+        if (Tier.Active is null)
+        {
+            Tier.Lost.Clear();
+        }
+
+        Tier.Lost.Recheck();
+        var error = (Tier.Active is null ? null : _jobs.Error) ?? _collector.Error ?? _restore.Error;
+        _actor.Identity.Storage.Bucket.Uploads.Report(
+            new(_actor.Identity.Name, Settings.Uploads ? _jobs.BytesAfter(Uploaded) : 0, _schedule.Overdue, error, Tier.Lost.Descriptions));
     }
 
     /// <summary>A power failure drops a no-op together with the unflushed records before it.</summary>
@@ -180,11 +193,8 @@ internal sealed class TierLeader : IDisposable
         }
         else if (_restore.MayStart)
         {
-            var (objects, cancel) = (Tier.Objects, _stopped.Token);
-            _restore.Start(TierResources.RunAsync(_actor.Identity.Tiering.Jobs, async () =>
-                await RemoteObjects.NewestAsync(objects.Store, objects.Folder, cancel) is var (name, manifest)
-                    ? RemoteRoot.New(0, manifest.Summary.Start) with { Manifest = name, Summary = manifest.Summary }
-                    : RemoteRoot.New(0, 0), cancel));
+            var (objects, ownership, cancel) = (Tier.Objects, _actor.Identity.Storage.Bucket.Ownership, _stopped.Token);
+            _restore.Start(TierResources.RunAsync(_actor.Identity.Tiering.Jobs, () => objects.FindRootAsync(ownership, cancel), cancel));
         }
     }
 

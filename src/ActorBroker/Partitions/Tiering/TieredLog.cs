@@ -46,7 +46,9 @@ internal sealed class TieredLog
     public RemoteObjects Objects =>
         field ??= new(_identity.Storage.Bucket.Store, _identity.Storage.Bucket.Cache, _identity.TopicId, _identity.Name.Partition);
 
-    public RemoteRequests Requests => _requests ??= new RemoteRequests(this, Objects, _log, _identity, _logger);
+    public RemoteRequests Requests => _requests ??= new RemoteRequests(this, Objects, Lost, _log, _identity, _logger);
+
+    public LostObjects Lost => field ??= new(_identity.Storage.Clock);
 
     public bool IsReading => _requests is { IsIdle: false };
 

@@ -73,6 +73,7 @@ internal sealed class FiguresCall(PendingRequest request, DescribeClusterRespons
                 RemoteBytes = route.Figures?.RemoteBytes ?? 0,
                 UploadPendingBytes = upload?.PendingBytes ?? 0,
                 UploadLagMs = (long?)upload?.Overdue.TotalMilliseconds ?? 0,
+                LostObject = upload?.LostObjects is [var lost, ..] ? lost : null,
             });
         }
     }

@@ -76,6 +76,56 @@ public sealed class RemoteReadTests
         Assert.Equal(["a", "b"], await trio.ReadAsync(1));
     }
 
+    /// <summary>KAFKA-15481.</summary>
+    [Fact]
+    public async Task Concurrent_readers_get_their_records_from_a_cache_that_holds_one_chunk()
+    {
+        await using var trio = await StartWithAsync(1, ["broker.object-store.cache.bytes-max=64k"]);
+        string[] values = ["a", "b", "c", "d"];
+        await trio.OffloadAsync(values);
+
+        await Parallel.ForAsync(0, 100, new ParallelOptions { MaxDegreeOfParallelism = 8 }, async (reader, _) =>
+            Assert.Equal(values[(reader % values.Length)..], await trio.ReadAsync(1, reader % values.Length)));
+    }
+
+    /// <summary>KAFKA-15931.</summary>
+    [Fact]
+    public async Task A_fetch_that_gives_up_on_an_index_does_not_fail_another_reader_of_it()
+    {
+        await using var trio = await StartAsync(1);
+        await trio.OffloadAsync("a");
+        var reading = trio.DelayNextReadAsync(TimeSpan.FromSeconds(3));
+        var impatient = trio.AskAsync(1, From(0) with { IsImpatient = true });
+        await reading;
+
+        var patient = trio.ReadAsync(1);
+
+        Assert.Null(Assert.IsType<Fetched>(await impatient).Batches);
+        Assert.Equal(["a"], await patient);
+    }
+
+    [Fact]
+    public async Task Lost_objects_are_reported_until_they_are_back_or_their_records_are_deleted()
+    {
+        await using var trio = await StartWithAsync(1, ["broker.partition.idle-timeout=100ms"]);
+        await trio.OffloadAsync("a", "b", "c");
+        var (names, objects) = (trio.Names(), trio.Bucket.Objects);
+        trio.Bucket.Remove(names[0]);
+        trio.Bucket.Set(names[1], new byte[objects[names[1]].Length]);
+
+        await trio.AskAsync(1, From(0));
+        await trio.AskAsync(1, From(1));
+        await ReportedAsync(2);
+
+        trio.Bucket.Set(names[1], objects[names[1]]);
+        await ReportedAsync(1);
+        Assert.Contains(names[0], trio[1].Storage.Bucket.Uploads.Partitions.Single().LostObjects.Single(), StringComparison.Ordinal);
+        await trio.DeleteBeforeAsync(1);
+        await ReportedAsync(0);
+
+        Task ReportedAsync(int count) => Eventually.TrueAsync(() => trio[1].Storage.Bucket.Readings().LostObjects == count);
+    }
+
     /// <summary>KAFKA-15859.</summary>
     [Fact]
     public async Task A_waiting_search_is_refused_when_the_partition_leaves_the_node()

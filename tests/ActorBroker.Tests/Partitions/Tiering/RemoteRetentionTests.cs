@@ -97,6 +97,25 @@ public sealed class RemoteRetentionTests
     }
 
     [Fact]
+    public async Task Disabling_and_enabling_recovers_from_the_loss_of_all_objects()
+    {
+        await using var trio = await StartAsync(1, "remote.log.delete.on.disable=true");
+        await trio.OffloadAsync("lost");
+        await trio.Bucket.DeleteFolderAsync("topics", default);
+        await trio.RestartAndLeadAsync(1);
+        await trio.StoreAsync(1, "local");
+        await trio.UploadFailedAsync();
+
+        trio.Configure("remote.storage.enable", "false");
+        await trio.ReachesAsync(Earliest, 1);
+        await Eventually.TrueAsync(() => trio[1].Storage.Bucket.Readings().Problem is null);
+        trio.Configure("remote.storage.enable", "true");
+
+        await trio.OffloadedAsync();
+        Assert.Equal(["local"], await trio.ReadAsync(1, from: 1));
+    }
+
+    [Fact]
     public async Task A_deleted_key_leaves_the_object_store_and_so_does_its_tombstone_later()
     {
         await using var trio = await StartAsync(3, Compacted);

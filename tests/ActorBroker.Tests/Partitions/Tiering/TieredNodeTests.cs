@@ -57,7 +57,7 @@ public sealed class TieredNodeTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_lost_segment_is_logged_with_the_offset_at_which_reading_can_continue(bool isMissing)
+    public async Task A_lost_segment_is_logged_and_reported_with_the_offset_at_which_reading_can_continue(bool isMissing)
     {
         using var store = new MemoryObjectStore(TimeProvider.System);
         await using var node = await BrokerNode.StartAsync(
@@ -76,6 +76,65 @@ public sealed class TieredNodeTests
 
         var logged = Assert.IsType<Error>(await log.ReceiveAsync(TimeSpan.FromSeconds(30)));
         Assert.EndsWith("Restore the object, or skip or delete the records before offset 2", $"{logged.Message}", StringComparison.Ordinal);
+        await Eventually.TrueAsync(async () =>
+            (await client.AskAsync<DescribeClusterResponse>(new DescribeClusterRequest { IncludeFigures = true }, 2)).Figures!.Topics
+            .Single(topic => topic.Name == "t").Replicas[0].LostObject?.EndsWith("before offset 2", StringComparison.Ordinal) == true);
+    }
+
+    /// <summary>KAFKA-18787.</summary>
+    [Fact]
+    public async Task The_cache_of_an_earlier_process_is_deleted_at_startup()
+    {
+        using var data = new TemporaryFolder();
+        var options = new BrokerNodeOptions { DataFolder = data.Path };
+        await using (var before = await BrokerNode.StartAsync(options))
+        {
+            await using var first = await OffloadAsync(before);
+            await first.ConsumeAsync("t", 0);
+        }
+
+        var leftovers = Directory.GetFiles(Path.Combine(data.Path, "object-cache"));
+        Assert.NotEmpty(leftovers);
+
+        await using var node = await BrokerNode.StartAsync(options);
+
+        Assert.DoesNotContain(leftovers, File.Exists);
+        await using var client = await KafkaClient.ConnectAsync(node);
+        Assert.Equal(["a", "b"], await client.ConsumeAsync("t", 0));
+    }
+
+    [Fact]
+    public async Task A_node_on_an_empty_mount_point_keeps_its_records_and_continues_when_the_volume_is_back()
+    {
+        using var folder = new TemporaryFolder();
+        var (mount, away) = (Directory.CreateDirectory(Path.Combine(folder.Path, "mount")).FullName, Path.Combine(folder.Path, "away"));
+        var options = new BrokerNodeOptions
+        {
+            DataFolder = Path.Combine(folder.Path, "data"),
+            Config = $"broker.object-store.url = \"{mount.Replace('\\', '/')}\"",
+        };
+        await using (var before = await BrokerNode.StartAsync(options))
+        {
+            await using var first = await OffloadAsync(before);
+        }
+
+        Directory.Move(mount, away);
+        Directory.CreateDirectory(mount);
+        await using var node = await BrokerNode.StartAsync(options);
+        await using var client = await KafkaClient.ConnectAsync(node);
+        await client.ProduceAsync("t", 0, "c");
+
+        await Eventually.TrueAsync(() => node.Bucket.Uploads.Partitions.Any(lag => lag.Error is not null));
+        Assert.Contains("Mount it", node.Bucket.Readings().Problem, StringComparison.Ordinal);
+        Assert.Empty(Directory.GetFileSystemEntries(mount));
+        await Eventually.GetAsync(
+            () => client.AskAsync<FetchResponse>(KafkaRequests.Fetch("t", 0, 0), 11),
+            answer => (ErrorCode)answer.Responses[0].Partitions[0].ErrorCode == ErrorCode.KafkaStorageError);
+
+        Directory.Delete(mount);
+        Directory.Move(away, mount);
+        await Eventually.TrueAsync(async () => await OffsetAsync(client, "t", -4) == 3);
+        Assert.Equal(["a", "b", "c"], await client.ConsumeAsync("t", 0));
     }
 
     [Theory]
