@@ -6,11 +6,18 @@ namespace ActorBroker.Benchmarks;
 internal static class Peer
 {
     /// <param name="role">The other process's only argument.</param>
+    /// <param name="isNode">It runs with the runtime settings of the node's program, such as those of the garbage collector.</param>
     /// <returns>The process, and the first line that it printed.</returns>
-    public static async Task<(Process Process, string[] Words)> StartAsync(string role)
+    public static async Task<(Process Process, string[] Words)> StartAsync(string role, bool isNode = false)
     {
         var start = new ProcessStartInfo(Environment.ProcessPath!) { RedirectStandardInput = true, RedirectStandardOutput = true };
-        if (Path.GetFileNameWithoutExtension(Environment.ProcessPath!) == "dotnet")
+        if (isNode)
+        {
+            start.FileName = "dotnet";
+            var settings = Path.Combine(AppContext.BaseDirectory, "actorbroker-node.runtimeconfig.json");
+            Array.ForEach(["exec", "--runtimeconfig", settings, typeof(Peer).Assembly.Location], start.ArgumentList.Add);
+        }
+        else if (Path.GetFileNameWithoutExtension(Environment.ProcessPath!) == "dotnet")
         {
             start.ArgumentList.Add(Environment.GetCommandLineArgs()[0]);
         }

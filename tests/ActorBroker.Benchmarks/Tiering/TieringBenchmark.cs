@@ -5,6 +5,7 @@ using ActorBroker.Log.Files;
 using ActorBroker.Messages;
 using ActorBroker.Objects;
 using ActorBroker.Partitions.Tiering;
+using ActorBroker.Sessions.Transport;
 
 namespace ActorBroker.Benchmarks.Tiering;
 
@@ -35,12 +36,19 @@ internal static class TieringBenchmark
     }
 
     /// <summary>A node with a slow store, as a process that ends with its standard input.</summary>
+    /// <remarks>It answers each line with its garbage collections since the previous one.</remarks>
     public static Task<int> RunNodeAsync() => InFolderAsync(async folder =>
     {
+        InlineCompletions.EnableForBrokerSocketsOnly();    // as the node's program does
         var store = new SlowStore(new FolderObjectStore(folder), Latency);
         await using var node = await BrokerNode.StartAsync(new() { Files = new DiskFiles(), ObjectStore = store });
         Console.WriteLine(node.Bootstrap);
-        await Console.In.ReadToEndAsync();
+        for (var (bytes, count, pauses) = (0L, 0, TimeSpan.Zero); await Console.In.ReadLineAsync() is not null;)
+        {
+            Console.WriteLine($"{(GC.GetTotalAllocatedBytes() - bytes) / 1e6:0} MB allocated, {GC.CollectionCount(0) - count} collections "
+                + $"with {(GC.GetTotalPauseDuration() - pauses).TotalMilliseconds:0} ms of pauses");
+            (bytes, count, pauses) = (GC.GetTotalAllocatedBytes(), GC.CollectionCount(0), GC.GetTotalPauseDuration());
+        }
     });
 
     /// <summary>Replays in a process of its own, whose garbage collections do not pause the tail's client.</summary>
@@ -95,12 +103,13 @@ internal static class TieringBenchmark
     private static async Task ReplayAsync(int megabytes)
     {
         const int SegmentMiB = 32;
-        var (node, words) = await Peer.StartAsync("tiering-node");
+        var (node, words) = await Peer.StartAsync("tiering-node", isNode: true);
         var (reader, _) = await Peer.StartAsync("tiering-reader");
         try
         {
             using var tail = new TieredTopic(words[0], "tail");
             await tail.CreateAsync(isTiered: false);
+            List<long> peaks = [];
             foreach (var size in (int[])[megabytes / 10, megabytes])
             {
                 using var topic = new TieredTopic(words[0], $"history-{size}");
@@ -108,19 +117,30 @@ internal static class TieringBenchmark
                 await topic.ProduceAsync(size + 40);    // so that nothing of the replayed part is local
                 await topic.UploadedAsync(size + 40, SegmentMiB << 20);
                 var quiet = await tail.TailAsync(Pause.ForAsync(TimeSpan.FromSeconds(3), default));
+                await CollectionsAsync();
                 await reader.StandardInput.WriteLineAsync($"{words[0]} {topic.Partition.Topic} {size}");
                 var (cpu, replay) = (node.TotalProcessorTime, reader.StandardOutput.ReadLineAsync());
                 var busy = await tail.TailAsync(replay);
                 node.Refresh();
+                peaks.Add(node.PeakWorkingSet64);
                 Console.WriteLine($"replay of {size} MB: {await replay} MB/s (goal 200), "
                     + $"{(node.TotalProcessorTime - cpu).TotalMilliseconds / size:0.00} s of node CPU per GB; "
-                    + $"tail p99 {busy:0.00} ms, quiet {quiet:0.00} ms (goal: twice); peak memory {node.PeakWorkingSet64 / 1e6:0} MB");
+                    + $"tail p99 {busy:0.00} ms, quiet {quiet:0.00} ms (goal: twice); {await CollectionsAsync()}");
             }
+
+            Console.WriteLine($"peak memory after uploading and replaying: {peaks[0] / 1e6:0} MB, "
+                + $"and {peaks[1] / 1e6:0} MB with ten times the data (goal: flat)");
         }
         finally
         {
             await Peer.StopAsync(reader);
             await Peer.StopAsync(node);
+        }
+
+        async Task<string?> CollectionsAsync()
+        {
+            await node.StandardInput.WriteLineAsync();
+            return await node.StandardOutput.ReadLineAsync();
         }
     }
 
@@ -138,6 +158,7 @@ internal static class TieringBenchmark
         }
 
         await topic.UploadedAsync(megabytes, LocalBytes + (32 << 20));
+        Console.WriteLine($"the leader holds {(await topic.ReplicaAsync()).Bytes / 1e6:0} MB");
         var (clock, fourth) = (Stopwatch.StartNew(), new NodeId(4));
         fleet.StartNew(fourth.Value);
         await fleet[fourth.Value].Ready;
