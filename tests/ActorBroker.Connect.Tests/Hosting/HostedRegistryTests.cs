@@ -73,6 +73,24 @@ public sealed class HostedRegistryTests(ClosedNode node)
         await node.AuditedAsync("shop", "Delete Topic shop-json");
     }
 
+    [Theory]
+    [InlineData("GET /schemas/types/", 200, """["JSON","PROTOBUF","AVRO"]""")]
+    [InlineData("GET /mode", 200, """{"mode":"READWRITE"}""")]
+    [InlineData("GET /mode/a%2Fb", 200, """{"mode":"READWRITE"}""")]
+    [InlineData("GET /schemas/ids/x/schema", 404, """{"error_code":40403,"message":"Schema x not found."}""")]
+    [InlineData("GET /schemas/nowhere", 404, """{"error_code":404,"message":"This registry has no GET /schemas/nowhere."}""")]
+    [InlineData("PUT /subjects/a%20b", 404, """{"error_code":404,"message":"This registry has no PUT /subjects/a b."}""")]
+    [InlineData("GET /associations/x", 404, """{"error_code":404,"message":"This registry has no GET /associations/x."}""")]
+    [InlineData("POST /subjects//versions", 422, """{"error_code":42208,""")]
+    public async Task Routes_authenticate_first_and_keep_their_responses(string line, int status, string start)
+    {
+        var response = await node.AskAsync("wide", line);
+
+        Assert.Equal(status, response.Status);
+        Assert.StartsWith(start, response.Body, StringComparison.Ordinal);
+        Assert.Equal(401, (await node.AskAsync(null, line)).Status);
+    }
+
     private static async Task<int> ErrorOfAsync(Task attempt) => (await Assert.ThrowsAsync<SchemaRegistryException>(() => attempt)).ErrorCode;
 
     private CachedSchemaRegistryClient ClientOf(string user) => new(new SchemaRegistryConfig { Url = node.Url, BasicAuthUserInfo = $"{user}:{node.Password}" });
