@@ -24,7 +24,7 @@ internal static class ResultPrinter
     {
         engine.Execute($"COPY (FROM {SourceOf(sql)}) TO {SqlEngine.Literal(file)} (FORMAT {format})");
         await using var result = File.OpenRead(file);
-        await result.CopyToAsync(io.Output, ct);
+        await (format == "json" ? StrictJson.CopyAsync(result, io.Output, ct) : result.CopyToAsync(io.Output, ct));
     }
 
     /// <summary>As a literal, the statement may end in a semicolon or a comment.</summary>

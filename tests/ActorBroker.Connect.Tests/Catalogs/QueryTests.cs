@@ -34,6 +34,15 @@ public sealed class QueryTests(SharedBed shared) : IClassFixture<SharedBed>, IDi
         Assert.Equal([30, 7], (await QueryAsync(Sql, "--json")).Ok().Json.Select(row => row.GetProperty("total").GetInt32()));
     }
 
+    [Theory]
+    [InlineData("'nan'::double", "\"NaN\"")]
+    [InlineData("['inf'::float, '-inf'::float, -1.5]", """["Infinity","-Infinity",-1.5]""")]
+    [InlineData("{'NaN': 'nan'::double, 'inf': null}", """{"NaN":"NaN","inf":null}""")]
+    [InlineData("""['a "NaN" \', 'Infinity']""", """["a \"NaN\" \\","Infinity"]""")]
+    [InlineData("'[nan, -inf]'::json", """["NaN","-Infinity"]""")]
+    public async Task Numbers_that_JSON_lacks_are_strings(string expression, string json) =>
+        Assert.Equal([$"{{\"x\":{json}}}"], (await QueryAsync($"select {expression} x", "--format", "json")).Ok().Lines);
+
     [Fact]
     public async Task Since_keeps_the_rows_from_that_instant_on()
     {
