@@ -37,8 +37,13 @@ internal static class ConnectStatusCommand
         });
     }
 
-    public static string StateOf(ConnectorDescription connector, ConnectorStatus? status) =>
-        connector.Goal == ConnectorGoal.Delete ? "deleting" : status?.State.ToString().ToLowerInvariant() ?? "without a worker";
+    public static string StateOf(ConnectorDescription connector, ConnectorStatus? status) => (connector.Goal, status?.State) switch
+    {
+        (ConnectorGoal.Delete, _) => "deleting",
+        (ConnectorGoal.Run, ConnectorState.Paused) => "disabled",    // by table.enable, which `connect resume` does not change
+        (_, { } state) => state.ToString().ToLowerInvariant(),
+        _ => "without a worker",
+    };
 
     public static JsonObject ToJson(ConnectorDescription connector, ConnectorStatus? status) => new()
     {

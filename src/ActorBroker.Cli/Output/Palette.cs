@@ -22,7 +22,7 @@ internal readonly record struct Toned(object? Value, Tone Tone)
     {
         "online" or "stable" or "running" => Tone.Good,
         "offline" or "silent" or "failed" or "dead" => Tone.Bad,
-        "empty" or "paused" => Tone.Faint,
+        "empty" or "paused" or "disabled" => Tone.Faint,
         _ => Tone.Warning,
     });
 }

@@ -116,7 +116,8 @@ internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
         if (measured is { Trouble: null, Lag: null or { Amount: 0 } }) _keptUpAt = Clock.GetTimestamp();
         if (_openedAt is { } opened && (_status.State != ConnectorState.Failing || Clock.GetElapsedTime(opened, _keptUpAt) > _site.Options.MeasureInterval))
         {
-            Enter(Clock.GetElapsedTime(_keptUpAt) > StallTime + measured.Linger ? ConnectorState.Stalled : ConnectorState.Running);
+            var isStalled = Clock.GetElapsedTime(_keptUpAt) > StallTime + measured.Linger;
+            Enter(measured.IsDisabled ? ConnectorState.Paused : isStalled ? ConnectorState.Stalled : ConnectorState.Running);
         }
 
         if (_status.State is not (ConnectorState.Failing or ConnectorState.Starting)) _status = _status with { Error = measured.Trouble };

@@ -7,7 +7,13 @@ namespace ActorBroker.Connect.Running;
 /// <summary>Event: a connector was measured.</summary>
 /// <param name="Linger">How long records may wait on purpose.</param>
 /// <param name="Trouble">Why that has failed; null: it has not.</param>
-internal sealed record Measured(ConnectorLag? Lag, ImmutableDictionary<string, string>? Positions = null, TimeSpan Linger = default, string? Trouble = null) : IDeadLetterSuppression;
+internal sealed record Measured(
+    ConnectorLag? Lag, ImmutableDictionary<string, string>? Positions = null, TimeSpan Linger = default, string? Trouble = null)
+    : IDeadLetterSuppression
+{
+    /// <summary>A topic setting has switched it off. That is reported as paused, because released clients know no other state.</summary>
+    public bool IsDisabled { get; init; }
+}
 
 /// <summary>All that is done with a connector's code: each time with a new object, outside of any actor, and with no secret in what it throws.</summary>
 internal sealed class ConnectorJobs(WorkerSite site, ConnectorDescription description, ConnectorTask task)

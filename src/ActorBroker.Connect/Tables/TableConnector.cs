@@ -50,10 +50,11 @@ internal sealed class TableConnector(ConnectorContext context, TableSite site) :
         const string Unit = "records";
         if (await FindAsync(ct) is not var (topic, options))
         {
-            return new(new(0, Unit, $"topic {_topic} was deleted: `actorbroker connect delete {context.Name}` drops its table"), positions);
+            var alarm = $"topic {_topic} was deleted: `actorbroker connect delete {context.Name}` drops its table";
+            return new(new(0, Unit, alarm), positions) { IsDisabled = true };
         }
 
-        if (!options.IsEnabled) return new(null, positions);
+        if (!options.IsEnabled) return new(null, positions) { IsDisabled = true };
         var ends = await TableTail.OffsetsAsync(context.Client.Admin, topic, OffsetSpec.Latest, ct);
         var offsets = TableNames.ParseOffsets(positions.GetValueOrDefault(TableNames.OffsetsEntry));
         var lag = new ConnectorLag(TableTail.LagOf(offsets, ends), Unit, positions.GetValueOrDefault(TableRun.AlarmEntry));

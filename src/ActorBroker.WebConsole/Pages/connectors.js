@@ -7,6 +7,7 @@ import { badge, button, card, empty, facts, heading, live, muted, notice } from 
 const tones = { running: 'ok', starting: 'accent', stalled: 'warning', paused: null, failing: 'error' };
 
 export const stateOf = ({ goal, status }) => goal === 'delete' ? badge('deleting')
+  : goal === 'run' && status?.state === 'paused' ? badge('disabled')
   : status ? badge(status.state, tones[status.state])
   : badge('waits for a worker', 'warning');
 

@@ -50,16 +50,19 @@ internal sealed record TableSettings(bool IsEnabled, string Offsets)
             TableNames.Format, "columns: a column for each field of the value. bytes: the value as one binary column.", "columns", "bytes");
         yield return new TopicSetting(
             TableNames.Columns, TopicSettingType.Text,
-            $"it must be NAME:TYPE;NAME:TYPE in at most 4000 characters. The types are {string.Join(", ", TableNames.ColumnTypes)} "
-            + $"and decimal(P,S) with P up to {TableNames.PrecisionMax}",
+            "it must be NAME:TYPE;NAME:TYPE in at most 4000 characters, with each name once. "
+            + $"The types are {string.Join(", ", TableNames.ColumnTypes)} and decimal(P,S) with P up to {TableNames.PrecisionMax}",
             "Types of columns that the table does not have yet, as in amount:decimal(12,2);paid:timestamptz.",
-            (s, v) => TableNames.ParseColumns(v) is null ? null : s, _ => "");
+            (s, v) => AreColumns(v) ? s : null, _ => "");
         yield return Duration(TableNames.CommitInterval, 60_000, 100, DayMs, "Longest time between two commits of new records.");
         yield return Duration(
             TableNames.SnapshotRetention, DayMs, 0, 3650 * DayMs, "Older table snapshots expire. At most 100 are kept, and at least one.");
         yield return Duration(
             TableNames.CleanupDelay, DayMs / 24, 100, 30 * DayMs, "How long running queries can still read files that left the table.");
     }
+
+    private static bool AreColumns(string text) =>
+        TableNames.ParseColumns(text) is { } columns && columns.DistinctBy(column => column.Name).Count() == columns.Length;
 
     private static bool AreOffsets(string text) => text.Length <= short.MaxValue
         && text.Split('/') is [var id, var list] && Guid.TryParse(id, out _) && !TableNames.ParseOffsets(list).Contains(-1);

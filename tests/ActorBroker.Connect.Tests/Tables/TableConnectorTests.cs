@@ -1,4 +1,6 @@
 using System.Text;
+using ActorBroker.Cli.Tests.Support;
+using ActorBroker.Client;
 using ActorBroker.Client.Connectors;
 using ActorBroker.Connect.Tables;
 using ActorBroker.Log;
@@ -34,5 +36,35 @@ public sealed class TableConnectorTests
 
         await bed.Catalog.PutAsync(paused with { Goal = ConnectorGoal.Delete });
         await Eventually.TrueAsync(() => store.Objects.Count == 0, ConnectBed.Patience);
+    }
+
+    [Fact]
+    public async Task Status_is_disabled_while_the_table_is()
+    {
+        await using var bed = await ConnectBed.StartAsync(options => TableConnector.AddTo(options, new(new MemoryObjectStore())));
+        var topic = await bed.CreateTableTopicAsync("orders", 1);
+        await TableConnector.EnsureAsync(bed.Catalog, [(topic.Name, topic.Id)], default);
+        var writer = await bed.TableOfAsync("orders");
+
+        foreach (var (isEnabled, state, shown) in ((bool, ConnectorState, string)[])
+            [(false, ConnectorState.Paused, "disabled"), (true, ConnectorState.Running, "running")])
+        {
+            await bed.Client.Admin.AlterConfigsAsync("orders", ConnectBed.Settings($"table.enable={isEnabled}"));
+            await bed.StatusAsync(writer, status => status.State == state);
+
+            var run = await CliRun.OfAsync("connect", "status", "--json", "-b", bed.Node.Bootstrap);
+            Assert.Equal(shown, run.Ok().Json[0].GetProperty("state").GetString());
+        }
+    }
+
+    [Fact]
+    public async Task A_column_cannot_be_declared_twice()
+    {
+        await using var bed = await ConnectBed.StartAsync();
+
+        var refused = await Assert.ThrowsAnyAsync<BrokerException>(() => bed.CreateTableTopicAsync("a", 1, "table.columns=n:int; n:long"));
+
+        Assert.Equal(SessionError.InvalidConfig, refused.Error);
+        await bed.CreateTableTopicAsync("b", 1, "table.columns=n:int;N:long");    // JSON has both, as different fields
     }
 }
