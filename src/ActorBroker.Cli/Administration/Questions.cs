@@ -22,6 +22,22 @@ internal static class Questions
         }
     }
 
+    /// <summary>Describes a topic that was just created or extended. Apache Kafka acknowledges that before its metadata has it.</summary>
+    /// <exception cref="CliException">The metadata does not have that many partitions within the request timeout.</exception>
+    public static async Task<TopicDescription> AwaitTopicAsync(this BrokerAdmin admin, string name, int partitionsMin, CancellationToken ct)
+    {
+        var backoff = new Backoff(admin.Options.Clock, admin.Options.RequestTimeout);
+        do
+        {
+            if (await admin.FindTopicAsync(name, ct) is { } topic && topic.Partitions.Length >= partitionsMin) return topic;
+        }
+        while (await backoff.WaitAsync(ct));
+
+        throw new CliException(
+            $"topic '{name}' exists, but the brokers' metadata does not have all its partitions after "
+            + $"{admin.Options.RequestTimeout.TotalSeconds} s, or it was deleted meanwhile: see `actorbroker topics describe {name}`");
+    }
+
     /// <summary>Offsets by partition; −1 where every record is older than the time that was asked for.</summary>
     public static async Task<IReadOnlyDictionary<int, long>> OffsetsAsync(
         this BrokerAdmin admin, string topic, IEnumerable<int> partitions, OffsetSpec spec, CancellationToken cancellationToken, TimeSpan? timeout = null)

@@ -269,7 +269,14 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, CliIo i
         }
 
         var made = (await admin.ListTopicsAsync(ct: cancellationToken)).ToDictionary(topic => topic.Name, StringComparer.Ordinal);
-        foreach (var topic in topics.Where(topic => topic.State.Id is null)) topic.State.Id = made.GetValueOrDefault(topic.State.Name)?.Id;
+        foreach (var topic in topics)
+        {
+            var (name, count) = (topic.State.Name, topic.Entry.Partitions.Count);
+            var listed = made.GetValueOrDefault(name);
+            var current = listed?.Partitions.Length >= count ? listed : await admin.AwaitTopicAsync(name, count, cancellationToken);
+            topic.State.Id ??= current.Id;
+        }
+
         Save();
     }
 

@@ -42,7 +42,7 @@ internal sealed class BenchTopic : IAsyncDisposable
         {
             if (controller.Versions.Choose(ApiKey.CreateTopics) is { } version) await topic.CreateAsync(partitions, replicas, version, cancellationToken);
             else await topic.AskForItAsync(partitions, cancellationToken);
-            var info = await admin.TopicAsync(topic.Name, cancellationToken);
+            var info = await admin.AwaitTopicAsync(topic.Name, partitionsMin: 1, cancellationToken);
             await admin.OffsetsAsync(topic.Name, info.Numbers(), OffsetSpec.Earliest, cancellationToken);
             return topic;
         }

@@ -25,7 +25,8 @@ internal sealed class ProduceCommand
     private readonly Option<string[]> _headers = Opt.Many("--header", "A header of every record; may be repeated.", "NAME=VALUE");
     private readonly Option<long?> _partition = Opt.Number("--partition", "Target partition. Default: chosen by key, or in rotation.", "N", 0, int.MaxValue);
     private readonly Option<string> _acks = Opt.Choice("--acks", "Required acknowledgements: none, the leader, or full replication.", "all", "0", "1", "all");
-    private readonly Option<string> _codec = Opt.Choice("--compression", "Compression codec.", "none", "none", "gzip", "snappy", "lz4");
+    private readonly Option<string> _codec = Opt.Choice(
+        "--compression", "Compression codec.", "none", "none", "gzip", "snappy", "lz4", "zstd");
     private readonly Option<long> _batchBytes = Opt.Bytes("--batch-bytes", "Send a batch at this size, before compression; k and m for KiB and MiB.", 1, 64 * ByteSizes.MiB, 512 * ByteSizes.KiB);
     private readonly Option<long> _linger = Opt.Number("--linger", "Maximum time to wait for a batch to fill.", "MS", 0, 60_000, 5);
     private readonly Option<long> _delivery = Opt.Number("--delivery-timeout", "Fail if a batch is not acknowledged within this time.", "SECONDS", 1, 86_400, 120);

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using ActorBroker.Cli.Administration;
 using ActorBroker.Client;
 
 namespace ActorBroker.Cli.Commands;
@@ -15,6 +16,7 @@ internal static class TopicsAddPartitionsCommand
         {
             var (topic, count) = (context.Get(name), (int)context.Get(total)!.Value);
             await context.Admin.AddPartitionsAsync(topic, count, ct: context.Cancellation);
+            await context.Admin.AwaitTopicAsync(topic, count, context.Cancellation);
             context.Report($"topic {topic} has {count} partitions", new() { ["topic"] = topic, ["partitions"] = count });
         });
     }

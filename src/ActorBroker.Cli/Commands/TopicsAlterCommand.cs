@@ -41,13 +41,35 @@ internal static class TopicsAlterCommand
 
     private static async Task ReplicateAsync(CommandContext context, string topic, int factor, bool mustWait)
     {
-        var partitions = (await context.Admin.TopicAsync(topic, context.Cancellation)).Numbers().ToArray();
-        await context.Admin.ReplicatePartitionsAsync([.. partitions.Select(partition => new TopicPartition(topic, partition))], factor, ct: context.Cancellation);
+        var description = await context.Admin.TopicAsync(topic, context.Cancellation);
+        var partitions = description.Numbers().ToArray();
+        await ReassignAsync(context.Admin, description, factor, context.Cancellation);
         if (!mustWait) return;
         var others = await context.UntilMovedAsync(topic, partitions, partition => partition.Replicas.Length == factor);
         if (others.Length > 0)
         {
             throw new CliException($"without {Words.Count(factor, "replica")}: {MoveWaiting.Names(topic, others.Select(partition => partition.Number))}; another reassignment replaced this one");
         }
+    }
+
+    private static async Task ReassignAsync(BrokerAdmin admin, TopicDescription topic, int factor, CancellationToken ct)
+    {
+        try
+        {
+            await admin.ReplicatePartitionsAsync([.. topic.Numbers().Select(Named)], factor, ct: ct);
+        }
+        catch (BrokerException refused) when (refused.Error == SessionError.InvalidRequest)
+        {
+            // ActorBroker's refusal stands: naming the nodes would end the topic's automatic placement. Only it has the drain setting.
+            var nodes = (await admin.DescribeClusterAsync(ct: ct)).Nodes;
+            var settings = (await admin.DescribeConfigsAsync([.. nodes.Select(node => node.Id)], ct: ct)).Values.SelectMany(each => each);
+            if (!settings.Any() || settings.Any(setting => setting.Name == ClusterAdmin.DrainSetting)) throw;
+            foreach (var alike in ReplicaPlacement.Plan(topic, nodes, factor).GroupBy(each => string.Join(',', each.Value)))
+            {
+                await admin.MovePartitionsAsync([.. alike.Select(each => Named(each.Key))], alike.First().Value, ct: ct);
+            }
+        }
+
+        TopicPartition Named(int partition) => new(topic.Name, partition);
     }
 }

@@ -31,7 +31,7 @@ internal static class TopicsCreateCommand
                 isNew = false;
             }
 
-            var info = await context.Admin.TopicAsync(topic, context.Cancellation);
+            var info = await context.Admin.AwaitTopicAsync(topic, partitionsMin: 1, context.Cancellation);
             context.Report(
                 isNew ? $"created topic {topic}: {Words.Count(info.Partitions.Length, "partition")}, replication factor {info.ReplicationFactor()}" : $"topic {topic} exists already",
                 new() { ["topic"] = topic, ["created"] = isNew, ["partitions"] = info.Partitions.Length, ["replicationFactor"] = info.ReplicationFactor() });

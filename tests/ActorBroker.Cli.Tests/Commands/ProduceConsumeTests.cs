@@ -108,6 +108,7 @@ public sealed class ProduceConsumeTests(BrokerFixture broker) : IClassFixture<Br
     [InlineData("none", "all")]
     [InlineData("gzip", "all")]
     [InlineData("snappy", "1")]
+    [InlineData("zstd", "all")]
     [InlineData("lz4", "0")]
     public async Task A_file_goes_through_every_codec_and_every_acks(string codec, string acks)
     {

@@ -78,6 +78,9 @@ internal sealed class FakeCluster : IAsyncDisposable
     /// <summary>APIs that this broker has only up to an older version.</summary>
     public Dictionary<ApiKey, short> VersionsMax { get; } = [];
 
+    /// <summary>It cannot drain nodes, and places no replicas for a reassignment.</summary>
+    public bool IsApacheKafka { get; init; }
+
     /// <summary>Two of three fetches get the empty response of an exceeded quota.</summary>
     public bool IsThrottling { get; init; }
 
@@ -317,7 +320,7 @@ internal sealed class FakeCluster : IAsyncDisposable
         {
             ResourceType = resource.ResourceType,
             ResourceName = resource.ResourceName,
-            Configs = resource.ResourceType == 4
+            Configs = resource.ResourceType == 4 && !IsApacheKafka
                 ? [new() { Name = "broker.drain", Value = Draining.Contains(int.Parse(resource.ResourceName)) ? "true" : "false", ConfigSource = 2 }]
                 : [new() { Name = "retention.ms", Value = "5", ConfigSource = 1 }, new() { Name = "segment.bytes", Value = "9", ConfigSource = 5 }, .. TopicSettings],
         })],
@@ -381,6 +384,7 @@ internal sealed class FakeCluster : IAsyncDisposable
             {
                 var name = (topic.Name, partition.PartitionIndex);
                 var refusal = Refusal ?? (partition.Replicas is null && !Placed.Contains(name) && !Moves.ContainsKey(name) ? (ErrorCode.NoReassignmentInProgress, "it does not move") : null);
+                if (IsApacheKafka && partition.Replicas is [-1, ..]) refusal = (ErrorCode.InvalidReplicaAssignment, "no broker -1");
                 answers.Partitions.Add(new() { PartitionIndex = partition.PartitionIndex, ErrorCode = (short)(refusal?.Error ?? 0), ErrorMessage = refusal?.Message });
                 if (refusal is not null) continue;
                 if (partition.Replicas is null) Placed.Remove(name);
