@@ -181,7 +181,8 @@ public sealed class ClusterRescue : IDisposable
         if (voters.Length > 1 && left.Length > voters.Length / 2)
         {
             throw new NodeStartException(
-                $"there is no need: nodes {string.Join(", ", left.Select(voter => voter.Node))} form a metadata quorum. Start them; then `actorbroker cluster remove` removes a lost node");
+                $"there is no need: nodes {string.Join(", ", left.Select(voter => voter.Node))} form a metadata quorum. "
+                + "Start them; then `actorbroker cluster decommission` removes a lost node");
         }
     }
 

@@ -55,7 +55,7 @@ internal sealed class HttpCaller(BrokerNode node, string clientId, ClientRights 
     {
         var why = $"{User} is not allowed to: {need}";
         Audit(action, what, why);
-        return $"{why}. An administrator can grant it: actorbroker access allow.";
+        return $"{why}. An administrator can grant it: actorbroker acls allow.";
     }
 
     /// <param name="refusal">Null: it is allowed.</param>

@@ -19,11 +19,14 @@ internal static class ErrorText
             $"{Begin(failure.Message)}: if the broker is busy, raise --timeout; for TLS, see --client-config",
         BrokerUnavailableException => $"{Begin(failure.Message)}: start one with `dotnet run -c Release --project src/ActorBroker.Node`, or give --bootstrap HOST:PORT",
         BrokerTimeoutException { InnerException: BrokerException { Reason: KafkaConnection.Starting } } =>
-            $"{Begin(failure.Message)}. To authenticate, see --client-config. Or the node is waiting for the other nodes of its cluster: start them; if most are gone for good, see `actorbroker-node go-on-without`",
+            $"{Begin(failure.Message)}. To authenticate, see --client-config. "
+            + "Or the node is waiting for the other nodes of its cluster: "
+            + "start them; if most are gone for good, see `actorbroker-node force-new-quorum`",
         BrokerTimeoutException { InnerException: BrokerException last } when Refusal.Parse(last.Reason)?.Code == ErrorCode.NotController =>
-            $"{Begin(failure.Message)}. There is no metadata leader, which needs a majority of the nodes: start them; if they are gone for good, see `actorbroker-node go-on-without`",
+            $"{Begin(failure.Message)}. There is no metadata leader, which needs a majority of the nodes: "
+            + "start them; if they are gone for good, see `actorbroker-node force-new-quorum`",
         BrokerTimeoutException when failure.Message.Contains("no metadata leader", StringComparison.Ordinal) =>
-            $"{Begin(failure.Message)}. Start the missing nodes; if they are gone for good, see `actorbroker-node go-on-without`",
+            $"{Begin(failure.Message)}. Start the missing nodes; if they are gone for good, see `actorbroker-node force-new-quorum`",
         BrokerTimeoutException { InnerException: BrokerUnavailableException } => $"{Begin(failure.Message)}. Start the nodes",
         BrokerTimeoutException => $"{Begin(failure.Message)}: raise --timeout, or look at the broker's log",
         BrokerException { Reason.Length: > 0 } refused => Begin(refused.Message.Replace(refused.Reason, OfReason(refused.Reason), StringComparison.Ordinal)),

@@ -25,5 +25,6 @@ internal sealed record HiddenNames(IReadOnlySet<string> Topics, IReadOnlySet<str
     }
 
     public IEnumerable<string> GroupWarnings =>
-        Groups.Select(name => $"warning: group {name} is NOT backed up, as this user may not describe it; the folder keeps its earlier copy. `actorbroker access allow` grants the permission");
+        Groups.Select(name => $"warning: group {name} is NOT backed up, as this user may not describe it; "
+            + "the folder keeps its earlier copy. `actorbroker acls allow` grants the permission");
 }

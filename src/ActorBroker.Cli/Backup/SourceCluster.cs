@@ -61,7 +61,7 @@ internal sealed record SourceCluster(
             if (await admin.DescribeConfigsAsync(name, ct: cancellationToken).IsNotAllowedAsync())
             {
                 throw new CliException($"not allowed to read the settings of topic {name}, without which it cannot be restored as it is: "
-                    + $"`actorbroker access allow USER describe-configs --topic {name}`, or choose others with --topics");
+                    + $"`actorbroker acls allow USER describe-configs --topic {name}`, or choose others with --topics");
             }
         }
 

@@ -14,7 +14,10 @@ internal static class AccessChangeCommand
 
     public static Command Remove(CliIo io) => Create(io, "remove", "Remove allow ACLs, or deny ACLs with --denied.", isAllowed: true, async (context, rules) =>
     {
-        if (await context.Admin.RemoveAccessAsync(rules, ct: context.Cancellation) == 0) throw new CliException("there is no such ACL; see: actorbroker access list");
+        if (await context.Admin.RemoveAccessAsync(rules, ct: context.Cancellation) == 0)
+        {
+            throw new CliException("there is no such ACL; see: actorbroker acls list");
+        }
     });
 
     private static async Task AddAsync(CommandContext context, IReadOnlyList<AccessRule> rules)

@@ -73,13 +73,14 @@ internal sealed class BackupCommand
 
         if (run.Hidden.Count > 0)
         {
-            throw new CliException($"NOT backed up, as this user may not describe them: {string.Join(", ", run.Hidden)}. `actorbroker access allow` grants the permission; to skip them, name another folder. {kept}");
+            throw new CliException($"NOT backed up, as this user may not describe them: {string.Join(", ", run.Hidden)}. "
+                + $"`actorbroker acls allow` grants the permission; to skip them, name another folder. {kept}");
         }
 
         if (run.Unreadable.Count > 0)
         {
             throw new CliException($"NOT backed up, as this user may not read them: {string.Join(", ", run.Unreadable)}. "
-                + $"Grant Read with `actorbroker access allow USER reader --topic NAME`, or leave them out with --topics. {kept}");
+                + $"Grant Read with `actorbroker acls allow USER reader --topic NAME`, or leave them out with --topics. {kept}");
         }
 
         if (topics.Count == 0 && context.Get(_topics) is null)
@@ -88,7 +89,7 @@ internal sealed class BackupCommand
             const string Nothing = "no topic is backed up: the cluster has none, or none that this user may describe";
             if (await context.Admin.ListMovesAsync(ct: context.Cancellation).IsNotAllowedAsync())
             {
-                throw new CliException($"{Nothing}. It may not describe the cluster either: see `actorbroker access allow`");
+                throw new CliException($"{Nothing}. It may not describe the cluster either: see `actorbroker acls allow`");
             }
 
             await context.Io.WarnAsync(Nothing);

@@ -13,7 +13,8 @@ internal static class MoveWaiting
     /// <param name="isThere">Whether a partition is as it was asked for.</param>
     /// <returns>Those that are not: somebody has ended their moves.</returns>
     public static Task<PartitionDescription[]> UntilMovedAsync(this CommandContext context, string topic, int[] partitions, Predicate<PartitionDescription> isThere) =>
-        WaitAsync(context, topic, partitions, isThere).OrSay($"the reassignment continues: see `actorbroker cluster describe`, or cancel it with `actorbroker topics move {topic} --cancel`");
+        WaitAsync(context, topic, partitions, isThere).OrSay("the reassignment continues: see `actorbroker cluster describe`, "
+            + $"or cancel it with `actorbroker topics reassign {topic} --cancel`");
 
     /// <summary><c>orders-1, orders-2</c></summary>
     public static string Names(string topic, IEnumerable<int> partitions) => string.Join(", ", partitions.Select(partition => new TopicPartition(topic, partition)));

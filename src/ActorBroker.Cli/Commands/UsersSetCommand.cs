@@ -20,7 +20,8 @@ internal static class UsersSetCommand
         {
             var name = context.Get(user);
             await context.Admin.SetPasswordAsync(name, await PasswordInput.ReadAsync(io, name, context.Cancellation), ct: context.Cancellation);
-            context.Report($"password set for user {name}; to grant permissions: actorbroker access allow {name} …", new() { ["user"] = name });
+            context.Report(
+                $"password set for user {name}; to grant permissions: actorbroker acls allow {name} …", new() { ["user"] = name });
         });
     }
 }

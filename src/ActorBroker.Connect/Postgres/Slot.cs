@@ -11,7 +11,7 @@ internal sealed class Slot(ConnectorContext context, SourceSettings settings, Da
     private readonly long _alarmBytes = context.Settings.Bytes("slot-alarm", ByteSizes.GiB, ByteSizes.MiB, long.MaxValue);
     private readonly long _limitBytes = context.Settings.Bytes("slot-limit", 20L * ByteSizes.GiB, ByteSizes.MiB, long.MaxValue);
 
-    public string WayBack => $"Changes are missing. `actorbroker connect positions {context.Name} --reset"
+    public string WayBack => $"Changes are missing. `actorbroker connect offsets {context.Name} --reset"
         + $"{(settings.SnapshotsFirst ? "" : " --set snapshot=initial")}` starts over with a snapshot; "
         + "with `--set truncate-first=on`, sinks also lose the rows that were deleted meanwhile";
 

@@ -14,7 +14,7 @@ namespace ActorBroker.Connect.Running;
 /// Tasks share these entries, each writing its own.</remarks>
 internal sealed class SinkRun(WorkerSite site, SinkConnector sink, CommonSettings common, ConnectorLog log)
 {
-    public const string WayBack = "`actorbroker connect positions NAME --reset` starts over with what is there";
+    public const string WayBack = "`actorbroker connect offsets NAME --reset` starts over with what is there";
     private const string Note = "note ";
 
     /// <summary>Marks offsets that began under release 1.0, which stored no task count.</summary>

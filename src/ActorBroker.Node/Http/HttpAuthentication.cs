@@ -57,7 +57,7 @@ internal static class HttpAuthentication
             ? $"This node serves no unauthenticated clients from {caller.Address} (broker.kafka, broker.security). Send user and password."
             : isNear || node.Clients.Access.IsOn ? "Log in as a user of the cluster."
             : $"Without a login the console serves its own machine only, and you come from {caller.Address}. "
-                + "Log in, or set broker.http.console-for-strangers = on.";
+                + "Log in, or set broker.http.console-allow-remote = on.";
     }
 
     private static bool IsOpenTo(BrokerNode node, string address) =>

@@ -337,8 +337,8 @@ internal sealed class MoveKeeper(IMetadataLeader leadership)
         leadership.Log.Warning(
             "Node {0} has been offline for {1} (broker.cluster.replace-delay): reassigning its replicas{2}", node, leadership.Settings.Cluster.ReplaceDelay, waiting.Length == 0 ? ""
             : $" of partitions that have a majority without it. {Words.Count(waiting.Length, "partition")} cannot form a majority without "
-                + $"it ({LossPlan.Names(waiting)}): start it again. If it does not come back, `actorbroker cluster remove {node}` says "
-                + "what is lost, and with --accept-loss recovers them");
+                + $"it ({LossPlan.Names(waiting)}): start it again. If it does not come back, "
+                + $"`actorbroker cluster decommission {node}` says what is lost, and with --accept-loss recovers them");
     }
 
     private void Cancel(Guid topicId, int partition, PartitionMove move, string reason)

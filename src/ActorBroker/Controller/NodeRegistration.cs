@@ -36,7 +36,7 @@ internal sealed class NodeRegistration(
         {
             context.Log.Warning(
                 "No metadata leader has responded yet. A majority of the voters must be running, with their data: start them. "
-                + "If they or their data are lost for good, see `actorbroker-node go-on-without --help`");
+                + "If they or their data are lost for good, see `actorbroker-node force-new-quorum --help`");
         }
 
         if (replica.Log is null && _admission.MayFound)

@@ -29,7 +29,8 @@ public sealed class ErrorTextTests
         foreach (var reason in new[] { "NotController", KafkaConnection.Starting })
         {
             var last = new BrokerException(SessionError.NotLeader, "refused") { Reason = reason };
-            Assert.Contains("go-on-without", ErrorText.Of(new BrokerTimeoutException("Not described within 10 s", last.Error, last)), StringComparison.Ordinal);
+            var text = ErrorText.Of(new BrokerTimeoutException("Not described within 10 s", last.Error, last));
+            Assert.Contains("force-new-quorum", text, StringComparison.Ordinal);
         }
 
         Assert.Contains("--timeout", ErrorText.Of(new BrokerTimeoutException("Not described within 10 s")), StringComparison.Ordinal);

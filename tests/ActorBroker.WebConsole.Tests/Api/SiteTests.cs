@@ -81,7 +81,7 @@ public sealed class SiteTests(Stage stage)
 
         var refusal = Assert.Throws<HttpRefusal>(() => HttpAuthentication.Authenticate(node, ConsoleRoutes.Api, request));
 
-        Assert.Contains("console-for-strangers", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("console-allow-remote", refusal.Message, StringComparison.Ordinal);
     }
 
     [Theory]
