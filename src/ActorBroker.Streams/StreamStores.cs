@@ -85,7 +85,8 @@ public sealed class StreamStores
     /// <param name="topics">Of its stores.</param>
     /// <exception cref="InvalidOperationException">It is used by another run, or cannot listen.</exception>
     internal async Task<IAsyncDisposable> OpenAsync(
-        Topology topology, IReadOnlyDictionary<string, TopicDescription> topics, BrokerClient client, TimeProvider clock, ILoggingAdapter log)
+        Topology topology, IReadOnlyDictionary<string, TopicDescription> topics, BrokerClient client, TimeProvider clock,
+        ILoggingAdapter log)
     {
         if (_run is not null)
         {
@@ -96,7 +97,8 @@ public sealed class StreamStores
             .ConfigureAwait(false);
         if (Credential is null && !endpoint.IsLoopback)
         {
-            log.Warning("Topology {0} serves its tables on {1} unauthenticated. Set StreamStores.Credential.", topology.Name, endpoint.Address);
+            log.Warning(
+                "Topology {0} serves its tables on {1} unauthenticated. Set StreamStores.Credential.", topology.Name, endpoint.Address);
         }
 
         var router = new StoreRouter(this, topology, _advertised ?? endpoint.Address, endpoint, new MemberDirectory(topology, client), _patience, clock);

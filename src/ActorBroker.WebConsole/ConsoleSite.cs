@@ -23,7 +23,8 @@ internal sealed class ConsoleSite(ConsoleHost host) : IAsyncDisposable
     public async Task ServeAsync(HttpContext context, Route route, HttpCaller caller, CancellationToken ct)
     {
         var names = route.NamesIn(context.Request);
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(ct, _services.End, route.IsChange ? default : context.RequestAborted);
+        var disconnect = route.IsChange ? default : context.RequestAborted;
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(ct, _services.End, disconnect);
         var call = new Call(context, names, caller, _services, route.Name, end.Token);
         foreach (var right in route.Rights)
         {

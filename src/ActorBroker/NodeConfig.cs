@@ -97,7 +97,10 @@ internal static class NodeConfig
         // Only the first seed may found a cluster, and gives the others time to say that there is one. Who is let in by it asks again soon.
         var patience = seeds.Count > 0 && seeds[0] != self && !config.HasPath("akka.cluster.seed-node-timeout") ? "\nakka.cluster.seed-node-timeout = 1s" : "";
         var witness = peers.Count == 0 && Discovery.Read(config) is { NeedsWitness: true } ? "\nakka.cluster.min-nr-of-members = 2" : "";
-        var whole = ConfigurationFactory.ParseString($"akka.remote.dot-netty.tcp.public-hostname = {shownHost}\nakka.cluster {{ roles = [broker, {ClusterMembersActor.RolePrefix}{node}], seed-nodes = [{string.Join(", ", seeds.Select(Quote))}] }}{patience}{witness}\n{transport}").WithFallback(config);
+        var whole = ConfigurationFactory.ParseString(
+            $"akka.remote.dot-netty.tcp.public-hostname = {shownHost}\n"
+            + $"akka.cluster {{ roles = [broker, {ClusterMembersActor.RolePrefix}{node}], "
+            + $"seed-nodes = [{string.Join(", ", seeds.Select(Quote))}] }}{patience}{witness}\n{transport}").WithFallback(config);
         return new Config(new HoconRoot(whole.Root));    // in one layer: Akka looks into each for every section that it reads
     }
 

@@ -66,12 +66,13 @@ internal static class Questions
         }
     }
 
-    /// <summary>For who shows this: without a metadata leader nobody notes that nodes go.</summary>
+    /// <summary>Without a metadata leader, the metadata does not record that a node has failed.</summary>
     public static async Task WarnIfPastAsync(this ClusterState state, CliIo io)
     {
         if (state.Cluster.Controller == NodeId.None)
         {
-            await io.WarnAsync("no metadata leader (it needs a majority of the nodes): this is the last known state, and nodes shown as online may be down");
+            await io.WarnAsync("no metadata leader (it needs a majority of the nodes): "
+                + "this is the last known state, and nodes shown as online may be down");
         }
     }
 

@@ -139,6 +139,9 @@ internal sealed class BackupFolder : IDisposable
 
     private static void Require(BackupPath path)
     {
-        if ((path / CatalogName).Length is null) throw new CliException($"there is no backup in '{path}': name the folder that has {CatalogName}");
+        if ((path / CatalogName).Length is null)
+        {
+            throw new CliException($"there is no backup in '{path}': name the folder that has {CatalogName}");
+        }
     }
 }

@@ -125,7 +125,8 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
     /// <summary>Who deletes a topic's folder has no more use for what was in it, or wants it copied anew.</summary>
     private void DropDeleted(BackupCatalog catalog)
     {
-        foreach (var topic in catalog.Topics.Where(topic => topic.Partitions.Exists(partition => partition.Files.Count > 0) && !folder.FolderOf(topic).IsFolder).ToArray())
+        var withFiles = catalog.Topics.Where(topic => topic.Partitions.Exists(partition => partition.Files.Count > 0));
+        foreach (var topic in withFiles.Where(topic => !folder.FolderOf(topic).IsFolder).ToArray())
         {
             Tell($"'{folder.FolderOf(topic)}' was deleted: {(topic.Gone is null ? $"topic {topic.Name} is copied again" : "the topic is dropped from the backup")}");
             catalog.Topics.Remove(topic);

@@ -104,5 +104,6 @@ internal static class PartitionInventory
     }
 
     private static DamagedBackupException Damaged(BackupPath path, long at, string why) => new(
-        $"'{path}' is damaged at byte {at} ({why}): take it from a copy of the folder; or delete the topic's folder '{path.Parent.Parent}', and the next backup copies that topic again");
+        $"'{path}' is damaged at byte {at} ({why}): take it from a copy of the folder; "
+        + $"or delete the topic's folder '{path.Parent.Parent}', and the next backup copies that topic again");
 }

@@ -3,7 +3,8 @@ using ActorBroker.Log;
 namespace ActorBroker.Cli.Backup;
 
 /// <summary>Writes batches behind those that a partition's folder has.</summary>
-/// <remarks>One call at a time. What it has written is in <paramref name="partition"/> at once, and durable after <see cref="CompleteAsync"/>.</remarks>
+/// <remarks>One call at a time. What it has written is in <paramref name="partition"/> at once,
+/// and durable after <see cref="CompleteAsync"/>.</remarks>
 /// <param name="folder">Of the partition; made when there is something to write.</param>
 /// <param name="partition">As <see cref="PartitionInventory"/> has found it.</param>
 /// <param name="fileBytesMax">A new file begins when one is as large; it may exceed this by what is written at a time.</param>

@@ -34,7 +34,8 @@ internal static class PositionRanks
     }
 
     private static async Task LookAsync(
-        BackupPath folder, BackedUpFile file, Queue<long> open, Dictionary<long, long> ranks, long rank, CancellationToken cancellationToken)
+        BackupPath folder, BackedUpFile file, Queue<long> open, Dictionary<long, long> ranks, long rank,
+        CancellationToken cancellationToken)
     {
         using var batches = new StoredBatches(folder, new BackedUpPartition { Files = { file } });
         while (open.Count > 0 && await batches.NextAsync(cancellationToken)) Look(batches.Current.Span, open, ranks, rank + batches.Rank);

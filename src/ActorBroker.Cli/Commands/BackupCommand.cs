@@ -10,7 +10,10 @@ namespace ActorBroker.Cli.Commands;
 internal sealed class BackupCommand
 {
     private const string GoesOn = "the same command resumes from there";
-    private readonly Argument<string> _folder = new("FOLDER") { Description = "Directory, s3://BUCKET/PREFIX or az://CONTAINER/PREFIX. An existing backup is updated incrementally." };
+    private readonly Argument<string> _folder = new("FOLDER")
+    {
+        Description = "Directory, s3://BUCKET/PREFIX or az://CONTAINER/PREFIX. An existing backup is updated incrementally.",
+    };
     private readonly Option<string?> _topics = Opt.Text("--topics", "Only these topics. Default: all except internal topics.", "NAME,PREFIX*");
     private readonly Option<string?> _groups = Opt.Text("--groups", "Only the committed offsets of these groups; '' for none. Default: all.", "NAME,PREFIX*");
     private readonly Option<bool> _prune = Opt.Flag("--prune", "Remove data of the selected topics that the cluster has deleted.");

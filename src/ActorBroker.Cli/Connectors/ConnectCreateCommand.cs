@@ -35,7 +35,8 @@ internal static class ConnectCreateCommand
         Kind(io, "sql", "Write topics to PostgreSQL or SQLite tables.", Topics, ("to", "sqlite:FILE, or 'Host=db;Database=search;Username=me'.")),
         Kind(io, "elasticsearch", "Index topics in Elasticsearch.", Topics, Server),
         Kind(io, "opensearch", "Index topics in OpenSearch.", Topics, Server),
-        Kind(io, "lake", "Write topics to Parquet or JSON lines files.", Topics, ("to", "A folder in the worker's folder `connect`, s3://BUCKET/PREFIX or az://CONTAINER/PREFIX.")),
+        Kind(io, "lake", "Write topics to Parquet or JSON lines files.", Topics,
+            ("to", "A folder in the worker's folder `connect`, s3://BUCKET/PREFIX or az://CONTAINER/PREFIX.")),
         Kind(io, "http", "Send records as webhooks, with retries and signatures.", Topics, ("to", "The URL.")),
         FromFile(io),
     ];

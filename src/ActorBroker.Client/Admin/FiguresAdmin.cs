@@ -27,7 +27,8 @@ public static class FiguresAdmin
         figures.DiskBytes < 0 ? null : new DiskFigures(figures.DiskBytes, figures.DiskFreeBytes, figures.IsDiskFull),
         figures.Connections,
         [.. figures.Topics.Select(topic => new TopicFigures(topic.Name, topic.RecordsIn, topic.BytesIn, topic.RecordsOut, topic.BytesOut, ReplicasOf(topic)))],
-        [.. figures.Positions.Select(each => new PositionFigures(each.GroupId, new TopicPartition(each.Topic, each.PartitionIndex), each.CommittedOffset))])
+        [.. figures.Positions.Select(each =>
+            new PositionFigures(each.GroupId, new TopicPartition(each.Topic, each.PartitionIndex), each.CommittedOffset))])
     {
         ObjectStoreProblem = figures.ObjectStoreProblem,
     };
@@ -49,7 +50,8 @@ public static class FiguresAdmin
 /// <param name="Connections">Of clients and of other nodes.</param>
 /// <param name="Topics">Of which it has replicas.</param>
 /// <param name="Positions">Committed offsets of the groups that it coordinates.</param>
-public sealed record NodeFigures(DiskFigures? Disk, int Connections, IReadOnlyList<TopicFigures> Topics, IReadOnlyList<PositionFigures> Positions)
+public sealed record NodeFigures(
+    DiskFigures? Disk, int Connections, IReadOnlyList<TopicFigures> Topics, IReadOnlyList<PositionFigures> Positions)
 {
     /// <summary>Why the node's uploads or snapshots fail; null while they succeed.</summary>
     public string? ObjectStoreProblem { get; init; }

@@ -34,7 +34,8 @@ internal static class HttpAuthorization
         if (quotas.DebtOf(QuotaKey.ProducerByteRate) is { Ticks: > 0 } debt)
         {
             var seconds = (int)Math.Ceiling(debt.TotalSeconds);
-            throw new HttpRefusal(StatusCodes.Status429TooManyRequests, $"{caller.User} has sent more than its {QuotaKey.ProducerByteRate}. Send it again in {seconds} s.") { RetrySeconds = seconds };
+            var message = $"{caller.User} has sent more than its {QuotaKey.ProducerByteRate}. Send it again in {seconds} s.";
+            throw new HttpRefusal(StatusCodes.Status429TooManyRequests, message) { RetrySeconds = seconds };
         }
 
         quotas.Spend(QuotaKey.ProducerByteRate, bytes);

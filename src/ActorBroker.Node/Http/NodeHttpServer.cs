@@ -73,7 +73,8 @@ internal sealed class NodeHttpServer : IAsyncDisposable
         {
             await endpoint.DisposeAsync().ConfigureAwait(false);
             throw new NodeStartException(
-                $"cannot listen for HTTP (web console, /health, /metrics) on {settings.HttpHost}:{settings.HttpPort}: {cause.Message} Choose another port (--http-port, broker.http.port).", cause);
+                $"cannot listen for HTTP (web console, /health, /metrics) on {settings.HttpHost}:{settings.HttpPort}: {cause.Message} "
+                + "Choose another port (--http-port, broker.http.port).", cause);
         }
     }
 

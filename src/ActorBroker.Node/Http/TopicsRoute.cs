@@ -32,7 +32,8 @@ internal sealed class TopicsRoute(BrokerNode node, BrokerClient client)
         caller.Produce(node, body.Length);
         var outcomes = await Task.WhenAll(records.Select(record => StoreAsync(record, ct))).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         context.Response.StatusCode = outcomes.Select(outcome => outcome.Status).Append(StatusCodes.Status200OK).Max();
-        await context.Response.WriteAsJsonAsync(isBatch ? outcomes.Select(outcome => outcome.Told) : outcomes[0].Told, HttpApi.Json, context.RequestAborted);
+        await context.Response.WriteAsJsonAsync(
+            isBatch ? outcomes.Select(outcome => outcome.Told) : outcomes[0].Told, HttpApi.Json, context.RequestAborted);
     }
 
     /// <returns>The number of its partitions; null: it is to be created.</returns>

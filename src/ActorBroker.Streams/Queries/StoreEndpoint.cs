@@ -199,7 +199,9 @@ internal sealed class StoreEndpoint : IAsyncDisposable
         }
 
         var found = new List<KeyValuePair<byte[], byte[]>>();
-        await foreach (var entry in _stores.ReadAsync(table.Store, from is null ? [] : table.KeyOf(from)!, to is null ? null : StreamStores.After(table.KeyOf(to)!), request.HttpContext.RequestAborted).ConfigureAwait(false))
+        var first = from is null ? [] : table.KeyOf(from)!;
+        var end = to is null ? null : StreamStores.After(table.KeyOf(to)!);
+        await foreach (var entry in _stores.ReadAsync(table.Store, first, end, request.HttpContext.RequestAborted).ConfigureAwait(false))
         {
             found.Add(entry);
             if (found.Count == limit)
@@ -222,7 +224,8 @@ internal sealed class StoreEndpoint : IAsyncDisposable
             : await _stores.ReadHereAsync(query).ConfigureAwait(false) is { } found ? (HttpStatusCode.OK, "application/octet-stream", StoreWire.Write(found))
             : Say(StoreWire.Elsewhere, $"Partition {partition} of '{name}' is not here.");
 
-    private static Response Say(HttpStatusCode status, string text) => (status, "text/plain; charset=utf-8", Encoding.UTF8.GetBytes(text + "\n"));
+    private static Response Say(HttpStatusCode status, string text) =>
+        (status, "text/plain; charset=utf-8", Encoding.UTF8.GetBytes(text + "\n"));
 
     private static Response Json(Action<Utf8JsonWriter> write)
     {

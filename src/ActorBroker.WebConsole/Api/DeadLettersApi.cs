@@ -21,7 +21,8 @@ internal sealed record LetterView(
     bool IsReplayed);
 
 internal sealed record LettersView(
-    [property: Description("The most frequent reasons among pending dead letters; <id> stands for words with digits.")] DeadLetterReason[] Reasons,
+    [property: Description("The most frequent reasons among pending dead letters; <id> stands for words with digits.")]
+    DeadLetterReason[] Reasons,
     [property: Description("Not replayed, and with the reason that was asked for. Counting ends at 100,000.")] int Count,
     LetterView[] Letters,
     bool HasMore,

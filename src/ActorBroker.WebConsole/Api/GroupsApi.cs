@@ -62,8 +62,9 @@ internal static class GroupsApi
         var (window, brief) = (call.Services.Sampler.Lags.Now(), call.Services.Sampler.Lags.Now(ListedTrendPoints));
         var isShare = group.ProtocolType == ShareGroupAdmin.ProtocolType;
         var starts = isShare ? await OffsetsApi.StartOffsetsAsync(call) : null;
+        var trend = new Series(window.Times, window.SumOrUnknown(positions.Keys.Select(each => (name, each))));
         return new GroupView(
-            RowOf(call, sample, name, topic: null) with { State = group.State, Trend = new Series(window.Times, window.SumOrUnknown(positions.Keys.Select(each => (name, each)))) },
+            RowOf(call, sample, name, topic: null) with { State = group.State, Trend = trend },
             group.ProtocolName,
             members.Length,
             [.. members.Take(MembersMax).Select(ViewOf)],
@@ -102,7 +103,8 @@ internal static class GroupsApi
     public static GroupRow WithTrend(Call call, Sample sample, GroupRow row, string? topic = null)
     {
         var window = call.Services.Sampler.Lags.Now(ListedTrendPoints);
-        return row with { Trend = new Series(window.Times, window.SumOrUnknown(PositionsOf(call, sample, row.Name, topic).Select(each => (row.Name, each.Partition)))) };
+        var partitions = PositionsOf(call, sample, row.Name, topic).Select(each => (row.Name, each.Partition));
+        return row with { Trend = new Series(window.Times, window.SumOrUnknown(partitions)) };
     }
 
     private static IEnumerable<PartitionLag> PositionsOf(Call call, Sample sample, string group, string? topic = null) =>

@@ -84,7 +84,8 @@ internal static class OpenApi
             Description = "The web console's API. Lists are filtered by the caller's permissions. Responses omit null properties.",
         };
         document.Servers = [new OpenApiServer { Url = RouteTable.Root.TrimEnd('/') }];
-        document.AddComponent<IOpenApiSecurityScheme>(Scheme, new OpenApiSecurityScheme { Type = SecuritySchemeType.Http, Scheme = "basic" });
+        document.AddComponent<IOpenApiSecurityScheme>(
+            Scheme, new OpenApiSecurityScheme { Type = SecuritySchemeType.Http, Scheme = "basic" });
         document.Security = [new() { [new OpenApiSecuritySchemeReference(Scheme, document)] = [] }, []];
         return Task.CompletedTask;
     }

@@ -6,7 +6,8 @@ namespace ActorBroker.WebConsole.Api;
 
 internal sealed record Quota(
     [property: Description("Names by type: user, client-id or ip. Null is the type's default.")] Dictionary<string, string?> Entity,
-    [property: Description("By Kafka's names, such as producer_byte_rate. In a change, null removes one.")] Dictionary<string, double?> Limits);
+    [property: Description("By Kafka's names, such as producer_byte_rate. In a change, null removes one.")]
+    Dictionary<string, double?> Limits);
 
 /// <summary>Client quotas.</summary>
 internal static class QuotasApi

@@ -61,7 +61,7 @@ internal sealed class TextFinder
         return bytes;
     }
 
-    /// <summary>A to Z become small, and all other bytes stay. The base library does this only up to the first byte that is no ASCII.</summary>
+    /// <summary>Lowercases A to Z, and keeps all other bytes. The base library stops at the first non-ASCII byte.</summary>
     private static void Fold(ReadOnlySpan<byte> from, Span<byte> to)
     {
         const byte First = (byte)'A', Letters = 26, Small = 0x20;

@@ -295,7 +295,8 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
             return (ControllerError.InvalidAssignment, $"Topic {command.Name}: {wrong}");
         }
 
-        var wrongConfig = Settings.Defaults.With(Tip.TopicDefaults).Validate(command.Configs) ?? WrongDelivery(command.Name, command.Configs.Clear(), command.Configs)
+        var wrongConfig = Settings.Defaults.With(Tip.TopicDefaults).Validate(command.Configs)
+            ?? WrongDelivery(command.Name, command.Configs.Clear(), command.Configs)
             ?? (command.IsInternal ? null : StoreRules.WhyNotUse(Settings, Tip, Tip.TopicDefaults.SetItems(command.Configs)));
         return wrongConfig is not null ? (ControllerError.InvalidConfig, $"Topic {command.Name}: {wrongConfig}")
             : WhyNotYet(Since(command.Configs)) is { } reason ? (ControllerError.NotAvailable, reason)
