@@ -62,8 +62,8 @@ internal static class TopicsAlterCommand
         {
             // ActorBroker's refusal stands: naming the nodes would end the topic's automatic placement. Only it has the drain setting.
             var nodes = (await admin.DescribeClusterAsync(ct: ct)).Nodes;
-            var settings = (await admin.DescribeConfigsAsync([.. nodes.Select(node => node.Id)], ct: ct)).Values.SelectMany(each => each);
-            if (!settings.Any() || settings.Any(setting => setting.Name == ClusterAdmin.DrainSetting)) throw;
+            var settings = await admin.DescribeConfigsAsync([.. nodes.Select(node => node.Id)], ct: ct);
+            if (settings.Values.All(ofNode => ofNode.Any(setting => setting.Name == ClusterAdmin.DrainSetting))) throw;
             foreach (var alike in ReplicaPlacement.Plan(topic, nodes, factor).GroupBy(each => string.Join(',', each.Value)))
             {
                 await admin.MovePartitionsAsync([.. alike.Select(each => Named(each.Key))], alike.First().Value, ct: ct);

@@ -1,3 +1,4 @@
+using ActorBroker.Cli.Administration;
 using ActorBroker.Cli.Tests.Support;
 using ActorBroker.Client;
 using ActorBroker.Kafka;
@@ -98,5 +99,28 @@ public sealed class ApacheKafkaTests
         Assert.Equal([2, 1], kafka.Replicated[("orders", 1)]);
         var tooMany = await kafka.RunAsync("topics alter orders --replication-factor 3");
         Assert.Contains("3 replicas need as many brokers, and 2 are online", tooMany.FailedWith(1).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_tool_does_not_place_replicas_that_ActorBroker_has_refused()
+    {
+        await using var cluster = new FakeCluster { Partitions = { [("orders", 0)] = 1 } };
+        cluster.Refusal = (ErrorCode.InvalidReplicaAssignment, "node 3 is drained");
+
+        var run = await cluster.RunAsync("topics alter orders --replication-factor 3");
+
+        Assert.Contains("node 3 is drained", run.FailedWith(1).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void New_replicas_go_to_another_rack_and_removed_ones_are_those_out_of_sync()
+    {
+        NodeDescription[] nodes = [new(new(1), "", 0, "a"), new(new(2), "", 0, "a"), new(new(3), "", 0, "b")];
+        PartitionDescription single = new(0, new(1), default, [new(1)], [new(1)]);
+        PartitionDescription lagging = new(1, new(1), default, [new(1), new(2), new(3)], [new(1), new(3)]);
+
+        var plan = ReplicaPlacement.Plan(new("orders", Guid.Empty, false, [single, lagging]), nodes, factor: 2);
+
+        Assert.All(plan.Values, replicas => Assert.Equal([1, 3], replicas.Select(node => node.Value)));
     }
 }

@@ -72,6 +72,7 @@ public sealed class QueryTests(StreamNode node) : IClassFixture<StreamNode>
         using var stop = new CancellationTokenSource();
         var running = topology.RunAsync(node.System, new StreamOptions { Stores = stores }, stop.Token);
         await Eventually.TrueAsync(() => stores.Address is not null);
+        Assert.StartsWith("127.0.0.1:", stores.Address, StringComparison.Ordinal);    // the default has no credential
         foreach (var key in Enumerable.Range(0, 5))
         {
             await Eventually.GetAsync(() => AskAsync(stores, $"stores/counted?key={key}"), count => count.Text == "4");
