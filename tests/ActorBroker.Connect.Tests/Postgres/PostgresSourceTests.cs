@@ -119,7 +119,7 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
         await database.RunAsync(Write);
         await database.BecomesAsync("", "SELECT slot_name FROM pg_replication_slots WHERE database = current_database()");
 
-        Assert.Contains("positions held --reset", await bed.ErrorAsync(await bed.Catalog.PutAsync(connector)), StringComparison.Ordinal);
+        Assert.Contains("offsets held --reset", await bed.ErrorAsync(await bed.Catalog.PutAsync(connector)), StringComparison.Ordinal);
         await bed.Catalog.PutAsync(connector with { Lineage = "" });
         Assert.Equal("trtr", string.Concat((await bed.ReadAsync("held.public.items", 4)).Select(record => JsonNode.Parse(record.Value)!["op"])));
     }
