@@ -10,7 +10,10 @@ namespace ActorBroker.Cli.Commands;
 internal sealed class BackupCommand
 {
     private const string GoesOn = "the same command resumes from there";
-    private readonly Argument<string> _folder = new("FOLDER") { Description = "Directory, s3://BUCKET/PREFIX or az://CONTAINER/PREFIX. An existing backup is updated incrementally." };
+    private readonly Argument<string> _folder = new("FOLDER")
+    {
+        Description = "Directory, s3://BUCKET/PREFIX or az://CONTAINER/PREFIX. An existing backup is updated incrementally.",
+    };
     private readonly Option<string?> _topics = Opt.Text("--topics", "Only these topics. Default: all except internal topics.", "NAME,PREFIX*");
     private readonly Option<string?> _groups = Opt.Text("--groups", "Only the committed offsets of these groups; '' for none. Default: all.", "NAME,PREFIX*");
     private readonly Option<bool> _prune = Opt.Flag("--prune", "Remove data of the selected topics that the cluster has deleted.");
@@ -73,13 +76,14 @@ internal sealed class BackupCommand
 
         if (run.Hidden.Count > 0)
         {
-            throw new CliException($"NOT backed up, as this user may not describe them: {string.Join(", ", run.Hidden)}. `actorbroker access allow` grants the permission; to skip them, name another folder. {kept}");
+            throw new CliException($"NOT backed up, as this user may not describe them: {string.Join(", ", run.Hidden)}. "
+                + $"`actorbroker acls allow` grants the permission; to skip them, name another folder. {kept}");
         }
 
         if (run.Unreadable.Count > 0)
         {
             throw new CliException($"NOT backed up, as this user may not read them: {string.Join(", ", run.Unreadable)}. "
-                + $"Grant Read with `actorbroker access allow USER reader --topic NAME`, or leave them out with --topics. {kept}");
+                + $"Grant Read with `actorbroker acls allow USER reader --topic NAME`, or leave them out with --topics. {kept}");
         }
 
         if (topics.Count == 0 && context.Get(_topics) is null)
@@ -88,7 +92,7 @@ internal sealed class BackupCommand
             const string Nothing = "no topic is backed up: the cluster has none, or none that this user may describe";
             if (await context.Admin.ListMovesAsync(ct: context.Cancellation).IsNotAllowedAsync())
             {
-                throw new CliException($"{Nothing}. It may not describe the cluster either: see `actorbroker access allow`");
+                throw new CliException($"{Nothing}. It may not describe the cluster either: see `actorbroker acls allow`");
             }
 
             await context.Io.WarnAsync(Nothing);
