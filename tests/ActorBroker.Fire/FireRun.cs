@@ -39,8 +39,7 @@ internal sealed class FireRun(NodeCluster cluster, SmallDisk? disk, FirePlan pla
     {
         using var files = new GuardedFolder();
         using var closed = new ClosedCluster(cluster);
-        using var store = new GuardedFolder();
-        Prepare(files, store);
+        Prepare(files);
         await cluster.StartAsync();
         await CreateTopicsAsync(end);
         await closed.LetInAsync(end);
@@ -100,11 +99,13 @@ internal sealed class FireRun(NodeCluster cluster, SmallDisk? disk, FirePlan pla
     }
 
     /// <param name="files">Of connectors.</param>
-    private void Prepare(GuardedFolder files, GuardedFolder store)
+    private void Prepare(GuardedFolder files)
     {
+        // In a node's folder, which the cluster deletes only after all nodes have stopped.
+        var store = Directory.CreateDirectory(Path.Combine(cluster[1].Folder, "store"));
         foreach (var node in cluster.Nodes)
         {
-            node.Config += $"\nbroker.object-store.url = \"{store.Path}\"";
+            node.Config += $"\nbroker.object-store.url = \"{store.FullName}\"";
         }
 
         if (disk is not null)
@@ -232,7 +233,8 @@ internal sealed class FireRun(NodeCluster cluster, SmallDisk? disk, FirePlan pla
     /// <summary>Shows that the checks of the orders have read both tiers.</summary>
     private void CheckOrdersAreTiered()
     {
-        var logs = cluster.Nodes.SelectMany(node => Directory.GetDirectories(node.DataFolder, $"{OrdersLoad.Topic}-?", SearchOption.AllDirectories));
+        var logs = cluster.Nodes
+            .SelectMany(node => Directory.GetDirectories(node.DataFolder, $"{OrdersLoad.Topic}-?", SearchOption.AllDirectories));
         Assert.NotEmpty(logs);
         Assert.All(logs, log => Assert.False(File.Exists(Path.Combine(log, $"{0:D20}.log")), $"{log} still has its first segment"));
     }

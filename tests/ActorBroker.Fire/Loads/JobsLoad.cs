@@ -26,7 +26,7 @@ internal sealed class JobsLoad(BrokerClient client, int slowdown) : IFireLoad
     public static Task ConfigureGroupAsync(BrokerAdmin admin, CancellationToken end)
     {
         // Each fault can end a lock, which counts as a delivery.
-        var settings = new Dictionary<string, string> { [ShareSettingNames.OffsetReset] = "earliest", ["share.delivery.count.limit"] = "25" };
+        Dictionary<string, string> settings = new() { [ShareSettingNames.OffsetReset] = "earliest", ["share.delivery.count.limit"] = "25" };
         return admin.AlterGroupConfigsAsync(Group, settings, ct: end);
     }
 
@@ -52,7 +52,7 @@ internal sealed class JobsLoad(BrokerClient client, int slowdown) : IFireLoad
         Assert.Equal(Enumerable.Range(0, _written), _accepted.Keys.Order());
         var repeated = _accepted.Values.Sum() - _written;
         return Task.FromResult(string.Create(
-            CultureInfo.InvariantCulture, $"{Topic}: a share group accepted all {_written:N0} jobs, and {repeated:N0} again after a lost lock"));
+            CultureInfo.InvariantCulture, $"{Topic}: a share group accepted all {_written:N0} jobs, and {repeated:N0} of them again"));
     }
 
     private async Task ProduceAsync(CancellationToken enough)

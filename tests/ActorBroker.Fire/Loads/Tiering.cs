@@ -1,6 +1,6 @@
 namespace ActorBroker.Fire.Loads;
 
-/// <summary>Topic settings under which most records leave the nodes within a minute, so that the final checks read the object store.</summary>
+/// <summary>Topic settings under which most records leave the nodes within a minute, so that the checks read the object store.</summary>
 internal static class Tiering
 {
     public static IReadOnlyDictionary<string, string> Settings { get; } = new Dictionary<string, string>
