@@ -42,7 +42,7 @@ public sealed record DeliverySettings(long DelayMs, long DelayMaxMs, string Dela
     /// <summary>Why these cannot be the defaults of all topics, nor the settings of the broker's own; null: they can.</summary>
     internal static string? WhyNotForAll(ImmutableDictionary<string, string> configs) =>
         configs.Keys.Where(key => LinkNames.IsSetting(key) || (MakesWait(key) && (key, configs[key]) != (Delay, "0"))
-                || (TableNames.IsSetting(key) && (key != TableNames.Enable || TableSettings.IsEnabledIn(configs))))
+                || (key == TableNames.Enable && TableSettings.IsEnabledIn(configs)))
             .Min(StringComparer.Ordinal) is { } name
             ? $"{name} can only be set for a single topic, and not for an internal one."
             : null;

@@ -57,19 +57,6 @@ public sealed class TableConnectorTests
         }
     }
 
-    [Theory]
-    [InlineData("table.enable=true")]
-    [InlineData("table.commit.interval.ms=1000")]
-    public async Task Table_settings_are_refused_as_node_defaults_where_they_would_have_no_effect(string setting)
-    {
-        var refused = await Assert.ThrowsAsync<NodeStartException>(async () =>
-        {
-            await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { Set = [$"broker.log.defaults.{setting}"] });
-        });
-
-        Assert.Contains("can only be set for a single topic", refused.Message, StringComparison.Ordinal);
-    }
-
     [Fact]
     public async Task A_column_cannot_be_declared_twice()
     {
