@@ -49,8 +49,14 @@ internal sealed class TableLoad(BrokerClient client, string brokers, int slowdow
 
     private async Task<IEnumerable<int>> QueryNumbersAsync(CancellationToken end)
     {
-        var tool = Path.Combine(AppContext.BaseDirectory, "actorbroker-query.dll");
-        string[] arguments = [tool, $"select number from {Topic} order by 1", "--format", "csv", "--bootstrap", brokers];
+        // This directory lacks the tool's dependencies that ASP.NET Core provides, so the tool needs this program's frameworks.
+        var own = Path.Combine(AppContext.BaseDirectory, "ActorBroker.Fire");
+        string[] arguments =
+        [
+            "exec", "--runtimeconfig", $"{own}.runtimeconfig.json", "--depsfile", $"{own}.deps.json",
+            Path.Combine(AppContext.BaseDirectory, "actorbroker-query.dll"),
+            $"select number from {Topic} order by 1", "--format", "csv", "--bootstrap", brokers,
+        ];
         using var query = Process.Start(new ProcessStartInfo("dotnet", arguments) { RedirectStandardOutput = true })!;
         var csv = await query.StandardOutput.ReadToEndAsync(end);
         await query.WaitForExitAsync(end);
