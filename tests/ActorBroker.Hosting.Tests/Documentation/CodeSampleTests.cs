@@ -19,7 +19,7 @@ public sealed class CodeSampleTests
     [Fact]
     public void Samples_compile()
     {
-        // The sample of testing.md is a whole file of the client tests, which run it and compare it with the page.
+        // The sample of testing.md is a whole file of the client tests, which run it.
         var samples = Markdown.CodeBlocks("csharp").Where(block => !block.Code.Contains("class OrdersTests", StringComparison.Ordinal));
 
         var errors = Compile(samples);

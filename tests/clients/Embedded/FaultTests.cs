@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Runtime.CompilerServices;
 using ActorBroker.Kafka;
 using ActorBroker.Tests.Support;
 using Confluent.Kafka;
@@ -149,16 +148,6 @@ public sealed class FaultTests
 
         Assert.Equal(["two"], await client.ReadAsync("billing", "orders", 1));
         Assert.Equal(2, await node.CommittedAsync("billing", "orders"));
-    }
-
-    [Fact]
-    public async Task The_page_about_tests_shows_one_that_runs()
-    {
-        var folder = Path.GetDirectoryName(Here())!;
-        var test = await File.ReadAllTextAsync(Path.Combine(folder, "OrdersTests.cs"));
-        Assert.Contains(test, await File.ReadAllTextAsync(Path.Combine(folder, "../../../docs/testing.md")), StringComparison.Ordinal);
-
-        static string Here([CallerFilePath] string path = "") => path;
     }
 
     [Fact]

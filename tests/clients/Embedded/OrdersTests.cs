@@ -10,7 +10,7 @@ public class OrdersTests
     [Fact]
     public async Task An_order_reaches_a_broker_that_refuses_it_twice()
     {
-        await using var node = await BrokerNode.StartAsync();    // of this test alone: free ports, a folder that is deleted
+        await using var node = await BrokerNode.StartAsync();    // on free ports, with a temporary directory
         using var producer = new ProducerBuilder<string, string>(new ProducerConfig { BootstrapServers = node.Bootstrap }).Build();
         var refused = node.Faults.Refuse(ApiKey.Produce, ErrorCode.NotEnoughReplicas, times: 2);
 
