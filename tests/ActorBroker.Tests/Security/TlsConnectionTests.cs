@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using ActorBroker.Scheduling;
 using ActorBroker.Security.Tls;
 using ActorBroker.Sessions.Transport;
 using ActorBroker.Tests.Support;
@@ -13,6 +14,9 @@ namespace ActorBroker.Tests.Security;
 /// <summary>A node's end of a connection with TLS.</summary>
 public sealed class TlsConnectionTests : IDisposable
 {
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly EventLoopGroup? Loops = EventLoopGroup.TryStart(loops: 1);
+
     private readonly TemporaryFolder _folder = new();
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private readonly ECDsa _key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -29,14 +33,15 @@ public sealed class TlsConnectionTests : IDisposable
     }
 
     [Theory]
-    [InlineData(nameof(SslProtocols.Tls12))]
-    [InlineData(nameof(SslProtocols.Tls13))]
-    public async Task Bytes_arrive_whole_both_ways_and_small_answers_are_not_held_back(string version)
+    [InlineData(nameof(SslProtocols.Tls12), false)]
+    [InlineData(nameof(SslProtocols.Tls13), false)]
+    [InlineData(nameof(SslProtocols.Tls13), true)]
+    public async Task Bytes_arrive_whole_both_ways_and_small_answers_are_not_held_back(string version, bool usesLoop)
     {
         using var tcp = new TcpClient();
         await tcp.ConnectAsync((IPEndPoint)_listener.LocalEndpoint);
         var socket = await _listener.AcceptSocketAsync();
-        using var node = new TlsConnection(socket, (stream, end) => stream.AuthenticateAsServerAsync(_certificates.ForClients(ClientCertificates.None), end), TimeProvider.System);
+        using var node = Serve(socket, usesLoop);
         await using var client = new SslStream(tcp.GetStream());
         var options = _certificates.ForNode("localhost");
         options.EnabledSslProtocols = Enum.Parse<SslProtocols>(version);
@@ -67,14 +72,55 @@ public sealed class TlsConnectionTests : IDisposable
     {
         using var tcp = new TcpClient();
         await tcp.ConnectAsync((IPEndPoint)_listener.LocalEndpoint);
-        using var node = new TlsConnection(
-            await _listener.AcceptSocketAsync(), (stream, end) => stream.AuthenticateAsServerAsync(_certificates.ForClients(ClientCertificates.None), end), TimeProvider.System);
+        using var node = Serve(await _listener.AcceptSocketAsync());
         await tcp.GetStream().WriteAsync(Convert.FromHexString(said));
         tcp.Client.Shutdown(SocketShutdown.Send);
 
         await node.WaitAsync();
 
         Assert.Equal((ReceiveOutcome.End, refusal), (node.Receive(new byte[1]), node.Refusal));
+    }
+
+    [Theory]
+    [InlineData("", false)]
+    [InlineData("1703030020aabb", true)]    // half a record
+    [InlineData("170303001400112233445566778899aabbccddeeff00112233", true)]    // a damaged one
+    public async Task The_bytes_before_the_end_arrive_and_a_bad_end_is_a_loss(string tail, bool isLoss)
+    {
+        using var tcp = new TcpClient();
+        await tcp.ConnectAsync((IPEndPoint)_listener.LocalEndpoint);
+        using var node = Serve(await _listener.AcceptSocketAsync());
+        await using var client = new SslStream(tcp.GetStream());
+        await Task.WhenAll(node.OpenAsync(CancellationToken.None), client.AuthenticateAsClientAsync(_certificates.ForNode("localhost")));
+        await client.WriteAsync(new byte[100]);
+        await node.WaitAsync();
+        await tcp.GetStream().WriteAsync(Convert.FromHexString(tail));
+        Assert.Equal(100, node.Receive(new byte[1000]));
+
+        tcp.Client.Shutdown(SocketShutdown.Send);
+        await node.WaitAsync().AsTask().WaitAsync(Patience);
+
+        Assert.Equal((ReceiveOutcome.End, isLoss, null), (node.Receive(new byte[1]), node.Loss is not null, node.Refusal));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Disposal_ends_a_wait_and_a_send_to_a_client_that_does_not_read(bool usesLoop)
+    {
+        using var tcp = new TcpClient();
+        await tcp.ConnectAsync((IPEndPoint)_listener.LocalEndpoint);
+        using var node = Serve(await _listener.AcceptSocketAsync(), usesLoop);
+        await using var client = new SslStream(tcp.GetStream());
+        await Task.WhenAll(node.OpenAsync(CancellationToken.None), client.AuthenticateAsClientAsync(_certificates.ForNode("localhost")));
+        var wait = node.WaitAsync().AsTask();
+        var send = node.SendAsync([.. Enumerable.Repeat(new byte[1_000_000], 1000)]).AsTask();
+        Assert.False(wait.IsCompleted || send.IsCompleted);
+
+        node.Dispose();
+
+        await Task.WhenAll(wait, send).WaitAsync(Patience);
+        Assert.Equal((false, ReceiveOutcome.End), (await send, node.Receive(new byte[1])));
     }
 
     /// <summary>A certificate may say where its issuer's is to be had (RFC 5280, 4.2.2.1), and anybody can show one.</summary>
@@ -94,6 +140,10 @@ public sealed class TlsConnectionTests : IDisposable
         _key.Dispose();
         _folder.Dispose();
     }
+
+    private TlsConnection Serve(Socket socket, bool usesLoop = true) => new(
+        new SocketConnection(socket, usesLoop ? Loops : null),
+        (stream, end) => stream.AuthenticateAsServerAsync(_certificates.ForClients(ClientCertificates.None), end), TimeProvider.System);
 
     private X509Certificate2 Issue(string issuer, params X509Extension[] extensions)
     {

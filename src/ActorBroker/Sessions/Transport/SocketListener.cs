@@ -83,14 +83,14 @@ internal sealed class SocketListener : IClientListener
 
     public async Task<IClientConnection> AcceptAsync()
     {
-        var socket = await _socket.AcceptAsync().ConfigureAwait(false);
-        return IsTls ? WithTls(socket) : new SocketConnection(socket, EventLoopGroup.Shared);
+        var socket = new SocketConnection(await _socket.AcceptAsync().ConfigureAwait(false), EventLoopGroup.Shared);
+        return IsTls ? WithTls(socket) : socket;
     }
 
     public void Dispose() => _socket.Dispose();
 
     /// <summary>Apart, so that a node without TLS does not load it.</summary>
-    private TlsConnection WithTls(Socket socket) =>
+    private TlsConnection WithTls(SocketConnection socket) =>
         new(socket, (stream, end) => stream.AuthenticateAsServerAsync(_certificates!.ForClients(_settings.Certificates), end), TimeProvider.System);
 
     private static SocketListener Bind(ListenerSettings settings, NodeCertificates? certificates, IPAddress address, int port)

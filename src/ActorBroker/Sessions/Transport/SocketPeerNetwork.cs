@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using ActorBroker.Kafka.Frames;
 using ActorBroker.Replication;
+using ActorBroker.Scheduling;
 using ActorBroker.Security.Tls;
 
 namespace ActorBroker.Sessions.Transport;
@@ -17,7 +18,9 @@ internal sealed class SocketPeerNetwork(NodeCertificates? certificates = null) :
         try
         {
             await socket.ConnectAsync(place.Host, place.Port, end).ConfigureAwait(false);
-            return new Connection(place.IsTls ? await OpenTlsAsync(socket, place.Host, end).ConfigureAwait(false) : new SocketConnection(socket));
+            return new Connection(place.IsTls
+                ? await OpenTlsAsync(socket, place.Host, end).ConfigureAwait(false)
+                : new SocketConnection(socket, EventLoopGroup.Shared));
         }
         catch (SocketException cause)
         {
@@ -34,9 +37,19 @@ internal sealed class SocketPeerNetwork(NodeCertificates? certificates = null) :
     private async Task<TlsConnection> OpenTlsAsync(Socket socket, string host, CancellationToken end)
     {
         var ours = certificates ?? throw new IOException("it speaks TLS, and this node has no certificate (broker.security.certificate)");
-        var connection = new TlsConnection(socket, (stream, cancel) => stream.AuthenticateAsClientAsync(ours.ForNode(host), cancel), TimeProvider.System);
-        await connection.OpenAsync(end).ConfigureAwait(false);
-        return connection;
+        var connection = new TlsConnection(
+            new SocketConnection(socket, EventLoopGroup.Shared),
+            (stream, cancel) => stream.AuthenticateAsClientAsync(ours.ForNode(host), cancel), TimeProvider.System);
+        try
+        {
+            await connection.OpenAsync(end).ConfigureAwait(false);
+            return connection;
+        }
+        catch
+        {
+            connection.Dispose();
+            throw;
+        }
     }
 
     private sealed class Connection(IClientConnection socket) : IPeerConnection
@@ -123,6 +136,7 @@ internal sealed class SocketPeerNetwork(NodeCertificates? certificates = null) :
             (_start, _end) = (0, _end - _start);
             while (true)
             {
+                await socket.WaitAsync().ConfigureAwait(false);
                 var count = socket.Receive(_received.AsSpan(_end));
                 if (count == ReceiveOutcome.End)
                 {
@@ -134,8 +148,6 @@ internal sealed class SocketPeerNetwork(NodeCertificates? certificates = null) :
                     _end += count;
                     return;
                 }
-
-                await socket.WaitAsync().ConfigureAwait(false);
             }
         }
 

@@ -6,35 +6,48 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace ActorBroker.Sessions.Transport;
 
-/// <summary>The other end of a TCP socket, behind TLS. For a server, the first wait is the handshake.</summary>
-/// <param name="handshake">Begins as client or as server.</param>
-/// <param name="clock">Measures how long the handshake takes.</param>
-internal sealed class TlsConnection(Socket socket, Func<SslStream, CancellationToken, Task> handshake, TimeProvider clock) : IClientConnection
+/// <summary>TLS over another connection. For a server, the first wait is the handshake.</summary>
+/// <remarks>A read of zero bytes completes when <see cref="SslStream"/> has plaintext, so the read that follows it never waits.</remarks>
+internal sealed class TlsConnection : IClientConnection
 {
-    private const int BufferBytes = 64 * ByteSizes.KiB;
-
-    /// <summary>With its header and what encryption adds (RFC 5246, 6.2.3).</summary>
-    private const int RecordBytesMax = TlsRecords.BytesMax + 2048 + 5;
-
-    /// <summary>What every client begins with: the type of a record (RFC 8446, 5.1).</summary>
+    /// <summary>The record type that every client begins with (RFC 8446, 5.1).</summary>
     private const byte Handshake = 22;
+
+    /// <summary>Two records, whose ciphertext fits a pooled array of 32 KiB.</summary>
+    private const int EncryptBytes = (2 * TlsRecords.BytesMax) - 256;
+
+    /// <summary>A client that stops reading holds about this much ciphertext.</summary>
+    private const int SendBytes = 4 * EncryptBytes;
+    private const int InlineReadsPerRecord = 4;
 
     private static readonly TimeSpan HandshakeMax = TimeSpan.FromSeconds(10);
 
-    private readonly SslStream _stream = new(Under(socket));
-    private readonly byte[] _first = new byte[1];
-    private byte[]? _buffer;
-    private int _start;
-    private int _end;
+    private readonly IClientConnection _socket;
+    private readonly CiphertextStream _ciphertext;
+    private readonly SslStream _stream;
+    private readonly Func<SslStream, CancellationToken, Task> _handshake;
+    private readonly Func<ReadOnlyMemory<byte>, ValueTask> _encrypt;
+    private readonly TimeProvider _clock;
+    private Task? _readable;
+    private int _unsentBytes;
+    private bool _speaksTls;
     private bool _isOpen;
     private bool _isEnded;
-    private long _taken;
 
-    public string Client { get; } = SocketFacts.NamesOf(socket).Client;
+    /// <param name="handshake">Begins as client or as server.</param>
+    /// <param name="clock">Times the handshake out.</param>
+    public TlsConnection(IClientConnection socket, Func<SslStream, CancellationToken, Task> handshake, TimeProvider clock)
+    {
+        (_socket, _handshake, _clock, _encrypt) = (socket, handshake, clock, EncryptAsync);
+        _ciphertext = new CiphertextStream(socket);
+        _stream = new SslStream(_ciphertext);
+    }
 
-    public string Address { get; } = SocketFacts.NamesOf(socket).Address;
+    public string Client => _socket.Client;
 
-    public long BytesTaken => SocketFacts.BytesAcknowledged(socket) ?? Volatile.Read(ref _taken);
+    public string Address => _socket.Address;
+
+    public long BytesTaken => _socket.BytesTaken;
 
     public string? Loss { get; private set; }
 
@@ -42,8 +55,11 @@ internal sealed class TlsConnection(Socket socket, Func<SslStream, CancellationT
 
     public X509Certificate2? Certificate => _isOpen ? _stream.RemoteCertificate as X509Certificate2 : null;
 
-    /// <summary>Shakes hands, as a client does before anything is sent.</summary>
-    /// <exception cref="IOException">It did not come about; the message says why.</exception>
+    /// <summary>Completes, without an exception, when there is plaintext or the connection has ended.</summary>
+    private Task Readable => _readable ??= DecryptAsync();
+
+    /// <summary>A client's handshake, before anything is sent.</summary>
+    /// <exception cref="IOException">It failed; the message says why.</exception>
     public async Task OpenAsync(CancellationToken cancel)
     {
         try
@@ -56,66 +72,25 @@ internal sealed class TlsConnection(Socket socket, Func<SslStream, CancellationT
         }
     }
 
-    public async ValueTask WaitAsync()
-    {
-        if (_start < _end || _isEnded)
-        {
-            return;
-        }
+    public ValueTask WaitAsync() => new(Readable);
 
+    public int Receive(Span<byte> buffer)
+    {
+        var total = 0;
         try
         {
-            if (!_isOpen)
+            while (total < buffer.Length && Readable.IsCompletedSuccessfully && !_isEnded)
             {
-                using var end = new CancellationTokenSource(HandshakeMax, clock);
-                _isEnded = await socket.ReceiveAsync(_first, SocketFlags.Peek, end.Token).ConfigureAwait(false) == 0;
-                if (_isEnded || _first[0] != Handshake)
-                {
-                    (_isEnded, Refusal) = (true, _isEnded ? null : "it does not speak TLS (security.protocol=SSL)");
-                    return;
-                }
-
-                await ShakeHandsAsync(end.Token).ConfigureAwait(false);
-            }
-
-            await _stream.ReadAsync(Memory<byte>.Empty).ConfigureAwait(false);    // a connection that is quiet has no buffer
-            _buffer ??= ArrayPool<byte>.Shared.Rent(BufferBytes);
-            (_start, _end) = (0, await _stream.ReadAsync(_buffer).ConfigureAwait(false));
-            _isEnded = _end == 0;
-
-            // Records that are there already go along: each turn of the session wakes a thread.
-            while (!_isEnded && _end is >= TlsRecords.BytesMax and < BufferBytes && socket.Available >= RecordBytesMax)
-            {
-                var count = await _stream.ReadAsync(_buffer.AsMemory(_end)).ConfigureAwait(false);
-                (_end, _isEnded) = (_end + count, count == 0);
+                var count = _stream.Read(buffer[total..]);
+                (total, _isEnded, _readable) = (total + count, count == 0, count == 0 ? _readable : null);
             }
         }
         catch (Exception cause) when (IsLoss(cause))
         {
-            _isEnded = true;
-            Loss ??= Explain(cause);
-            // Who hangs up is not refused: clients do so with what they have dialled to begin with, and load balancers with all.
-            Refusal = !_isOpen && cause is (AuthenticationException or OperationCanceledException) ? Loss : null;
-        }
-    }
-
-    public int Receive(Span<byte> buffer)
-    {
-        if (_start == _end)
-        {
-            return _isEnded ? ReceiveOutcome.End : ReceiveOutcome.Nothing;
+            End(cause);
         }
 
-        var count = Math.Min(_end - _start, buffer.Length);
-        _buffer.AsSpan(_start, count).CopyTo(buffer);
-        _start += count;
-        if (_start == _end)
-        {
-            ArrayPool<byte>.Shared.Return(_buffer!);
-            _buffer = null;
-        }
-
-        return count;
+        return total == 0 && Readable.IsCompleted && _isEnded ? ReceiveOutcome.End : total;
     }
 
     public async ValueTask<bool> SendAsync(IReadOnlyList<ReadOnlyMemory<byte>> segments)
@@ -123,7 +98,8 @@ internal sealed class TlsConnection(Socket socket, Func<SslStream, CancellationT
         var record = ArrayPool<byte>.Shared.Rent(TlsRecords.BytesMax);
         try
         {
-            await TlsRecords.WriteAsync(segments, record, WriteAsync).ConfigureAwait(false);
+            await TlsRecords.WriteAsync(segments, record, _encrypt).ConfigureAwait(false);
+            await FlushAsync().ConfigureAwait(false);
             return true;
         }
         catch (Exception cause) when (IsLoss(cause))
@@ -137,37 +113,102 @@ internal sealed class TlsConnection(Socket socket, Func<SslStream, CancellationT
         }
     }
 
-    /// <summary>Whoever waits notices, and gives the buffer back; a buffer that somebody may still fill is left to the garbage collector.</summary>
-    public void Dispose() => _stream.Dispose();
+    public void Dispose()
+    {
+        _socket.Dispose();
+        _stream.Dispose();
+        _ciphertext.Dispose();
+    }
+
+    private static bool IsLoss(Exception cause) =>
+        cause is IOException or AuthenticationException or SocketException or OperationCanceledException or InvalidOperationException;
+
+    private async Task DecryptAsync()
+    {
+        try
+        {
+            if (_isOpen || await AcceptAsync().ConfigureAwait(false))
+            {
+                _ciphertext.InlineReadsLeft = InlineReadsPerRecord;
+                await _stream.ReadAsync(Memory<byte>.Empty).ConfigureAwait(false);
+            }
+        }
+        catch (Exception cause) when (IsLoss(cause))
+        {
+            End(cause);
+        }
+    }
+
+    private async Task<bool> AcceptAsync()
+    {
+        using var end = new CancellationTokenSource(HandshakeMax, _clock);
+        await _ciphertext.ReadAsync(Memory<byte>.Empty, end.Token).ConfigureAwait(false);
+        _speaksTls = _ciphertext.Peek() == Handshake;
+        if (_speaksTls)
+        {
+            await ShakeHandsAsync(end.Token).ConfigureAwait(false);
+        }
+        else
+        {
+            (_isEnded, Refusal) = (true, _ciphertext.Peek() is null ? null : "it does not speak TLS (security.protocol=SSL)");
+        }
+
+        return _isOpen;
+    }
 
     private async Task ShakeHandsAsync(CancellationToken cancel)
     {
-        await handshake(_stream, cancel).ConfigureAwait(false);
-        _isOpen = true;
+        try
+        {
+            await _handshake(_stream, cancel).ConfigureAwait(false);
+        }
+        catch (AuthenticationException)
+        {
+            // The alert, which tells a client that is still there why.
+            await _ciphertext.FlushAsync(cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw;
+        }
+
+        (_isOpen, _ciphertext.SendsOnFlush) = (true, false);
     }
 
-    private async ValueTask WriteAsync(ReadOnlyMemory<byte> bytes)
+    private async ValueTask EncryptAsync(ReadOnlyMemory<byte> bytes)
     {
-        await _stream.WriteAsync(bytes).ConfigureAwait(false);
-        Volatile.Write(ref _taken, _taken + bytes.Length);
+        while (!bytes.IsEmpty)
+        {
+            if (_unsentBytes >= SendBytes)
+            {
+                await FlushAsync().ConfigureAwait(false);
+            }
+
+            var count = Math.Min(bytes.Length, EncryptBytes);
+            await _stream.WriteAsync(bytes[..count]).ConfigureAwait(false);
+            _unsentBytes += count;
+            bytes = bytes[count..];
+        }
     }
 
-    private static NetworkStream Under(Socket socket)
+    private Task FlushAsync()
     {
-        socket.NoDelay = true;
-#pragma warning disable RS0030 // the real network behind the interface
-        return new NetworkStream(socket, ownsSocket: true);
-#pragma warning restore RS0030
+        _unsentBytes = 0;
+        return _ciphertext.SendAsync();
     }
 
-    private static bool IsLoss(Exception cause) => cause is IOException or AuthenticationException or ObjectDisposedException or SocketException or OperationCanceledException or InvalidOperationException;
+    private void End(Exception cause)
+    {
+        _isEnded = true;
+        Loss ??= Explain(cause);
+
+        // A disconnect is no refusal: clients drop their bootstrap connections, and load balancers their probes.
+        Refusal = !_isOpen && cause is (AuthenticationException or OperationCanceledException) ? Loss : null;
+    }
 
     private string Explain(Exception cause) => cause switch
     {
-        _ when _isOpen => cause.InnerException is SocketException lost ? lost.SocketErrorCode.ToString() : cause.Message,
+        _ when _isOpen => cause.Message,
         OperationCanceledException => $"its TLS handshake took longer than {HandshakeMax.TotalSeconds} s",
         AuthenticationException => $"the TLS handshake failed: {cause.InnerException?.Message ?? cause.Message}",
-        _ when _first[0] == Handshake => $"it disconnected during the TLS handshake: {cause.Message}",
+        _ when _speaksTls => $"it disconnected during the TLS handshake: {cause.Message}",
         _ => $"it disconnected during the TLS handshake, or does not speak TLS: {cause.Message}",
     };
 }

@@ -1,0 +1,152 @@
+using System.Buffers;
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+
+namespace ActorBroker.Sessions.Transport;
+
+/// <summary>The stream under TLS. It moves many records per system call, and holds no buffer while the connection is idle.</summary>
+/// <remarks>One reader and one sender at a time. Writes are only queued. Buffers in use at disposal are left to the collector.</remarks>
+internal sealed class CiphertextStream(IClientConnection socket) : Stream
+{
+    private const int ReceiveBytes = 64 * ByteSizes.KiB;
+
+    /// <summary>A read can write too: the response to a key update, which leaves with the next send.</summary>
+    private readonly ConcurrentQueue<ReadOnlyMemory<byte>> _written = [];
+    private readonly List<ReadOnlyMemory<byte>> _sending = [];
+    private ArraySegment<byte> _received;
+    private bool _mayHaveMore;
+
+    /// <summary>Only the handshake sends by flushing. Later, a reader's flush would race with the sender.</summary>
+    public bool SendsOnFlush { get; set; } = true;
+
+    /// <summary>Socket reads that may stay on the thread that noticed the bytes. Further ones move to the thread pool, so that neither a
+    /// handshake nor a flood of records without data holds an event loop.</summary>
+    public int InlineReadsLeft { get; set; }
+
+    public override bool CanRead => true;
+
+    public override bool CanWrite => true;
+
+    public override bool CanSeek => false;
+
+    public override long Length => throw new NotSupportedException();
+
+    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
+
+    /// <summary>The next byte, after a read of zero bytes; null at the end of the stream.</summary>
+    public byte? Peek() => _received.Count > 0 ? _received[0] : null;
+
+    public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
+        _received.Count > 0 ? new(Take(buffer.Span)) : ReceiveAsync(buffer, cancellationToken);
+
+    public override int Read(byte[] buffer, int offset, int count) => throw new IOException("TLS renegotiation is not supported");
+
+    public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
+
+    public override void Write(ReadOnlySpan<byte> buffer)
+    {
+        var copy = ArrayPool<byte>.Shared.Rent(buffer.Length);
+        buffer.CopyTo(copy);
+        _written.Enqueue(copy.AsMemory(0, buffer.Length));
+    }
+
+    public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        Write(buffer.Span);
+        return ValueTask.CompletedTask;
+    }
+
+    /// <summary>Sends all queued records.</summary>
+    /// <exception cref="IOException">The connection is lost.</exception>
+    public async Task SendAsync()
+    {
+        while (_written.TryDequeue(out var records))
+        {
+            _sending.Add(records);
+        }
+
+        var send = socket.SendAsync(_sending);
+        var hasWaited = !send.IsCompleted;
+        if (!await send.ConfigureAwait(false))
+        {
+            throw new IOException(socket.Loss);
+        }
+
+        foreach (var records in _sending)
+        {
+            Check.That(MemoryMarshal.TryGetArray(records, out var rented));
+            ArrayPool<byte>.Shared.Return(rented.Array!);
+        }
+
+        _sending.Clear();
+        if (hasWaited)
+        {
+            await ToThreadPool();    // the runtime's one socket thread must not encrypt for all slow readers
+        }
+    }
+
+    public override Task FlushAsync(CancellationToken cancellationToken) =>
+        SendsOnFlush ? SendAsync().WaitAsync(cancellationToken) : Task.CompletedTask;
+
+    public override void Flush()
+    {
+    }
+
+    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
+
+    public override void SetLength(long value) => throw new NotSupportedException();
+
+    private static ConfiguredTaskAwaitable ToThreadPool() => Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+
+    private async ValueTask<int> ReceiveAsync(Memory<byte> buffer, CancellationToken cancel)
+    {
+        while (true)
+        {
+            if (!_mayHaveMore)
+            {
+                var wait = socket.WaitAsync();
+                await (cancel.CanBeCanceled ? new(wait.AsTask().WaitAsync(cancel)) : wait).ConfigureAwait(false);
+            }
+
+            if (InlineReadsLeft > 0)
+            {
+                InlineReadsLeft--;
+            }
+            else
+            {
+                await ToThreadPool();
+            }
+
+            cancel.ThrowIfCancellationRequested();
+            var rented = ArrayPool<byte>.Shared.Rent(ReceiveBytes);
+            var count = socket.Receive(rented);
+            _mayHaveMore = count >= TlsRecords.BytesMax;
+            if (count > 0)
+            {
+                _received = new(rented, 0, count);
+                return Take(buffer.Span);
+            }
+
+            ArrayPool<byte>.Shared.Return(rented);
+            if (count == ReceiveOutcome.End)
+            {
+                return socket.Loss is { } loss ? throw new IOException(loss) : 0;
+            }
+        }
+    }
+
+    private int Take(Span<byte> buffer)
+    {
+        var count = Math.Min(buffer.Length, _received.Count);
+        _received.AsSpan(0, count).CopyTo(buffer);
+        _received = _received[count..];
+        if (_received.Count == 0)
+        {
+            ArrayPool<byte>.Shared.Return(_received.Array!);
+            _received = default;
+        }
+
+        return count;
+    }
+}
