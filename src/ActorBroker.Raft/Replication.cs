@@ -16,7 +16,7 @@ internal sealed class Replication(RaftState state)
     /// <summary>This replica has not led in this epoch before it was started.</summary>
     public bool IsFirstLife { get; private set; }
 
-    public FollowerProgress? Find(ReplicaId id) => _followers.Find(follower => follower.Id == id);
+    public FollowerProgress? Find(ReplicaId id) => Find(id, static (follower, id) => follower.Id == id);
 
     /// <summary>Begins with nothing known of anybody.</summary>
     /// <param name="isFirstLife">False when this replica may have led in this epoch before it was restarted. Answers may bring ticks of that life
@@ -114,7 +114,7 @@ internal sealed class Replication(RaftState state)
     /// <returns>Whether what was read is sent.</returns>
     public bool OnEntriesRead(long readId, long endOffset, int bytes)
     {
-        if (_followers.Find(follower => follower.IsReadingAs(readId)) is not { } follower)
+        if (Find(readId, static (follower, readId) => follower.IsReadingAs(readId)) is not { } follower)
         {
             return false;    // asked for in an earlier leadership, or before the follower fell back
         }
@@ -160,6 +160,20 @@ internal sealed class Replication(RaftState state)
                 BeginInstall(follower);
             }
         }
+    }
+
+    /// <summary>The argument avoids a closure for each message.</summary>
+    private FollowerProgress? Find<T>(T argument, Func<FollowerProgress, T, bool> matches)
+    {
+        foreach (var follower in _followers)
+        {
+            if (matches(follower, argument))
+            {
+                return follower;
+            }
+        }
+
+        return null;
     }
 
     private void OnMatched(FollowerProgress follower, AppendResponse response)

@@ -189,6 +189,11 @@ public sealed class WireWriter : IDisposable
     /// <summary>A copy of all bytes.</summary>
     public byte[] ToArray()
     {
+        if (_segments is null)
+        {
+            return _chunk[.._at];
+        }
+
         var bytes = new byte[Length];
         var at = 0;
         foreach (var segment in Segments)

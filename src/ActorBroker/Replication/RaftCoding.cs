@@ -38,7 +38,11 @@ internal static class RaftCoding
                 };
                 break;
             case AppendRequest m:
-                wire.Memberships = [.. m.Memberships.Select(ToWire)];
+                foreach (var membership in m.Memberships)
+                {
+                    wire.Memberships.Add(ToWire(membership));
+                }
+
                 wire.AppendRequest = ToWire(m);
                 wire.ControlsBefore = m.ControlsBefore;
                 wire.Controls.AddRange(m.Controls.AsSpan());
@@ -92,7 +96,8 @@ internal static class RaftCoding
             { VoteRequest: { } m } => new VoteRequest(from, to, epoch, m.ForEpoch, m.LastEpoch, m.EndOffset, m.IsPreVote, m.IsTransfer),
             { VoteResponse: { } m } => new VoteResponse(from, to, epoch, m.ForEpoch, m.IsPreVote, m.IsGranted, m.MayLackTail, m.LossEpoch),
             { AppendRequest: { } m } => new AppendRequest(
-                from, to, epoch, m.FromOffset, m.PrevEpoch, m.EndOffset, m.EntriesEpoch, [.. wire.Memberships.Select(FromWire)], m.Commit, m.LogStart, m.SentAt,
+                from, to, epoch, m.FromOffset, m.PrevEpoch, m.EndOffset, m.EntriesEpoch,
+                wire.Memberships.Count == 0 ? [] : [.. wire.Memberships.Select(FromWire)], m.Commit, m.LogStart, m.SentAt,
                 m.RegainedAfter, m.LossEpoch, m.IsLast)
             {
                 ControlsBefore = wire.ControlsBefore,

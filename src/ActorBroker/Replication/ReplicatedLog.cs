@@ -118,7 +118,7 @@ internal sealed class ReplicatedLog
         }
 
         _received = records;
-        Act(core => core.Step(message));
+        Act(message, static (core, message) => core.Step(message));
         if (!_isPersisting)
         {
             _received = default;
@@ -300,11 +300,13 @@ internal sealed class ReplicatedLog
         return batches.BytesRead == bytes.Length && from == end;
     }
 
-    private void Act(Action<RaftCore> act)
+    private void Act(Action<RaftCore> act) => Act(act, static (core, act) => act(core));
+
+    private void Act<T>(T argument, Action<RaftCore, T> act)
     {
         Check.That(!_isPersisting && !_isActing);
         _core.StoresControlInHardState = _host.StoresControlInHardState;
-        act(_core);
+        act(_core, argument);
         CarryOut();
     }
 

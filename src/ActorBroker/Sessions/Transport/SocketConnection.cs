@@ -12,9 +12,9 @@ internal sealed class SocketConnection : IClientConnection
     private static readonly int BytesAtATime = OperatingSystem.IsLinux() ? 4 * ByteSizes.MiB : 256 * ByteSizes.KiB;
 
     /// <summary>Segments up to this size are put together: to line one up for the system costs more than to copy it.</summary>
-    private const int CopiedBytesMax = 512;
+    private const int CopiedBytesMax = 2 * ByteSizes.KiB;
 
-    private const int CopiesBytes = 16 * ByteSizes.KiB;
+    private const int CopiesBytes = 32 * ByteSizes.KiB;
 
     private readonly Socket _socket;
     private readonly SocketReadiness? _readiness;
