@@ -1,3 +1,5 @@
+using ActorBroker.Partitions.Hosting;
+using ActorBroker.Partitions.Passivation;
 using Akka.Actor;
 using Akka.Dispatch;
 using Akka.Dispatch.MessageQueues;
@@ -15,8 +17,12 @@ internal sealed class SmallMessageQueue : IMessageQueue, IUnboundedDequeBasedMes
     private readonly Queue<Envelope> _messages = [];
     private readonly Lock _gate = new();
     private Stack<Envelope>? _first;
+    private bool _opensOrClosesLog;
 
     public bool HasMessages => Count > 0;
+
+    /// <summary>The next turn probably waits for fsyncs. Only a hint for choosing its thread, so it is read without the lock.</summary>
+    public bool OpensOrClosesLog => _opensOrClosesLog;
 
     public int Count
     {
@@ -34,6 +40,7 @@ internal sealed class SmallMessageQueue : IMessageQueue, IUnboundedDequeBasedMes
         lock (_gate)
         {
             _messages.Enqueue(envelope);
+            _opensOrClosesLog |= envelope.Message is Assign or Passivate or ClosePartition or DeletePartition;
         }
     }
 
@@ -59,6 +66,7 @@ internal sealed class SmallMessageQueue : IMessageQueue, IUnboundedDequeBasedMes
 
             if (!_messages.TryDequeue(out envelope))
             {
+                _opensOrClosesLog = false;
                 return false;
             }
 

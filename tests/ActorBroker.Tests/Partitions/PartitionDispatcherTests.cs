@@ -1,6 +1,9 @@
 using System.Collections.Concurrent;
+using ActorBroker.Messages;
+using ActorBroker.Partitions;
 using ActorBroker.Partitions.Disk;
 using ActorBroker.Tests.Support;
+using Akka.Actor;
 
 namespace ActorBroker.Tests.Partitions;
 
@@ -40,5 +43,23 @@ public sealed class PartitionDispatcherTests
             node.System.Dispatchers.Lookup($"{dispatcher}-dispatcher").Schedule(work + done.SetResult);
             return done.Task.WaitAsync(TimeSpan.FromMinutes(1));
         }
+    }
+
+    [Fact]
+    public async Task A_partition_leaves_the_thread_pool_to_close_its_log()
+    {
+        await using var node = await BrokerNode.StartAsync();
+        var actor = node.System.ActorOf(new Props(PartitionMailbox.DeploymentOf(new TopicPartition("t", 0)), typeof(ThreadReporter)));
+
+        // A message can join a turn that is already running, and other tests can hold the pool's share.
+        await Eventually.TrueAsync(async () => !await IsOnPoolAsync(new ClosePartition()));
+        await Eventually.TrueAsync(() => IsOnPoolAsync(DrainTick.Instance));
+
+        Task<bool> IsOnPoolAsync(object message) => actor.Ask<bool>(message, TimeSpan.FromMinutes(1));
+    }
+
+    private sealed class ThreadReporter : UntypedActor
+    {
+        protected override void OnReceive(object message) => Sender.Tell(Thread.CurrentThread.IsThreadPoolThread);
     }
 }

@@ -9,7 +9,7 @@ namespace ActorBroker.Partitions.Disk;
 /// <summary>Runs partition actors, which block on the disk, without letting them occupy the whole .NET thread pool.</summary>
 /// <remarks>Any read or write can block, but most hit the page cache, where a thread switch would cost more than the work. So a mailbox
 /// runs on the pool, unless partitions already hold one of its threads per core. The rest of the pool stays free for sessions and peer
-/// links, which carry the heartbeats.</remarks>
+/// links, which carry the heartbeats. Opening and closing a log always block, and leave those threads to the other partitions.</remarks>
 internal sealed class PartitionExecutor : ExecutorService
 {
     /// <summary>Counted per process, like the pool. An event loop counts as one of its threads.</summary>
@@ -41,7 +41,8 @@ internal sealed class PartitionExecutor : ExecutorService
     {
         try
         {
-            if (Interlocked.Increment(ref _poolThreadsHeld) <= PoolThreadsMax)
+            if (Interlocked.Increment(ref _poolThreadsHeld) <= PoolThreadsMax
+                && mailbox is not Mailbox { MessageQueue: SmallMessageQueue { OpensOrClosesLog: true } })
             {
                 mailbox.Run();
                 return;
