@@ -41,8 +41,8 @@ internal sealed class FireRun(NodeCluster cluster, SmallDisk? disk, FirePlan pla
         using var closed = new ClosedCluster(cluster);
         Prepare(files);
         await cluster.StartAsync();
+        await closed.LetInAsync(end);    // first, because the table's writer authenticates
         await CreateTopicsAsync(end);
-        await closed.LetInAsync(end);
         await using var application = closed.LogIn(ClosedCluster.Application);
         await using var administration = closed.LogIn(ClosedCluster.Administrator);
         await using var orders = new OrdersLoad(application.Client, plan.Slowdown);
