@@ -3,7 +3,7 @@ using System.Globalization;
 
 namespace ActorBroker.Benchmarks.Cluster;
 
-/// <summary>The node program as a process.</summary>
+/// <summary>The node program as a process: this build's, or the one in the folder that ACTORBROKER_BENCH_NODE names.</summary>
 internal sealed class NodeProcess : IDisposable
 {
     private readonly Process _process;
@@ -14,7 +14,8 @@ internal sealed class NodeProcess : IDisposable
     public NodeProcess(IEnumerable<string> arguments, string log)
     {
         _log = new StreamWriter(log, append: true) { AutoFlush = true };
-        string[] command = [Path.Combine(AppContext.BaseDirectory, "actorbroker-node.dll"), .. arguments];
+        var folder = Environment.GetEnvironmentVariable("ACTORBROKER_BENCH_NODE") ?? AppContext.BaseDirectory;
+        string[] command = [Path.Combine(Path.GetFullPath(folder), "actorbroker-node.dll"), .. arguments];
         _process = new Process
         {
             StartInfo = new ProcessStartInfo("dotnet", command) { RedirectStandardOutput = true, RedirectStandardError = true, WorkingDirectory = Path.GetDirectoryName(log) },

@@ -22,6 +22,7 @@ internal static class RdkafkaBenchmark
     [
         new("produce", 500_000, 1024, Partitions: 1, Acks: "all"),
         new("produce", 500_000, 1024, Partitions: 6, Acks: "all"),
+        new("produce", 500_000, 1024, Partitions: 100, Acks: "all"),
         new("produce-many", 5_000_000, 100, Partitions: 1, Acks: "all"),
     ];
 

@@ -47,13 +47,19 @@ internal sealed class TieredTopic(string bootstrap, string name) : IDisposable
         return megabytes / clock.Elapsed.TotalSeconds;
     }
 
+    /// <param name="rateMax">In MB/s; 0 for no limit.</param>
     /// <returns>MB/s.</returns>
-    public async Task<double> ReplayAsync(int megabytes)
+    public async Task<double> ReplayAsync(int megabytes, int rateMax)
     {
         var (log, clock) = (new PartitionBatches(Admin, Partition), Stopwatch.StartNew());
         for (var next = Offset.Zero; next.Value < (long)megabytes * RecordsPerMegabyte;)
         {
             next = (await log.ReadAsync(next, 1 << 20)).Next;
+            var early = TimeSpan.FromSeconds(rateMax > 0 ? (double)next.Value / RecordsPerMegabyte / rateMax : 0) - clock.Elapsed;
+            if (early > TimeSpan.Zero)
+            {
+                await Pause.ForAsync(early, default);
+            }
         }
 
         return megabytes / clock.Elapsed.TotalSeconds;

@@ -55,10 +55,11 @@ internal static class TieringBenchmark
     public static async Task<int> RunReaderAsync()
     {
         Console.WriteLine("ready");
-        while ((await Console.In.ReadLineAsync())?.Split(' ') is [var bootstrap, var name, var size] && int.TryParse(size, out var count))
+        while ((await Console.In.ReadLineAsync())?.Split(' ') is [var bootstrap, var name, var size, var pace]
+            && int.TryParse(size, out var count) && int.TryParse(pace, out var rateMax))
         {
             using var topic = new TieredTopic(bootstrap, name);
-            Console.WriteLine($"{await topic.ReplayAsync(count):0}");
+            Console.WriteLine($"{await topic.ReplayAsync(count, rateMax):0}");
         }
 
         return 0;
@@ -82,22 +83,24 @@ internal static class TieringBenchmark
     {
         using var fleet = new NodeFleet(1, [$"broker.object-store.url={store}"], null);
         await fleet.StartAsync(default);
-        List<double> rates = [];
-        for (var run = 0; run < 6; run++)
+        List<(bool IsTiered, double Rate)> rates = [];
+        for (var run = 0; run < 18; run++)
         {
             using var topic = new TieredTopic($"127.0.0.1:{fleet.KafkaPort(1)}", $"run-{run}");
-            var (isTiered, cpu) = (run % 2 == 1, fleet[1].Cpu);
+            var (isTiered, cpu) = (run % 4 is 1 or 2, fleet[1].Cpu);
             await topic.CreateAsync(isTiered);
-            rates.Add(await topic.ProduceAsync(megabytes));
+            rates.Add((isTiered, await topic.ProduceAsync(megabytes)));
             var lag = Stopwatch.StartNew();
             await topic.UploadedAsync(isTiered ? megabytes : 0);
-            Console.WriteLine($"tiering {(isTiered ? "on" : "off")}: {rates[^1]:0} MB/s, done {lag.Elapsed.TotalSeconds:0.0} s later, "
+            Console.WriteLine($"tiering {(isTiered ? "on" : "off")}: {rates[^1].Rate:0} MB/s, done {lag.Elapsed.TotalSeconds:0.0} s later, "
                 + $"{(fleet[1].Cpu - cpu).TotalMilliseconds / megabytes:0.00} s of node CPU per GB");
             await topic.Admin.DeleteTopicAsync(topic.Partition.Topic);
-            await Pause.ForAsync(TimeSpan.FromSeconds(isTiered ? 3 : 1), default);    // for the deletion
+            await Pause.ForAsync(TimeSpan.FromSeconds(2), default);    // for the deletion
         }
 
-        Console.WriteLine($"on / off, median: {rates.Chunk(2).Select(pair => pair[1] / pair[0]).Order().ElementAt(1):0.00} (goal 0.85)");
+        // The first pair warms up. Each kind then follows each kind equally often, because freed page cache favours the next run.
+        var measured = rates.Skip(2).ToLookup(run => run.IsTiered, run => run.Rate);
+        Console.WriteLine($"on / off, means: {measured[true].Average() / measured[false].Average():0.00} (goal 0.85)");
     }
 
     private static async Task ReplayAsync(int megabytes)
@@ -110,20 +113,20 @@ internal static class TieringBenchmark
             using var tail = new TieredTopic(words[0], "tail");
             await tail.CreateAsync(isTiered: false);
             List<long> peaks = [];
-            foreach (var size in (int[])[megabytes / 10, megabytes])
+            foreach (var (size, rateMax) in ((int, int)[])[(megabytes / 10, 0), (megabytes, 0), (megabytes, 200)])
             {
-                using var topic = new TieredTopic(words[0], $"history-{size}");
+                using var topic = new TieredTopic(words[0], $"history-{size}-{rateMax}");
                 await topic.CreateAsync(isTiered: true, localBytes: 0, SegmentMiB);
                 await topic.ProduceAsync(size + 40);    // so that nothing of the replayed part is local
                 await topic.UploadedAsync(size + 40, SegmentMiB << 20);
                 var quiet = await tail.TailAsync(Pause.ForAsync(TimeSpan.FromSeconds(3), default));
                 await CollectionsAsync();
-                await reader.StandardInput.WriteLineAsync($"{words[0]} {topic.Partition.Topic} {size}");
+                await reader.StandardInput.WriteLineAsync($"{words[0]} {topic.Partition.Topic} {size} {rateMax}");
                 var (cpu, replay) = (node.TotalProcessorTime, reader.StandardOutput.ReadLineAsync());
                 var busy = await tail.TailAsync(replay);
                 node.Refresh();
                 peaks.Add(node.PeakWorkingSet64);
-                Console.WriteLine($"replay of {size} MB: {await replay} MB/s (goal 200), "
+                Console.WriteLine($"replay of {size} MB{(rateMax > 0 ? ", paced" : "")}: {await replay} MB/s (goal 200), "
                     + $"{(node.TotalProcessorTime - cpu).TotalMilliseconds / size:0.00} s of node CPU per GB; "
                     + $"tail p99 {busy:0.00} ms, quiet {quiet:0.00} ms (goal: twice); {await CollectionsAsync()}");
             }
