@@ -105,7 +105,8 @@ internal sealed class ClusterRestoreCommand
             + $"{Words.Count(report.Groups, "group")}, {Words.Count(report.Users, "user")} and {Words.Count(report.Acls, "ACL")} "
             + $"of cluster {report.SourceCluster}, as of {TextOf(report.SnapshotTime) ?? "an unknown time"}");
         await context.Io.Error.WriteLineAsync(
-            "not restored: pending delayed records, open transactions, connectors, links and the event history");
+            "not restored: pending delayed records, open transactions, connectors, links and the event history. "
+            + "Recreate a PostgreSQL connector with --set truncate-first=on, or its sinks keep the rows that were deleted meanwhile");
         context.ExitCode = report.Partitions.Any(each => each.End is null) ? CommandLine.Failed : CommandLine.Ok;
     }
 

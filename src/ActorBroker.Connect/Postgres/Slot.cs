@@ -46,7 +46,8 @@ internal sealed class Slot(ConnectorContext context, SourceSettings settings, Da
 
     public ConnectorException Taken() => new(
         $"the replication slot {Name} exists, and this connector did not create it: another cluster may have a connector {context.Name}. "
-        + $"Choose another name. If nothing uses the slot, set slot={Name}, or drop it (SELECT pg_drop_replication_slot('{Name}'))");
+        + $"Choose another name. If nothing uses the slot, set slot={Name}, or drop it (SELECT pg_drop_replication_slot('{Name}')) "
+        + $"and its publication (DROP PUBLICATION IF EXISTS {Name})");
 
     /// <returns>False if another client created it first.</returns>
     public async Task<bool> TryCreateAsync(CancellationToken ct)

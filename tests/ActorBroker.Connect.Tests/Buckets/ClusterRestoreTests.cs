@@ -134,6 +134,7 @@ public sealed class ClusterRestoreTests : IAsyncLifetime, IDisposable
                 + (each.GetProperty("end").GetInt32() > 0 && each.GetProperty("completeUntil").TryGetDateTimeOffset(out _))));
         Assert.Matches("(?s)retention.ms=8640000000.*are empty: cache.*restored end: warm.*2 topics, 3 groups, 1 user", restored.Error);
         Assert.Contains("not restored: pending delayed records, open transactions, connectors", restored.Error, StringComparison.Ordinal);
+        Assert.Contains("--set truncate-first=on", restored.Error, StringComparison.Ordinal);
         await bed.RunAsync(node, "produce orders --partition 0", "d\n");
         await bed.RunAsync(node, "produce cache", "new\n");
         Assert.Equal(["0=a", "1=b", "2=c", "3=d"], (await bed.RunAsync(node, "consume orders --format %o=%v\\n")).Lines);
