@@ -12,11 +12,12 @@ internal static class CommandActions
     }
 
     /// <summary>Gives a command what it does. Its output is flushed when it is done.</summary>
-    public static Command Does(this Command command, CliIo io, Func<CommandContext, Task> run)
+    /// <param name="isOffline">The command contacts no broker, so it does not read the client config.</param>
+    public static Command Does(this Command command, CliIo io, Func<CommandContext, Task> run, bool isOffline = false)
     {
         command.SetAction(async (parsed, cancellation) =>
         {
-            using var context = new CommandContext(parsed, io, cancellation);
+            using var context = new CommandContext(parsed, io, isOffline, cancellation);
             await run(context);
             await context.Output.FlushAsync(CancellationToken.None);
             return context.ExitCode;

@@ -13,13 +13,13 @@ internal sealed class CommandContext : IDisposable
     private JsonLines? _json;
     private Task<BrokerClient>? _client;
 
-    public CommandContext(ParseResult parsed, CliIo io, CancellationToken cancellation)
+    public CommandContext(ParseResult parsed, CliIo io, bool isOffline, CancellationToken cancellation)
     {
         Parsed = parsed;
         Io = io;
         Cancellation = cancellation;
         Output = new ByteOutput(io.Output) { Palette = io.OutputPalette };
-        var (security, brokers) = ClientConfigFile.Read(parsed.GetValue(SharedOptions.ClientConfig));
+        var (security, brokers) = ClientConfigFile.Read(isOffline ? "" : parsed.GetValue(SharedOptions.ClientConfig));
         var isSaid = parsed.GetResult(SharedOptions.Bootstrap) is { Implicit: false };
         Admin = new BrokerAdmin(new AdminOptions(BootstrapAddresses.Parse(isSaid || brokers is null ? parsed.GetValue(SharedOptions.Bootstrap)! : brokers))
         {

@@ -17,7 +17,7 @@ internal static class SecurityInitCommand
         return new Command("init", "Generate a CA, certificates and node configurations with TLS, SASL and ACLs.")
         {
             folder, nodes, administrator,
-        }.Does(io, context =>
+        }.Does(io, isOffline: true, run: context =>
         {
             var hosts = context.Get(nodes) is { Length: > 0 } named ? named : ["127.0.0.1"];
             if (hosts.Length > NodesMax || hosts.FirstOrDefault(host => Uri.CheckHostName(host) == UriHostNameType.Unknown) is not null)

@@ -60,7 +60,7 @@ internal static class Completer
         if (kind?.Split('|') is [_, _, ..] choices) return choices.Where(choice => !choice.Any(char.IsUpper)).Select(choice => (choice, (string?)null));
         try
         {
-            using var context = new CommandContext(root.Parse(ClusterWords(words)), io, ct);
+            using var context = new CommandContext(root.Parse(ClusterWords(words)), io, isOffline: false, ct);
             var patience = context.Admin.Options.RequestTimeout / 10;    // a person waits at a prompt that does not react
             return (await NamesAsync(kind, context.Admin, patience, ct)).Select(name => (name, (string?)null));
         }

@@ -8,6 +8,16 @@ public sealed class SecurityTests : IDisposable
     private readonly TemporaryFolder _folder = new();
 
     [Fact]
+    public async Task Init_does_not_need_the_client_config_that_it_creates()
+    {
+        var config = Path.Combine(_folder["secure"], "client.properties");
+
+        (await CliRun.OfAsync("security", "init", _folder["secure"], "-F", config)).Ok();
+
+        Assert.True(File.Exists(config));
+    }
+
+    [Fact]
     public async Task A_node_is_closed_from_its_first_start_and_opened_right_by_right()
     {
         var made = (await CliRun.OfAsync("security", "init", _folder["closed"], "--json")).Ok().Json[0];
