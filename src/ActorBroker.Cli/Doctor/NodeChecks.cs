@@ -42,7 +42,8 @@ internal static class NodeChecks
         var (id, name) = ($"{node.Id}", $"node {node.Id} ({node.Host}:{node.Port})");
         if (node.IsFenced)
         {
-            yield return new(Problem, "node-away", id, $"{name} is away", "start it; if it does not come back, decommission it", "cluster", "remove", id, "--wait");
+            yield return new(Problem, "node-away", id, $"{name} is away", "start it; if it does not come back, decommission it",
+                "cluster", "decommission", id, "--wait");
         }
         else if (load.Silent.TryGetValue(node.Id, out var silence))
         {

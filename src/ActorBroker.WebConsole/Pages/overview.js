@@ -20,7 +20,7 @@ const totalsOf = ({ topics, partitions, internalPartitions, groups, knowsAllGrou
   count(topics, 'topic'),
   count(partitions + internalPartitions, 'partition') + (internalPartitions ? ` (${number(internalPartitions)} internal)` : ''),
   (knowsAllGroups ? '' : 'at least ') + count(groups, 'group'),
-  bytes == null ? 'size unknown' : size(bytes),
+  bytes == null ? 'size unknown' : `${size(bytes)} on disk`,
 ].join(' · '));
 
 const lags = ({ worstLags, groups, knowsAllGroups }) => card('Worst lags', !worstLags.length

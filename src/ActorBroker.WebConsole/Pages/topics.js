@@ -31,7 +31,7 @@ const list = (view, page) => table('Topics', [
   { title: 'Replicas', look: 'number wide', cell: topic => topic.replicas },
   { title: 'Cleanup', look: 'whole wide', cell: topic => muted(topic.cleanupPolicy || 'none') },
   { title: 'Records', look: 'number', cell: recordsOf },
-  { title: 'Size', sort: 'size', look: 'number', cell: topic => known(topic.bytes, size) },
+  { title: 'On disk', sort: 'size', look: 'number', cell: topic => known(topic.bytes, size) },
   { title: 'In', sort: 'in', look: 'number wide', cell: topic => known(topic.rates?.recordsIn, rate) },
   { title: 'Out', sort: 'out', look: 'number wide', cell: topic => known(topic.rates?.recordsOut, rate) },
 ], page.items, { by: view.query.sort ?? 'name', change: sort => view.change({ sort, skip: null }) });

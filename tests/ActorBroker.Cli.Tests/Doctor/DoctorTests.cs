@@ -105,7 +105,7 @@ public sealed class DoctorTests
         var nodes = well.State.Cluster.Nodes;
 
         Assert.Equal("", Check(well.With(Figures(free: 500))));
-        Assert.Equal("node-away: cluster remove 3 --wait", Check(Among(nodes[0], nodes[1], nodes[2] with { IsFenced = true })));
+        Assert.Equal("node-away: cluster decommission 3 --wait", Check(Among(nodes[0], nodes[1], nodes[2] with { IsFenced = true })));
         Assert.Equal("two-nodes: cluster nodes; open-to-strangers: security init closed --node a --node 127.0.0.1", Check(Among(nodes[0] with { Host = "a" }, nodes[1])));
         Assert.Equal("node-silent: cluster nodes", Check(well with { Silent = new Dictionary<NodeId, string> { [new(2)] = "refused" } }));
         Assert.Equal("node-drained: cluster drain 3 --undo", Check(well with { State = well.State with { Draining = new HashSet<NodeId> { new(2), new(3) } } }));

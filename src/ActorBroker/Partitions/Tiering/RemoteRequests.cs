@@ -207,14 +207,14 @@ internal sealed class RemoteRequests(
             : isLoss ? ". Restore the object" : "";
         if (isLoss)
         {
-            lost.Add(cause.Message + remedy, isResolvedAsync);
+            lost.Add(cause.Message.TrimEnd('.') + remedy, isResolvedAsync);
         }
 
         if ((isLoss ? identity.Tiering.Losses : identity.Tiering.Warnings).TryPass(out var held))
         {
             logger.Log(isLoss ? LogLevel.ErrorLevel : LogLevel.WarningLevel, cause is IOException ? null : cause,
                 "{0}: cannot read {1} from the object store: {2}{3}{4}",
-                identity.Name, from == Offset.None ? "records" : $"offset {from}", cause.Message,
+                identity.Name, from == Offset.None ? "records" : $"offset {from}", cause.Message.TrimEnd('.'),
                 remedy, LogGate.More(held));
         }
 
