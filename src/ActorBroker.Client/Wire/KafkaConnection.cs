@@ -290,7 +290,8 @@ internal sealed class KafkaConnection : IDisposable
         // Who closes without having read what was sent resets the connection.
         var isClosed = cause is ClosedException || cause.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionReset or SocketError.ConnectionAborted or SocketError.Shutdown };
         var reason = !isClosed ? cause.Message
-            : !hasAgreed ? $"{Wordless}: does it want TLS, or do connections from here come faster than a quota allows (connection_creation_rate)?"
+            : !hasAgreed ? $"{Wordless}: does it want {(_socket is TlsSocket ? "a client certificate that it trusts" : "TLS")}, "
+                + "or do connections from here come faster than a quota allows (connection_creation_rate)?"
             : Volatile.Read(ref _hasServed) ? Closed
             : Starting;
         return new ConnectionLostException(reason, isHopeless: cause is InvalidAnswerException && !hasAgreed, cause);

@@ -123,6 +123,27 @@ public sealed class TlsConnectionTests : IDisposable
         Assert.Equal((false, ReceiveOutcome.End), (await send, node.Receive(new byte[1])));
     }
 
+    [Theory]
+    [InlineData(false, "the client sent no certificate")]
+    [InlineData(true, "not valid for the CAs in broker.security.authorities (PartialChain)")]
+    public async Task A_refusal_says_what_is_wrong_with_the_client_certificate(bool hasOne, string expected)
+    {
+        using var tcp = new TcpClient();
+        await tcp.ConnectAsync((IPEndPoint)_listener.LocalEndpoint);
+        using var node = Serve(await _listener.AcceptSocketAsync(), wanted: ClientCertificates.Required);
+        await using var client = new SslStream(tcp.GetStream());
+        using var issued = Issue("CN=unknown");
+        using var untrusted = issued.CopyWithPrivateKey(_key);
+        var options = _certificates.ForNode("localhost");
+        options.ClientCertificateContext = hasOne ? SslStreamCertificateContext.Create(untrusted, [], offline: true) : null;
+        options.AllowTlsResume = false;
+
+        await Task.WhenAll(node.WaitAsync().AsTask(), client.AuthenticateAsClientAsync(options)).WaitAsync(Patience);
+
+        Assert.Equal(ReceiveOutcome.End, node.Receive(new byte[1]));
+        Assert.Contains(expected, node.Refusal, StringComparison.Ordinal);
+    }
+
     /// <summary>A certificate may say where its issuer's is to be had (RFC 5280, 4.2.2.1), and anybody can show one.</summary>
     [Fact]
     public void A_strangers_certificate_sends_the_node_nowhere()
@@ -141,9 +162,9 @@ public sealed class TlsConnectionTests : IDisposable
         _folder.Dispose();
     }
 
-    private TlsConnection Serve(Socket socket, bool usesLoop = true) => new(
+    private TlsConnection Serve(Socket socket, bool usesLoop = true, ClientCertificates wanted = ClientCertificates.None) => new(
         new SocketConnection(socket, usesLoop ? Loops : null),
-        (stream, end) => stream.AuthenticateAsServerAsync(_certificates.ForClients(ClientCertificates.None), end), TimeProvider.System);
+        (stream, end) => _certificates.AcceptAsync(stream, wanted, end), TimeProvider.System);
 
     private X509Certificate2 Issue(string issuer, params X509Extension[] extensions)
     {

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net.Security;
+using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
@@ -48,6 +49,31 @@ internal sealed class NodeCertificates
             CertificateChainPolicy = files.Policy(),
             RemoteCertificateValidationCallback = (_, _, _, errors) => errors == SslPolicyErrors.None || (errors == SslPolicyErrors.RemoteCertificateNotAvailable && wanted != ClientCertificates.Required),
         };
+    }
+
+    /// <summary>The server's handshake.</summary>
+    /// <exception cref="AuthenticationException">It failed. For a rejected client certificate, the message says why.</exception>
+    public async Task AcceptAsync(SslStream stream, ClientCertificates wanted, CancellationToken cancel)
+    {
+        var options = ForClients(wanted);
+        var isAccepted = options.RemoteCertificateValidationCallback!;
+        string? rejection = null;
+        options.RemoteCertificateValidationCallback = (sender, certificate, chain, errors) =>
+        {
+            rejection = isAccepted(sender, certificate, chain, errors) ? null
+                : certificate is null ? "the client sent no certificate, and this listener has client-certificates = required"
+                : "the client's certificate is not valid for the CAs in broker.security.authorities "
+                    + $"({string.Join(", ", chain?.ChainStatus.Select(each => each.Status) ?? [])})";
+            return rejection is null;
+        };
+        try
+        {
+            await stream.AuthenticateAsServerAsync(options, cancel).ConfigureAwait(false);
+        }
+        catch (AuthenticationException) when (rejection is not null)
+        {
+            throw new AuthenticationException(rejection);
+        }
     }
 
     /// <param name="host">That the other one's certificate must name.</param>

@@ -91,7 +91,7 @@ internal sealed class SocketListener : IClientListener
 
     /// <summary>Apart, so that a node without TLS does not load it.</summary>
     private TlsConnection WithTls(SocketConnection socket) =>
-        new(socket, (stream, end) => stream.AuthenticateAsServerAsync(_certificates!.ForClients(_settings.Certificates), end), TimeProvider.System);
+        new(socket, (stream, end) => _certificates!.AcceptAsync(stream, _settings.Certificates, end), TimeProvider.System);
 
     private static SocketListener Bind(ListenerSettings settings, NodeCertificates? certificates, IPAddress address, int port)
     {

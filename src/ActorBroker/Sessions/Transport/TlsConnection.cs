@@ -207,7 +207,7 @@ internal sealed class TlsConnection : IClientConnection
     {
         _ when _isOpen => cause.Message,
         OperationCanceledException => $"its TLS handshake took longer than {HandshakeMax.TotalSeconds} s",
-        AuthenticationException => $"the TLS handshake failed: {cause.InnerException?.Message ?? cause.Message}",
+        AuthenticationException => $"the TLS handshake failed: {cause.GetBaseException().Message}",
         _ when _speaksTls => $"it disconnected during the TLS handshake: {cause.Message}",
         _ => $"it disconnected during the TLS handshake, or does not speak TLS: {cause.Message}",
     };
