@@ -13,6 +13,8 @@ class TemplateTests(unittest.TestCase):
         for name, values in {
             "image.repository": {"image": {"repository": ""}},
             "replicas": {"replicas": 0},
+            "size": {"storage": {"size": "20GB"}},
+            "external.firstNodePort": {"external": {"enabled": True, "allowUnsecured": True, "type": "NodePort", "firstNodePort": 65535}},
             "adminSecrets": {"auth": {"adminSecrets": "misspelled"}},
             "auth.adminSecret": {"auth": {"usersSecret": "users"}},
             "external.allowUnsecured": {"external": SECURED["external"]},

@@ -9,6 +9,9 @@
 {{- if and .external.enabled (not .external.domain) (or .tls.secret (eq .external.type "LoadBalancer")) }}
 {{- fail "external.domain is empty: load balancers and TLS need a DNS name for each node" }}
 {{- end }}
+{{- if and .external.enabled (eq .external.type "NodePort") (gt (add .external.firstNodePort .replicas) 65536) }}
+{{- fail "external.firstNodePort is too high: each node takes the next port, and the last port is 65535" }}
+{{- end }}
 {{- if and (or .auth.usersSecret .auth.acls .prometheus.basicAuthSecret) (not .auth.adminSecret) }}
 {{- fail "users and ACLs have no effect without authentication: set auth.adminSecret" }}
 {{- end }}
