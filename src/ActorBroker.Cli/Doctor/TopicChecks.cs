@@ -75,14 +75,15 @@ internal static class TopicChecks
                 "see which, and start its node if it is down", "topics", "describe", topic.Name);
         }
 
-        if (!isMoving && led.Count(partition => partition.Replicas is [var first, ..] && first != partition.Leader && partition.InSync.Contains(first) && HasRoom(first)) is > 0 and var other)
+        if (!isMoving && led.Count(partition => partition.Replicas is [var first, ..] && first != partition.Leader
+            && partition.InSync.Contains(first) && CouldLead(first)) is > 0 and var other)
         {
             yield return new(Advice, "leader-not-preferred", topic.Name, $"{PartOf(topic, other)}: not led by the preferred node, so that the load is uneven",
                 "elect the preferred leaders now", "topics", "elect", topic.Name);
         }
 
-        // A node whose disk is full hands its partitions over on purpose.
-        bool HasRoom(NodeId node) => load.Figures.GetValueOrDefault(node)?.Disk?.IsFull != true;
+        // A node whose disk is full hands its partitions over on purpose. One that has just failed is still in the ISR.
+        bool CouldLead(NodeId node) => !load.Absent.Contains(node) && load.Figures.GetValueOrDefault(node)?.Disk?.IsFull != true;
     }
 
     private static string PartOf(TopicDescription topic, int count) =>

@@ -69,6 +69,16 @@ public sealed class DoctorTests
     }
 
     [Fact]
+    public void No_election_is_advised_for_a_preferred_leader_that_does_not_respond()
+    {
+        var load = Loads.Of(Loads.Topic("t", leader: 2)) with { Silent = new Dictionary<NodeId, string> { [new(1)] = "refused" } };
+
+        var findings = TopicChecks.Of(load, new Dictionary<string, IReadOnlyList<ConfigEntry>>());
+
+        Assert.DoesNotContain(findings, finding => finding.Check == "leader-not-preferred");
+    }
+
+    [Fact]
     public void No_election_is_advised_while_nobody_could_hold_it()
     {
         var load = Loads.Of(Loads.Topic("t", leader: 2));
