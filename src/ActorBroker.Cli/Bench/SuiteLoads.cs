@@ -26,7 +26,7 @@ internal static class SuiteLoads
         new("batches-16k", "produce, batches of 16 KB, 32 in flight",
             Moved,
             stage => stage.ProduceAsync(RecordBytes, BatchBytes, inFlight: 32, records: 1_000_000)),
-        new("fetch", "fetch of 1 GB in page cache",
+        new("fetch", "fetch from the page cache",
             Moved,
             stage => stage.FetchAsync()),
         new("one-in-flight", "produce, 1 KB, one in flight",

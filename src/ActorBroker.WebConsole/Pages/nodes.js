@@ -18,7 +18,8 @@ export function diskOf({ disk, id }) {
 function roleOf(place, node) {
   if (place.leader === node) return ['leader', 'leader'];
   if (!place.replicas.includes(node)) return ['coming', 'being copied'];
-  return place.leader == null ? ['lost', 'offline'] : place.inSync.includes(node) ? ['follower', 'in sync'] : ['behind', 'out of sync or offline'];
+  return place.leader == null ? ['lost', 'no leader']
+    : place.inSync.includes(node) ? ['follower', 'in sync'] : ['behind', 'out of sync or offline'];
 }
 
 const nodesOf = place => place.movingTo == null || place.replicas.includes(place.movingTo) ? place.replicas : [...place.replicas, place.movingTo];
@@ -71,11 +72,13 @@ function map(view, nodes, page) {
       ? h('button.chip', { type: 'button', class: look, title, 'aria-label': title, onclick: () => move(view, topic, place) }, place.number)
       : h('span.chip', { class: look, title }, place.number, h('span.unseen', ` (${words})`));
   };
-  const legend = [['leader', 'leader'], ['follower', 'in sync'], ['behind', 'out of sync or offline'], ['coming', 'being copied'], ['lost', 'offline']];
+  const legend = [['leader', 'leader'], ['follower', 'in sync'], ['behind', 'out of sync or offline'], ['coming', 'being copied'],
+    ['lost', 'no leader']];
   return h('section.card.map',
     h('div.card-bar', h('div.chips', legend.map(([look, words]) => h('span.chip', { class: look }, words))), mayMove && muted('Choose a partition to reassign it.')),
     table('Partitions and leaders', [
-      { title: 'Topic', cell: each => [topicLink(each.topic), each.partitionCount > each.partitions.length && h('small.below', `the first of ${number(each.partitionCount)}`)] },
+      { title: 'Topic', cell: each => [topicLink(each.topic), each.partitionCount > each.partitions.length
+        && h('small.below', `${each.partitions.length} of ${number(each.partitionCount)}`)] },
       ...nodes.map(({ id }) => ({
         title: `Node ${id}`,
         cell: each => h('div.chips', each.partitions.filter(place => nodesOf(place).includes(id)).map(place => chip(each.topic, place, id))),

@@ -26,7 +26,8 @@ export const contentOf = (topic, record) => [
   payloadView('Key', record.key, 'none', download(topic, record, 'key')),
   payloadView('Value', record.value, 'none: a tombstone', download(topic, record, 'value')),
   record.headers.length > 0 && h('div.payload',
-    h('div.payload-head', h('h3', 'Headers'), record.headerCount > record.headers.length && muted(`the first of ${count(record.headerCount, 'header')}`)),
+    h('div.payload-head', h('h3', 'Headers'), record.headerCount > record.headers.length
+      && muted(`${record.headers.length} of ${count(record.headerCount, 'header')}`)),
     table('Headers', [
       { title: 'Name', look: 'third', cell: header => h('code', header.name) },
       { title: 'Value', look: 'grow', cell: header => preview(header.value, 'none', 2000) },
