@@ -56,7 +56,7 @@ internal sealed class TieredTopic(string bootstrap, string name) : IDisposable
         {
             next = (await log.ReadAsync(next, 1 << 20)).Next;
             var early = TimeSpan.FromSeconds(rateMax > 0 ? (double)next.Value / RecordsPerMegabyte / rateMax : 0) - clock.Elapsed;
-            if (early > TimeSpan.Zero)
+            if (early >= TimeSpan.FromMilliseconds(1))
             {
                 await Pause.ForAsync(early, default);
             }
