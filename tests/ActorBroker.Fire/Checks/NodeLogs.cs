@@ -42,6 +42,7 @@ internal static partial class NodeLogs
         | its\ TLS\ handshake\ took\ longer    # cut off, or frozen, in the middle of it
         | Consumer's\ session\ with\ node\ .*\ is\ over:\ (the\ connection\ ended|a\ fetch\ was\ not\ answered|[0-9.:]+\ )    # connectors are clients, and lose nodes as all do,
         | WARN\ +(client|actorbroker-client|connect)\ .*(within\ [0-9:]+|for\ [0-9]+\ s\ now|[Ff]enced|NotAvailable)    # wait in vain while most are away, and are replaced meanwhile
+        | Could\ not\ start\ tables;\ retrying:.*LeaderNotAvailable$    # as is the watcher that creates the connectors of tables
         | connector\ definitions;\ retrying:.*the\ handshake\ timed\ out    # their own node, which was frozen with them
         | :\ stopped\ after\ a\ failure,    # which the line before it names
         | \ (confluent-kafka|kafka-python|kafka-java)-[0-9]+-[0-9]+:\ its\ log\ is\ missing    # killed while the topic of a round was made, between its state and its folder
