@@ -215,6 +215,11 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
         }
 
         _registration.Advance();
+        if (_shutdown is null)
+        {
+            _registration.RenewIfDeparted();
+        }
+
         _shutdown?.Advance();
         _isolation.OnTick();
     }

@@ -51,8 +51,18 @@ internal sealed class NodeRegistration(
     {
         if (!IsComplete)
         {
-            var target = leader.Local is not null ? context.Self : leader.Remote is { } link ? context.Links.At(link.Address) : null;
-            target?.Tell(Request(), context.Self);
+            AskLeader();
+        }
+    }
+
+    /// <summary>The departure of this node's previous process can be committed after this one's registration. Only a registration
+    /// undoes it, so call this on each tick until a shutdown begins.</summary>
+    public void RenewIfDeparted()
+    {
+        if (IsComplete && replica.Image.Nodes.GetValueOrDefault(context.Id) is { IsOnline: false, IsLeaving: true, IsGivenUp: false }
+            && _admission.IsDue())
+        {
+            AskLeader();
         }
     }
 
@@ -103,6 +113,12 @@ internal sealed class NodeRegistration(
             IsComplete = true;
             onComplete(image);
         }
+    }
+
+    private void AskLeader()
+    {
+        var target = leader.Local is not null ? context.Self : leader.Remote is { } link ? context.Links.At(link.Address) : null;
+        target?.Tell(Request(), context.Self);
     }
 
     private void Bootstrap()

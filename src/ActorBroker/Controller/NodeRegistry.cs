@@ -70,7 +70,9 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
         leadership.Propose(events, isCommitted =>
         {
             _proposed.Remove(id);
-            if (isCommitted)
+
+            // If the node has left and is being removed, its next process must not take this response for its own.
+            if (isCommitted && leadership.Tip.Image.Nodes.ContainsKey(id))
             {
                 // A node asks until it hears the answer.
                 if (known is not { IsOnline: true } || known.AkkaAddress != command.AkkaAddress)

@@ -202,6 +202,22 @@ public sealed class NodeRegistryTests
     }
 
     [Fact]
+    public void A_restarted_node_is_not_accepted_by_a_registration_that_precedes_its_removal()
+    {
+        _registry.Register(Registration(2), _client);
+        _registry.Leave(new LeaveNode(2, IsGone: true), _client);
+        _registry.Register(Registration(2), _client);
+        _leadership.Commit();
+        Assert.Empty(_client.Take());
+
+        _registry.Register(Registration(2), _client);
+        _leadership.Commit();
+
+        _client.One<NodeAccepted>();
+        Assert.Equal(NodeStatus.Online, Node(2).Status);
+    }
+
+    [Fact]
     public void The_last_node_goes_with_what_it_has()
     {
         _leadership.HaveTopic("orders", 2);
