@@ -454,7 +454,7 @@ public sealed class PartitionLog : IDisposable
             _snapshots.Clear();
             var earlier = new ProducerTable();
             if (ProducerSnapshot.TryDecode(producers, at, earlier)) _snapshots.WriteDurably(earlier, at);
-            _checkpoints.WriteLogStart(at);
+            WriteStart(at);
             _segments.StartOver(at, Settings);
             Marks.Clear();
             if (_cleaning is { } cleaning) cleaning.IsVoid = true;
@@ -572,9 +572,16 @@ public sealed class PartitionLog : IDisposable
         return Retention.CountExpired(_segments, Offsets.Start, age, bytes, end, NowMs());
     }
 
+    /// <summary>Epochs first: a replica that forgets that of its last record votes for candidates that lack committed records.</summary>
+    private void WriteStart(Offset start)
+    {
+        if (_epochs.HasUnsavedEpoch && !Settings.DefersCheckpoints) _epochs.Save();
+        _checkpoints.WriteLogStart(start);
+    }
+
     private void MoveStart(Offset newStart)
     {
-        _checkpoints.WriteLogStart(newStart);
+        WriteStart(newStart);
         Offsets.StartMovedTo(newStart);
         _epochs.LiftStart(FirstBatch);    // replicas compare their logs before the first whole batch
         DeleteSegmentsBelowStart();

@@ -9,7 +9,10 @@ public sealed class SimulationTests(ITestOutputHelper output)
 {
     /// <summary>Every seed that has ever found a fault, with the options of that run. Add to it, and never remove.</summary>
     private static readonly string[] FailedBefore =
-        ["--seed 142", "--seed 1063", "--scenario tiered --minutes 0.5 --seed 105", "--scenario tiered --minutes 0.2 --seed 5420300"];
+    [
+        "--seed 142", "--seed 1063", "--scenario tiered --minutes 0.5 --seed 105", "--scenario tiered --minutes 0.2 --seed 5420300",
+        .. ((int[])[5500574, 5500575, 5500605, 5500635]).Select(seed => $"--scenario idle-replicas --seed {seed}"),
+    ];
 
     /// <summary>Each injected fault, with the first seed that shows it: a change of the code can make that a later one.</summary>
     private static readonly (Lie Lie, int Nodes, int FirstSeed)[] Lies =

@@ -23,6 +23,9 @@ internal sealed class EpochHistory(ILogFiles files, string folder)
 
     public LeaderEpoch Last => _entries.Count == 0 ? LeaderEpoch.None : _entries[^1].Epoch;
 
+    /// <summary>An epoch is known only from its batches, so a crash after their deletion would lose it.</summary>
+    public bool HasUnsavedEpoch { get; private set; }
+
     public (LeaderEpoch Epoch, Offset Start) this[int index] => _entries[index];
 
     /// <summary>A batch of <paramref name="epoch"/> is at <paramref name="start"/>; no effect when that epoch began before.</summary>
@@ -31,7 +34,7 @@ internal sealed class EpochHistory(ILogFiles files, string folder)
         if (epoch <= Last) return;
         Check.That(_entries.Count == 0 || _entries[^1].Start <= start);
         _entries.Add((epoch, start));
-        IsDirty = true;
+        IsDirty = HasUnsavedEpoch = true;
     }
 
     /// <summary>Answers OffsetForLeaderEpoch: largest known epoch not above <paramref name="requested"/> and where it ends.</summary>
@@ -80,7 +83,7 @@ internal sealed class EpochHistory(ILogFiles files, string folder)
         text.Append("0\n").Append(CultureInfo.InvariantCulture, $"{_entries.Count}\n");
         foreach (var (epoch, start) in _entries) text.Append(CultureInfo.InvariantCulture, $"{epoch} {start}\n");
         files.Replace(FilePath, Encoding.ASCII.GetBytes(text.ToString()));
-        IsDirty = false;
+        IsDirty = HasUnsavedEpoch = false;
     }
 
     /// <summary>Reads the file.</summary>
