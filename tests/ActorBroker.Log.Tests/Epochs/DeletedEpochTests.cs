@@ -1,7 +1,7 @@
 using ActorBroker.Testing;
 using static ActorBroker.Log.Tests.LogFixture;
 
-namespace ActorBroker.Log.Tests;
+namespace ActorBroker.Log.Tests.Epochs;
 
 public sealed class DeletedEpochTests
 {
