@@ -141,6 +141,14 @@ internal sealed class LogOpener
         foreach (var name in _inventory.Leftovers) _files.DeleteFile(Path.Combine(_folder, name));
         foreach (var orphan in _inventory.OrphanedIndexes) SegmentList.DeleteFiles(_files, _folder, orphan);
         _checkpoints.RemoveCleanClose();
+
+        // After a crash while starting over. A replica without its last epoch would vote for candidates that lack committed records.
+        if (start > Offset.Zero && _epochs.TryLoad())
+        {
+            _epochs.TruncateTo(start);
+            _epochs.Save();
+        }
+
         var first = NewSegment(start, start, 0, isNew: true);
         _ = first.Log;
         _segments.Add(first);

@@ -26,4 +26,47 @@ public sealed class DeletedEpochTests
         using var reopened = fixture.Open();
         Assert.Equal((At(3), At(3), Epoch(5)), (reopened.Offsets.Start, reopened.Offsets.End, reopened.LastEpoch));
     }
+
+    [Theory]
+    [InlineData(CrashKind.LoseNothing)]
+    [InlineData(CrashKind.LoseUnflushed)]
+    public void A_crash_at_any_step_of_starting_over_keeps_the_old_or_the_new_epoch(CrashKind crash)
+    {
+        var isComplete = false;
+        for (var changes = 0; !isComplete; changes++)
+        {
+            var fixture = new LogFixture();
+            using (var log = fixture.Open())
+            {
+                log.Append(Hundred(0), Epoch(5));
+                log.Flush();
+                fixture.Disk.FailAfter(changes);
+                isComplete = Xunit.Record.Exception(() => log.StartOver(At(100), Epoch(7))) is not LogIOException;
+            }
+
+            fixture.Disk.ClearFaults();
+            fixture.Crash(crash);
+
+            using var reopened = fixture.Open();
+            Assert.Contains(reopened.LastEpoch, isComplete ? [Epoch(7)] : (LeaderEpoch[])[Epoch(5), Epoch(7)]);
+        }
+    }
+
+    [Fact]
+    public void A_crash_that_leaves_no_segment_keeps_the_last_epoch()
+    {
+        var fixture = new LogFixture();
+        using (var log = fixture.Open())
+        {
+            log.Append(Hundred(0), Epoch(5));
+            fixture.Disk.Fail(DiskOperation.Open, LogName(100));
+            Assert.Throws<LogIOException>(() => log.StartOver(At(100), Epoch(7)));
+        }
+
+        fixture.Crash(CrashKind.LoseNothing);
+        Assert.False(fixture.Disk.FileExists(LogPath(0)));
+
+        using var reopened = fixture.Open();
+        Assert.Equal((At(100), At(100), Epoch(5)), (reopened.Offsets.Start, reopened.Offsets.End, reopened.LastEpoch));
+    }
 }
