@@ -8,6 +8,7 @@ internal static class Program
     private static async Task<int> Main(string[] args)
     {
         InlineCompletions.EnableForBrokerSocketsOnly();
+        RemoteBuffers.DisablePooling();
         using var reclaimer = new MemoryReclaimer(TimeProvider.System);
         return await NodeCommand.RunAsync(args, Console.Out, Console.Error).ConfigureAwait(false);
     }
