@@ -538,6 +538,7 @@ public sealed class PartitionLog : IDisposable
     private void NoteCleanClose()
     {
         _segments.Active.FlushIndexes();
+        _epochs.Save();
         _flushes.WritePoint();
         _producers.Expire(NowMs(), Settings.ProducerExpiry);
         _snapshots.WriteDurably(_producers, Offsets.End);

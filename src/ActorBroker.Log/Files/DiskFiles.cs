@@ -17,6 +17,7 @@ public sealed partial class DiskFiles(bool isDurable = true, int openMax = int.M
     private const string BootFile = "/proc/sys/kernel/random/boot_id";
 
     private readonly OpenFiles _open = new(openMax);
+    private readonly FileDeleter _deleter = new();
 
     public string? Boot { get; } = File.Exists(BootFile) ? File.ReadAllText(BootFile).Trim() : null;
 
@@ -35,10 +36,9 @@ public sealed partial class DiskFiles(bool isDurable = true, int openMax = int.M
 
     public IReadOnlyList<string> ListFolders(string folder) => List(folder, static folder => Directory.GetDirectories(folder));
 
-    public void DeleteFile(string path) => Attempt("delete", path, static path =>
+    public void DeleteFile(string path) => Attempt("delete", path, path =>
     {
-        // Deleting what is not there is no error, but a missing folder would be one.
-        if (File.Exists(path)) File.Delete(path);
+        _deleter.Delete(path);
         return true;
     });
 

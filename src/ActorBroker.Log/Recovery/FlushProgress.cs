@@ -44,9 +44,14 @@ internal sealed class FlushProgress(
         && offsets.Flushed > checkpoints.RecoveryPoint && (_rolledSincePoint || _bytesSincePoint >= settings.RecoveryPointBytes);
 
     /// <summary>Writes the recovery point; epochs first, because recovery does not look for them before it.</summary>
+    /// <remarks>Epochs that retention has dropped are not worth two fsyncs: opening drops them again.</remarks>
     public void WritePoint()
     {
-        epochs.Save();
+        if (epochs.HasUnsavedEpoch)
+        {
+            epochs.Save();
+        }
+
         checkpoints.RaiseRecoveryPoint(offsets.Flushed);
         (_bytesSincePoint, _rolledSincePoint) = (0, false);
     }

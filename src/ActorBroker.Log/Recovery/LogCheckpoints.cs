@@ -69,9 +69,9 @@ internal sealed class LogCheckpoints(ILogFiles files, string folder)
     /// <summary>Durable, because files below it are deleted next.</summary>
     public void WriteLogStart(Offset start)
     {
-        if (Volatile.Read(ref _writtenStart) != start.Value)
+        if (Volatile.Read(ref _writtenStart) is var written && written != start.Value)
         {
-            files.Replace(PathOf(LogStartName), Checkpoint.Encode(CheckpointKind.LogStart, start.Value));
+            Write(LogStartName, Checkpoint.Encode(CheckpointKind.LogStart, start.Value), isInPlace: written >= 0);
             Volatile.Write(ref _writtenStart, start.Value);
         }
     }
@@ -97,19 +97,8 @@ internal sealed class LogCheckpoints(ILogFiles files, string folder)
     /// <summary>Durable.</summary>
     public void WriteSmallClose(SmallLogClose close)
     {
-        var path = PathOf(CleanCloseName);
         var bytes = Checkpoint.Encode(CheckpointKind.SmallLogClose, close.End.Value, close.LogBytes, close.LastWriteMs);
-        if (files.FileExists(path))
-        {
-            using var file = files.Open(path);
-            file.Write(bytes, 0);
-            file.Flush();
-        }
-        else
-        {
-            files.Replace(path, bytes);
-        }
-
+        Write(CleanCloseName, bytes, isInPlace: true);
         SmallClose = close;
     }
 
@@ -139,6 +128,22 @@ internal sealed class LogCheckpoints(ILogFiles files, string folder)
         {
             files.DeleteFile(PathOf(CleanCloseName));
             files.FlushFolder(folder);
+        }
+    }
+
+    /// <summary>Durable. Overwriting is atomic within a sector, and takes one fsync instead of two.</summary>
+    private void Write(string name, byte[] bytes, bool isInPlace)
+    {
+        var path = PathOf(name);
+        if (isInPlace && files.FileExists(path))
+        {
+            using var file = files.Open(path);
+            file.Write(bytes, 0);
+            file.Flush();
+        }
+        else
+        {
+            files.Replace(path, bytes);
         }
     }
 

@@ -68,6 +68,23 @@ public sealed class DiskFilesTests : IDisposable
     }
 
     [Fact]
+    public void The_name_of_a_large_file_is_free_as_soon_as_it_is_deleted()
+    {
+        _disk.CreateFolder(_root);
+        for (var i = 0; i < 50; i++)
+        {
+            using (var file = _disk.Open(In("large")))
+            {
+                Assert.Equal(0, file.Length);
+                file.Write([1], 2 * 1024 * 1024);
+            }
+
+            _disk.DeleteFile(In("large"));
+            Assert.Empty(_disk.ListFiles(_root));
+        }
+    }
+
+    [Fact]
     public void A_write_of_more_buffers_than_the_system_takes_at_once_is_whole()
     {
         _disk.CreateFolder(_root);

@@ -101,5 +101,33 @@ public sealed class FsyncCountTests
         Assert.Equal((At(40), At(41), Epoch(2)), (log.Offsets.Start, log.Offsets.End, log.LastEpoch));
     }
 
+    [Fact]
+    public void Steady_retention_makes_the_owner_wait_for_one_fsync_per_segment()
+    {
+        var log = _fixture.Written(1);
+        RollAndDelete();
+
+        Assert.Equal([1, 1, 1], [RollAndDelete(), RollAndDelete(), RollAndDelete()]);
+        _fixture.Crash(CrashKind.LoseUnflushed);
+        var reopened = _fixture.Open();
+        Assert.Equal((At(160), At(161), Epoch(1)), (reopened.Offsets.Start, reopened.Offsets.End, reopened.LastEpoch));
+
+        int RollAndDelete()
+        {
+            for (var i = 0; i < 40; i++)
+            {
+                log.Append(Hundred(i), Epoch(1));
+            }
+
+            log.Offsets.Committed(log.Offsets.End);
+            var ticket = log.BeginFlush();
+            ticket.Run();
+            var before = Fsyncs;
+            log.CompleteFlush(ticket);
+            log.DeleteBefore(log.ActiveSegmentStart);
+            return Fsyncs - before;
+        }
+    }
+
     private int Calls(DiskOperation operation) => _fixture.Disk.Calls.GetValueOrDefault(operation);
 }
