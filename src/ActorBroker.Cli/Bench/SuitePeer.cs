@@ -9,7 +9,7 @@ namespace ActorBroker.Cli.Bench;
 /// <param name="Processes">Its nodes on this machine, if they were named.</param>
 internal sealed record SuitePeer(string Name, BrokerAdmin Admin, IReadOnlyList<BrokerProcess> Processes) : IDisposable
 {
-    /// <summary>Reads <c>NAME=HOST:PORT</c> with <c>,PID</c> or <c>,PID+PID+PID</c> behind it for nodes on this machine.</summary>
+    /// <summary>Reads <c>NAME=HOST:PORT[,HOST:PORT…]</c>, followed by <c>,PID</c> or <c>,PID+PID</c> for nodes on this machine.</summary>
     /// <exception cref="UsageException">It is something else.</exception>
     /// <exception cref="CliException">The process cannot be read.</exception>
     public static SuitePeer Parse(string text, AdminOptions options)
@@ -18,7 +18,7 @@ internal sealed record SuitePeer(string Name, BrokerAdmin Admin, IReadOnlyList<B
         if (parts is not [{ Length: > 0 } name, { Length: > 0 } rest]) throw Wrong();
         var comma = rest.LastIndexOf(',');
         BrokerProcess[] processes = [];
-        if (comma >= 0)
+        if (comma >= 0 && !rest.AsSpan(comma).Contains(':'))
         {
             processes = [.. rest[(comma + 1)..].Split('+').Select(IdOf).Distinct().Select(BrokerProcess.Open)];
             rest = rest[..comma];

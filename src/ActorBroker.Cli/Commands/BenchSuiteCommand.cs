@@ -74,7 +74,12 @@ internal sealed class BenchSuiteCommand
     private void Open(CommandContext context, List<SuitePeer> peers)
     {
         var texts = context.Get(_peers) ?? [];
-        foreach (var text in texts.Length > 0 ? texts : [$"broker={context.Parsed.GetValue(SharedOptions.Bootstrap)}"])
+        if (texts.Length == 0)
+        {
+            peers.Add(new SuitePeer("broker", new BrokerAdmin(context.Admin.Options), []));
+        }
+
+        foreach (var text in texts)
         {
             var peer = SuitePeer.Parse(text, context.Admin.Options);
             if (peers.Exists(other => other.Name == peer.Name)) throw new UsageException($"--peer: two are called '{peer.Name}'");

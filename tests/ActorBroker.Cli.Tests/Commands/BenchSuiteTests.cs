@@ -47,6 +47,16 @@ public sealed class BenchSuiteTests(BrokerFixture broker) : IClassFixture<Broker
         Assert.Contains("no broker answers", (await RunAsync($"bench suite --peer x=127.0.0.1:1 {Small}")).FailedWith(1).Error, StringComparison.Ordinal);
 
     [Theory]
+    [InlineData("--bootstrap ")]
+    [InlineData("--peer broker=")]
+    public async Task A_broker_may_have_several_addresses(string option)
+    {
+        var run = await RunAsync($"bench suite --loads one-in-flight --runs 1 --json {Small} {option}{broker.Bootstrap},{broker.Bootstrap}");
+
+        Assert.Equal("broker", run.Ok().Json[0].GetProperty("broker").GetString());
+    }
+
+    [Theory]
     [InlineData("--loads nothing", "--loads 'nothing' is not one of requests, ")]
     [InlineData("--peer 127.0.0.1:9092", "--peer '127.0.0.1:9092' is not NAME=HOST:PORT")]
     [InlineData("--peer a=127.0.0.1:9092,x", "is not NAME=HOST:PORT")]
