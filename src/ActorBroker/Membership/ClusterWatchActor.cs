@@ -126,7 +126,7 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
         {
             Say(removed.Member, removed.Member.Address.Equals(_cluster.SelfAddress)
                 ? "(this one) was isolated for too long; restarting to rejoin"
-                : "was unreachable for too long: it is excluded from the cluster until it restarts");
+                : "was unreachable for too long, or has restarted: that process is excluded, and a new one can join");
         }
     }
 
