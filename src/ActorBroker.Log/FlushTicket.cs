@@ -13,13 +13,14 @@ public sealed class FlushTicket
     private int _hasRun;
 
     /// <param name="folder">Null when it did not change.</param>
-    /// <param name="other">Another file that has to be as durable; null: none.</param>
+    /// <param name="others">Side files that have to be as durable; null where there is none.</param>
     internal FlushTicket(
-        ILogFiles files, string? folder, int folderChanges, List<Part> parts, SharedFile? other, Offset end, int generation, Action<LogIOException> failed)
+        ILogFiles files, string? folder, int folderChanges, List<Part> parts, SharedFile?[] others, Offset end, int generation,
+        Action<LogIOException> failed)
     {
         (_files, _folder, _failed) = (files, folder, failed);
         (Parts, End, Generation, FolderChanges) = (parts, end, generation, folderChanges);
-        _held = other is null ? [] : [other];
+        _held = [.. others.OfType<SharedFile>()];
         foreach (var part in parts)
         {
             _held.Add(part.Segment.ShareLog());
@@ -33,6 +34,9 @@ public sealed class FlushTicket
     public Offset End { get; }
 
     internal IReadOnlyList<Part> Parts { get; }
+
+    /// <summary>The producer snapshot that it flushes, or <see cref="Offset.None"/>.</summary>
+    internal Offset Snapshot { get; init; }
 
     /// <summary>Tickets from before a truncation say nothing about the log as it is now.</summary>
     internal int Generation { get; }

@@ -33,7 +33,7 @@ public sealed class PartitionLog : IDisposable
         (_files, Folder, Settings, _clock) = (files, folder, settings, clock);
         (_segments, Offsets, _epochs, _producers) = (opened.Segments, opened.Offsets, opened.Epochs, opened.Producers);
         (_snapshots, _checkpoints, Recovery, _hasCleanMarker) = (opened.Snapshots, opened.Checkpoints, opened.Report, opened.HasCleanMarker);
-        _flushes = new FlushProgress(files, folder, _segments, Offsets, _epochs, _checkpoints, _producers.Aborted);
+        _flushes = new FlushProgress(files, folder, _segments, Offsets, _epochs, _checkpoints, _producers.Aborted, _snapshots);
         _reader = new LogReader(_segments);
         _search = new TimestampSearch(_segments);
         (_stagedEnd, _stagedEpoch) = (Offsets.End, _epochs.Last);
@@ -582,6 +582,8 @@ public sealed class PartitionLog : IDisposable
 
     private void MoveStart(Offset newStart)
     {
+        // Only a snapshot recognizes the retry of a deleted batch. Usually the flush that follows each roll has made it durable.
+        if (!_snapshots.IsDurableBefore(newStart) && _segments.Count > 1 && _segments.First.End <= newStart) Flush();
         WriteStart(newStart);
         Offsets.StartMovedTo(newStart);
         _epochs.LiftStart(FirstBatch);    // replicas compare their logs before the first whole batch

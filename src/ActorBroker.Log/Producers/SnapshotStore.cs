@@ -13,9 +13,27 @@ internal sealed class SnapshotStore(ILogFiles files, string folder)
     /// <summary>Offsets, the newest last; null: not looked for yet.</summary>
     private List<Offset>? _found;
 
+    /// <summary>The newest that is known to be on the disk, with the log up to it. It stays until a newer one is.</summary>
+    private Offset _durable = Offset.None;
+
+    /// <summary>The newest snapshot, if it has producers and a power failure could lose it; otherwise <see cref="Offset.None"/>.</summary>
+    public Offset Unflushed { get; private set; } = Offset.None;
+
     private List<Offset> Found => _found ??= Find();
 
-    /// <summary>Writes a snapshot; not durable by itself: one that a crash tore is recognised and ignored.</summary>
+    /// <summary>Whether the producers of the batches before an offset survive a power failure without those batches.</summary>
+    public bool IsDurableBefore(Offset offset) => Unflushed == Offset.None || _durable >= offset;
+
+    /// <summary>For a flush of the log, which then calls <see cref="Flushed"/>. The caller releases it.</summary>
+    public SharedFile? OpenUnflushed() => Unflushed == Offset.None ? null : new SharedFile(files.Open(PathOf(Unflushed)));
+
+    public void Flushed(Offset offset)
+    {
+        _durable = Found.Contains(offset) ? Offset.Max(_durable, offset) : _durable;
+        Unflushed = Unflushed == offset ? Offset.None : Unflushed;
+    }
+
+    /// <summary>Writes a snapshot; durable with the log's next flush. One that a crash tore is recognised and ignored.</summary>
     public void Write(ProducerTable table, Offset offset)
     {
         using (var file = files.Open(PathOf(offset)))
@@ -25,12 +43,14 @@ internal sealed class SnapshotStore(ILogFiles files, string folder)
             file.SetLength(bytes.Length);
         }
 
+        MarkUnflushed(table, offset);
         Added(offset);
     }
 
     public void WriteDurably(ProducerTable table, Offset offset)
     {
         files.Replace(PathOf(offset), ProducerSnapshot.Encode(table, offset));
+        (_durable, Unflushed) = (offset, Offset.None);
         Added(offset);
     }
 
@@ -45,7 +65,12 @@ internal sealed class SnapshotStore(ILogFiles files, string folder)
             var offset = Found[i];
             if (offset <= end)
             {
-                if (files.ReadAll(PathOf(offset)) is { } bytes && ProducerSnapshot.TryDecode(bytes, offset, table)) return offset;
+                if (files.ReadAll(PathOf(offset)) is { } bytes && ProducerSnapshot.TryDecode(bytes, offset, table))
+                {
+                    MarkUnflushed(table, offset);    // a killed process may have left it in the page cache
+                    return offset;
+                }
+
                 unusable.Add(Path.GetFileName(PathOf(offset)));
             }
 
@@ -72,15 +97,22 @@ internal sealed class SnapshotStore(ILogFiles files, string folder)
 
     private string PathOf(Offset offset) => Path.Combine(folder, SegmentFileName.Of(offset, SegmentFileName.ProducerSnapshot));
 
+    private void MarkUnflushed(ProducerTable table, Offset offset) => Unflushed = table.All.Count > 0 ? offset : Offset.None;
+
     private void Added(Offset offset)
     {
         if (!Found.Contains(offset)) Found.Add(offset);
-        while (Found.Count > SnapshotsMax) Remove(0);
+        for (var i = Found.Count - SnapshotsMax - 1; i >= 0; i--)
+        {
+            if (Found[i] != _durable || Unflushed == Offset.None) Remove(i);
+        }
     }
 
     private void Remove(int index)
     {
         files.DeleteFile(PathOf(Found[index]));
+        _durable = _durable == Found[index] ? Offset.None : _durable;
+        Unflushed = Unflushed == Found[index] ? Offset.None : Unflushed;
         Found.RemoveAt(index);
     }
 

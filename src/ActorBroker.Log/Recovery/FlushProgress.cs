@@ -5,7 +5,8 @@ namespace ActorBroker.Log;
 /// <summary>Knows what is on the disk: begins flushes, takes note of those that ran, and writes the recovery point now and then.</summary>
 /// <remarks>Owner: the log.</remarks>
 internal sealed class FlushProgress(
-    ILogFiles files, string folder, SegmentList segments, LogOffsets offsets, EpochHistory epochs, LogCheckpoints checkpoints, AbortedTransactions? aborted)
+    ILogFiles files, string folder, SegmentList segments, LogOffsets offsets, EpochHistory epochs, LogCheckpoints checkpoints,
+    AbortedTransactions? aborted, SnapshotStore snapshots)
 {
     private int _generation;
     private int _folderChangesFlushed;
@@ -21,7 +22,11 @@ internal sealed class FlushProgress(
         }
 
         var changedFolder = segments.FolderChanges > _folderChangesFlushed ? folder : null;
-        return new FlushTicket(files, changedFolder, segments.FolderChanges, parts, aborted?.ShareIfDirty(), offsets.End, _generation, failed);
+        SharedFile?[] sideFiles = [snapshots.OpenUnflushed(), aborted?.ShareIfDirty()];
+        return new FlushTicket(files, changedFolder, segments.FolderChanges, parts, sideFiles, offsets.End, _generation, failed)
+        {
+            Snapshot = snapshots.Unflushed,
+        };
     }
 
     /// <summary>Takes note of a flush; one that began before a truncation says nothing any more.</summary>
@@ -38,6 +43,7 @@ internal sealed class FlushProgress(
 
         _folderChangesFlushed = Math.Max(_folderChangesFlushed, ticket.FolderChanges);
         offsets.FlushedTo(ticket.End);
+        snapshots.Flushed(ticket.Snapshot);
     }
 
     public bool IsPointDue(LogSettings settings) => !settings.DefersCheckpoints
