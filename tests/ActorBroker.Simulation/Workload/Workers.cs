@@ -142,6 +142,11 @@ internal sealed class Workers(VirtualWorld world, BrokerClient client, NodeCalls
                 return false;
             default:
                 world.Note(member.Id, $"has to join: {(ErrorCode)answer.ErrorCode}");
+                if ((ErrorCode)answer.ErrorCode == ErrorCode.GroupIdNotFound && Array.TrueForAll(_committed, offset => offset == 0))
+                {
+                    _owners.Clear();    // an empty group without committed offsets expires, and the next one starts at epoch 1
+                }
+
                 member.HasLeft = member.IsLeaving;
                 member.Epoch = 0;
                 member.Owned.Clear();
