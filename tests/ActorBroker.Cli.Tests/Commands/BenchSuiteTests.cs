@@ -51,7 +51,9 @@ public sealed class BenchSuiteTests(BrokerFixture broker) : IClassFixture<Broker
     [InlineData("--peer broker=")]
     public async Task A_broker_may_have_several_addresses(string option)
     {
-        var run = await RunAsync($"bench suite --loads one-in-flight --runs 1 --json {Small} {option}{broker.Bootstrap},{broker.Bootstrap}");
+        var addresses = $"{broker.Bootstrap},{broker.Bootstrap}";
+
+        var run = await RunAsync($"bench suite --loads one-in-flight --runs 1 --json {Small} {option}{addresses}");
 
         Assert.Equal("broker", run.Ok().Json[0].GetProperty("broker").GetString());
     }
