@@ -9,9 +9,6 @@ internal sealed class MemoryReclaimer : IDisposable
 {
     private const long GrowthBytesMin = 2 * 1024 * 1024;
 
-    /// <summary>M_ARENA_MAX of mallopt(3).</summary>
-    private const int ArenaMaxOption = -8;
-
     /// <summary>A larger heap costs more to collect, so it has to grow by this fraction.</summary>
     private const double GrowthFractionMin = 0.01;
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(20);
@@ -24,25 +21,15 @@ internal sealed class MemoryReclaimer : IDisposable
     public MemoryReclaimer(TimeProvider clock)
     {
         // Only glibc has it.
-        var program = NativeLibrary.GetMainProgramHandle();
-        if (NativeLibrary.TryGetExport(program, "malloc_trim", out var address))
+        if (NativeLibrary.TryGetExport(NativeLibrary.GetMainProgramHandle(), "malloc_trim", out var address))
         {
             _trim = Marshal.GetDelegateForFunctionPointer<MallocTrim>(address);
-
-            // Threads come and go, and by default spread their allocations over eight arenas per core, each of which fragments.
-            if (Environment.GetEnvironmentVariable("MALLOC_ARENA_MAX") is null)
-            {
-                var setOption = Marshal.GetDelegateForFunctionPointer<MallocOption>(NativeLibrary.GetExport(program, "mallopt"));
-                setOption(ArenaMaxOption, Environment.ProcessorCount);
-            }
         }
 
         _timer = clock.CreateTimer(_ => OnTick(), null, Interval, Interval);
     }
 
     private delegate int MallocTrim(nuint padding);
-
-    private delegate int MallocOption(int option, int value);
 
     public void Dispose() => _timer.Dispose();
 
