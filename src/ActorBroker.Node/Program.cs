@@ -1,3 +1,4 @@
+using ActorBroker.Node.Memory;
 using ActorBroker.Sessions.Transport;
 
 namespace ActorBroker.Node;
@@ -9,7 +10,7 @@ internal static class Program
     {
         InlineCompletions.EnableForBrokerSocketsOnly();
         RemoteBuffers.DisablePooling();
-        using var reclaimer = new MemoryReclaimer(TimeProvider.System);
+        using var reclaimer = new MemoryReclaimer(new ProcessMemory(), TimeProvider.System);
         return await NodeCommand.RunAsync(args, Console.Out, Console.Error).ConfigureAwait(false);
     }
 }

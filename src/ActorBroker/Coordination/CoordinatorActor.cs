@@ -11,7 +11,8 @@ namespace ActorBroker.Coordination;
 /// log.</remarks>
 internal abstract class CoordinatorActor : ReceiveActor, IWithTimers, IWithUnboundedStash
 {
-    private const int LoadBytes = 4 * ByteSizes.MiB;
+    /// <summary>Small, because the buffer pool keeps a buffer of this size for every thread that has loaded a coordinator.</summary>
+    private const int LoadBytes = 256 * ByteSizes.KiB;
     private const int StashMax = 10_000;
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(5);

@@ -1,0 +1,18 @@
+namespace ActorBroker.Node.Memory;
+
+/// <summary>The memory of this process, as the <see cref="MemoryReclaimer"/> sees it.</summary>
+internal interface IProcessMemory
+{
+    long ResidentBytes { get; }
+
+    /// <summary>The old generation and the large object heap after the latest collection.</summary>
+    (long LiveBytes, long FragmentedBytes) OldGenerations { get; }
+
+    /// <summary>Starts a full collection that moves no object.</summary>
+    void CollectInBackground();
+
+    /// <summary>Runs a full collection that stops all threads, and returns the free part of the managed heap to the system.</summary>
+    void Compact();
+
+    void TrimNativeHeap();
+}

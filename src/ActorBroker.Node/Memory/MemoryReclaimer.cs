@@ -1,0 +1,65 @@
+namespace ActorBroker.Node.Memory;
+
+/// <summary>Collects garbage whenever the process has grown, and returns the freed memory to the system.</summary>
+/// <remarks>A node promotes so little that .NET can go for an hour without a full collection. Until one runs, it frees neither closed
+/// connections and stopped actors, nor their native TLS state, nor unused pooled buffers. A background collection leaves their space
+/// resident, and later buffers of other sizes do not fit into it, so a small heap is also compacted.</remarks>
+internal sealed class MemoryReclaimer : IDisposable
+{
+    public static readonly TimeSpan Interval = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan CompactionIntervalMin = TimeSpan.FromMinutes(2);
+
+    private const long GrowthBytesMin = 2 * ByteSizes.MiB;
+
+    /// <summary>A larger heap costs more to collect, so it has to grow by this fraction.</summary>
+    private const double GrowthFractionMin = 0.01;
+    private const long FragmentedBytesMin = 4 * ByteSizes.MiB;
+
+    /// <summary>A compaction stops all threads, for a time that grows with the live objects.</summary>
+    private const long CompactedBytesMax = 40 * ByteSizes.MiB;
+
+    private readonly IProcessMemory _memory;
+    private readonly TimeProvider _clock;
+    private readonly ITimer _timer;
+    private long _baseline;
+    private long _compactedAt;
+    private bool _hasCollected;
+
+    public MemoryReclaimer(IProcessMemory memory, TimeProvider clock)
+    {
+        (_memory, _clock, _compactedAt) = (memory, clock, clock.GetTimestamp());
+        _timer = clock.CreateTimer(_ => OnTick(), null, Interval, Interval);
+    }
+
+    public void Dispose() => _timer.Dispose();
+
+    private void OnTick()
+    {
+        if (_hasCollected)
+        {
+            // One tick after the collection, when it has ended and its finalizers have freed their native memory.
+            CompactIfWorthwhile();
+            _memory.TrimNativeHeap();
+            (_baseline, _hasCollected) = (_memory.ResidentBytes, false);
+            return;
+        }
+
+        var resident = _memory.ResidentBytes;
+        _baseline = Math.Min(_baseline, resident);
+        if (resident - _baseline > Math.Max(GrowthBytesMin, _baseline * GrowthFractionMin))
+        {
+            _memory.CollectInBackground();
+            _hasCollected = true;
+        }
+    }
+
+    private void CompactIfWorthwhile()
+    {
+        if (_memory.OldGenerations is { FragmentedBytes: >= FragmentedBytesMin, LiveBytes: <= CompactedBytesMax }
+            && _clock.GetElapsedTime(_compactedAt) >= CompactionIntervalMin)
+        {
+            _memory.Compact();
+            _compactedAt = _clock.GetTimestamp();
+        }
+    }
+}
