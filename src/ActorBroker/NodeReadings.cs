@@ -50,6 +50,9 @@ internal sealed class NodeReadings(
         }
     }
 
+    /// <summary>Not cached with <see cref="Partitions"/>, because passivation leaves the routes unchanged.</summary>
+    public int PassivatedPartitions => directory.Routes.Count(static route => route.Value.Actor is PartitionRef { IsAsleep: true });
+
     /// <summary>Counted once for each state of things: several instruments show a part of it.</summary>
     public PartitionCounts Partitions
     {

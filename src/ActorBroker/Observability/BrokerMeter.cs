@@ -53,6 +53,8 @@ internal sealed class BrokerMeter : IDisposable
             var counts = node.Partitions;
             return [new(counts.Led, new KeyValuePair<string, object?>("role", "leader")), new(counts.Followed, new KeyValuePair<string, object?>("role", "follower"))];
         });
+        Gauge("actorbroker.partition.passivated", "{partition}", "Idle replicas on this node, which have no actor and no open file.",
+            () => One(node.PassivatedPartitions));
         Gauge("actorbroker.partition.fenced", "{partition}", "Partitions of this node that refuse producers, or all clients, after a storage error.", () => One(node.Partitions.Fenced));
         Gauge("actorbroker.partition.under_replicated", "{partition}", "Partitions that this node leads with replicas that are offline or lagging.", () => One(node.Partitions.UnderReplicated));
         Gauge("actorbroker.partition.under_min_in_sync", "{partition}", "Partitions that this node leads with too few replicas in sync for producers with acks=all (min.insync.replicas).", () => One(node.Partitions.UnderMinInSync));

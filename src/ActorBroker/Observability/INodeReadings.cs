@@ -18,6 +18,9 @@ internal interface INodeReadings : IShareReadings
     /// <summary>The partitions that this node holds.</summary>
     PartitionCounts Partitions { get; }
 
+    /// <summary>How many of them are passivated.</summary>
+    int PassivatedPartitions { get; }
+
     /// <summary>The cluster as this node sees it while it leads the metadata; null: another node does.</summary>
     ClusterCounts? Cluster { get; }
 

@@ -29,6 +29,21 @@ public sealed class BrokerMeterTests
     }
 
     [Fact]
+    public async Task A_partition_counts_as_passivated_until_a_record_activates_it()
+    {
+        using var meter = new MeterReading(node: 79);
+        await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { NodeId = 79 });
+        await using var client = await KafkaClient.ConnectAsync(node);
+        await client.CreateTopicAsync("orders", partitions: 3);
+        await Eventually.GetAsync(meter.Read, seen => seen.GetValueOrDefault("partition.passivated") == 3);
+
+        await client.ProduceAsync("orders", 1, "a");
+
+        var seen = meter.Read();
+        Assert.Equal((3, 2), (seen["partition.count leader"], seen["partition.passivated"]));
+    }
+
+    [Fact]
     public async Task A_group_whose_consumers_are_away_is_seen_to_fall_behind_also_after_a_restart()
     {
         using var folder = new TemporaryFolder();
