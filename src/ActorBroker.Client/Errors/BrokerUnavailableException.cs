@@ -6,7 +6,7 @@ public sealed class BrokerUnavailableException(string message, Exception? innerE
     : BrokerException(SessionError.None, true, message, innerException)
 {
     /// <summary>How the reason begins where a broker has refused the login.</summary>
-    internal const string NotLetIn = "it does not let this client in";
+    internal const string NotLetIn = "login refused";
 
     private const int AddressesShownMax = 8;
 
@@ -16,7 +16,9 @@ public sealed class BrokerUnavailableException(string message, Exception? innerE
     /// <summary>The message: what is wrong at each address.</summary>
     internal static string Describe(IReadOnlyCollection<(string Address, string Reason)> tried)
     {
-        var what = tried.Any(one => one.Reason.StartsWith(NotLetIn, StringComparison.Ordinal)) ? "Authentication failed" : "No broker answers";
+        var what = tried.Any(one => one.Reason.StartsWith(NotLetIn, StringComparison.Ordinal)) ? "Authentication failed"
+            : tried.Any(one => one.Reason.StartsWith(Wire.TlsSocket.NoTls, StringComparison.Ordinal)) ? "No TLS connection"
+            : "No broker answers";
         return $"{what} at {string.Join(", ", tried.Take(AddressesShownMax).Select(one => $"{one.Address} ({one.Reason})"))}{(tried.Count > AddressesShownMax ? ", …" : "")}";
     }
 }
