@@ -13,7 +13,7 @@ public sealed class MemoryReclaimerTests
     [Fact]
     public void A_process_that_does_not_grow_is_collected_once()
     {
-        _memory.OldGenerations = (15 * MiB, 14 * MiB);
+        _memory.Heap = (15 * MiB, 33 * MiB);
 
         Run(TimeSpan.FromHours(1), growthPerTick: 0);
 
@@ -21,16 +21,28 @@ public sealed class MemoryReclaimerTests
     }
 
     [Theory]
-    [InlineData(15, 14, 5)]
-    [InlineData(15, 1, 0)]
-    [InlineData(400, 100, 0)]
-    public void Only_a_small_and_fragmented_heap_is_compacted_and_at_most_every_two_minutes(int live, int fragmented, int compactions)
+    [InlineData(15, 60, 10)]
+    [InlineData(15, 33, 0)]
+    [InlineData(400, 600, 0)]
+    public void Only_a_small_and_mostly_unused_heap_is_compacted_and_at_most_once_a_minute(int live, int committed, int compactions)
     {
-        _memory.OldGenerations = (live * MiB, fragmented * MiB);
+        _memory.Heap = (live * MiB, committed * MiB);
 
         Run(TimeSpan.FromMinutes(10), growthPerTick: 5 * MiB);
 
-        Assert.Equal((15, compactions), (_memory.Collections, _memory.Compactions));
+        Assert.Equal(compactions, _memory.Compactions);
+        Assert.InRange(_memory.Collections, 10, 15);
+    }
+
+    [Fact]
+    public void What_a_burst_left_is_returned_although_the_process_no_longer_grows()
+    {
+        _memory.Heap = (15 * MiB, 60 * MiB);
+        _memory.OnCompact = () => _memory.Heap = (15 * MiB, 16 * MiB);
+
+        Run(TimeSpan.FromHours(1), growthPerTick: 0);
+
+        Assert.Equal(1, _memory.Compactions);
     }
 
     private void Run(TimeSpan time, long growthPerTick)
@@ -47,7 +59,9 @@ public sealed class MemoryReclaimerTests
     {
         public long ResidentBytes { get; set; }
 
-        public (long LiveBytes, long FragmentedBytes) OldGenerations { get; set; }
+        public (long LiveBytes, long CommittedBytes) Heap { get; set; }
+
+        public Action? OnCompact { get; set; }
 
         public int Collections { get; private set; }
 
@@ -57,7 +71,11 @@ public sealed class MemoryReclaimerTests
 
         public void CollectInBackground() => Collections++;
 
-        public void Compact() => Compactions++;
+        public void Compact()
+        {
+            Compactions++;
+            OnCompact?.Invoke();
+        }
 
         public void TrimNativeHeap() => Trims++;
     }

@@ -5,8 +5,8 @@ internal interface IProcessMemory
 {
     long ResidentBytes { get; }
 
-    /// <summary>The old generation and the large object heap after the latest collection.</summary>
-    (long LiveBytes, long FragmentedBytes) OldGenerations { get; }
+    /// <summary>The objects in the managed heap, and all the memory that it holds, after the latest collection.</summary>
+    (long LiveBytes, long CommittedBytes) Heap { get; }
 
     /// <summary>Starts a full collection that moves no object.</summary>
     void CollectInBackground();

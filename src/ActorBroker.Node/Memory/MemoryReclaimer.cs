@@ -7,13 +7,15 @@ namespace ActorBroker.Node.Memory;
 internal sealed class MemoryReclaimer : IDisposable
 {
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(20);
-    private static readonly TimeSpan CompactionIntervalMin = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan CompactionIntervalMin = TimeSpan.FromMinutes(1);
 
     private const long GrowthBytesMin = 2 * ByteSizes.MiB;
 
     /// <summary>A larger heap costs more to collect, so it has to grow by this fraction.</summary>
     private const double GrowthFractionMin = 0.01;
-    private const long FragmentedBytesMin = 4 * ByteSizes.MiB;
+
+    /// <summary>Steady traffic needs the young generation's 16 MiB and little more. The rest is left over from bursts.</summary>
+    private const long UnusedBytesMin = 22 * ByteSizes.MiB;
 
     /// <summary>A compaction stops all threads, for a time that grows with the live objects.</summary>
     private const long CompactedBytesMax = 40 * ByteSizes.MiB;
@@ -35,10 +37,11 @@ internal sealed class MemoryReclaimer : IDisposable
 
     private void OnTick()
     {
-        if (_hasCollected)
+        // At every tick: a heap that has stopped growing may still hold what its last burst needed.
+        var hasCompacted = TryCompact();
+        if (_hasCollected || hasCompacted)
         {
-            // One tick after the collection, when it has ended and its finalizers have freed their native memory.
-            CompactIfWorthwhile();
+            // A background collection began a tick ago: it has ended, and its finalizers have freed their native memory.
             _memory.TrimNativeHeap();
             (_baseline, _hasCollected) = (_memory.ResidentBytes, false);
             return;
@@ -53,13 +56,16 @@ internal sealed class MemoryReclaimer : IDisposable
         }
     }
 
-    private void CompactIfWorthwhile()
+    private bool TryCompact()
     {
-        if (_memory.OldGenerations is { FragmentedBytes: >= FragmentedBytesMin, LiveBytes: <= CompactedBytesMax }
-            && _clock.GetElapsedTime(_compactedAt) >= CompactionIntervalMin)
+        var (live, committed) = _memory.Heap;
+        if (live > CompactedBytesMax || committed - live < UnusedBytesMin || _clock.GetElapsedTime(_compactedAt) < CompactionIntervalMin)
         {
-            _memory.Compact();
-            _compactedAt = _clock.GetTimestamp();
+            return false;
         }
+
+        _memory.Compact();
+        _compactedAt = _clock.GetTimestamp();
+        return true;
     }
 }

@@ -5,8 +5,6 @@ namespace ActorBroker.Node.Memory;
 /// <summary>The garbage collector and the C library's allocator.</summary>
 internal sealed class ProcessMemory : IProcessMemory
 {
-    private const int Old = 2, LargeObjects = 3;
-
     /// <summary>Only glibc has it.</summary>
     private readonly MallocTrim? _trim = NativeLibrary.TryGetExport(NativeLibrary.GetMainProgramHandle(), "malloc_trim", out var address)
         ? Marshal.GetDelegateForFunctionPointer<MallocTrim>(address)
@@ -16,13 +14,12 @@ internal sealed class ProcessMemory : IProcessMemory
 
     public long ResidentBytes => Environment.WorkingSet;
 
-    public (long LiveBytes, long FragmentedBytes) OldGenerations
+    public (long LiveBytes, long CommittedBytes) Heap
     {
         get
         {
-            var generations = GC.GetGCMemoryInfo().GenerationInfo;
-            var fragmented = generations[Old].FragmentationAfterBytes + generations[LargeObjects].FragmentationAfterBytes;
-            return (generations[Old].SizeAfterBytes + generations[LargeObjects].SizeAfterBytes - fragmented, fragmented);
+            var heap = GC.GetGCMemoryInfo();
+            return (heap.HeapSizeBytes - heap.FragmentedBytes, heap.TotalCommittedBytes);
         }
     }
 
