@@ -39,7 +39,8 @@ public sealed partial class NodeLogLines : LogLines
         """
         ^(AssociationError|Tried\ to\ associate|Association\ with\ remote\ system)\b.*(refused|[Dd]isassociated|timed\ out|unreachable\ host|No\ route|has\ quarantined|Association\ failed\ with\ [^\ ]+\]\ \[\]$|reset\ by\ peer|Channel\ is\ closed)
         | ^Tried\ to\ associate.*(NullReference|InvalidCast)Exception.*AssociateInternal    # Akka looks into a connection that has ended at once, with TLS and without
-        | ^TLS\ handshake\ failed\ .*(Channel\ is\ closed|reset\ by\ peer) | ^Rejected\ incoming\ connection    # which the line before it tells of, with the reason
+        | ^TLS\ handshake\ failed\ .*(Channel\ is\ closed|reset\ by\ peer|Failed\ to\ write|Broken\ pipe)
+        | ^Rejected\ incoming\ connection    # which the line before it tells of, with the reason
         | ^Failed\ to\ bind | ^Remoting\ error:\ \[Startup\ failed | ^Disassociated | irrecoverably\ failed | has\ quarantined\ this\ system
         | Marking\ node\(s\)\ as\ UNREACHABLE | ^Detected\ unreachable | ^Couldn't\ join\ seed\ nodes | ^heartbeat\ interval\ is\ growing
         | ^Received\ gossip\ where\ this\ member\ has\ been\ downed

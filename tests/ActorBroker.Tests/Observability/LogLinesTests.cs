@@ -42,6 +42,8 @@ public sealed class LogLinesTests
     [InlineData("Couldn't join seed nodes after [2] attempts, will try again. seed-nodes=[b]", false)]
     [InlineData("Unable to REMOVE channel [[::ffff:127.0.0.1]:1->[::ffff:127.0.0.1]:2](Id=3) from connection group. May not shut down cleanly.", false)]
     [InlineData("Tried to associate with unreachable remote address [x]. Caused by: [System.InvalidCastException: Unable to cast\n at TcpTransport.AssociateInternal(Address remoteAddress)]", false)]
+    [InlineData("TLS handshake failed on channel [a->b](Id=1)\n  Error: One or more errors occurred. (Failed to write)", false)]
+    [InlineData("TLS handshake failed on channel [a->b](Id=1)\n  Error: The remote certificate was rejected", true)]
     [InlineData("Scheduled sending of heartbeat was delayed", true)]
     public void Warnings_of_Akka_are_shown_unless_they_are_of_nodes_that_are_away(string text, bool isShown) =>
         Assert.Equal(isShown, IsShown(new Warning("remoting (akka://ActorBroker)", typeof(Akka.Cluster.Cluster), text)));
