@@ -11,13 +11,13 @@ public sealed class MemoryReclaimerTests
     private readonly FakeMemory _memory = new() { ResidentBytes = 150 * MiB };
 
     [Fact]
-    public void A_process_that_does_not_grow_is_collected_once()
+    public void A_process_that_does_not_grow_is_collected_only_twice_after_its_start()
     {
         _memory.Heap = (15 * MiB, 33 * MiB);
 
         Run(TimeSpan.FromHours(1), growthPerTick: 0);
 
-        Assert.Equal((1, 1, 0), (_memory.Collections, _memory.Trims, _memory.Compactions));
+        Assert.Equal((2, 2, 2, 0), (_memory.Discards, _memory.Collections, _memory.Trims, _memory.Compactions));
     }
 
     [Theory]
@@ -67,7 +67,11 @@ public sealed class MemoryReclaimerTests
 
         public int Compactions { get; private set; }
 
+        public int Discards { get; private set; }
+
         public int Trims { get; private set; }
+
+        public void DiscardPooledBuffers() => Discards++;
 
         public void CollectInBackground() => Collections++;
 

@@ -27,6 +27,9 @@ internal sealed class MemoryReclaimer : IDisposable
     private long _compactedAt;
     private bool _hasCollected;
 
+    /// <summary>A burst may outlast the collection that it caused, and threads keep their own buffers until a second one.</summary>
+    private bool _needsSecondCollection;
+
     public MemoryReclaimer(IProcessMemory memory, TimeProvider clock)
     {
         (_memory, _clock, _compactedAt) = (memory, clock, clock.GetTimestamp());
@@ -49,10 +52,12 @@ internal sealed class MemoryReclaimer : IDisposable
 
         var resident = _memory.ResidentBytes;
         _baseline = Math.Min(_baseline, resident);
-        if (resident - _baseline > Math.Max(GrowthBytesMin, _baseline * GrowthFractionMin))
+        var hasGrown = resident - _baseline > Math.Max(GrowthBytesMin, _baseline * GrowthFractionMin);
+        if (hasGrown || _needsSecondCollection)
         {
+            _memory.DiscardPooledBuffers();
             _memory.CollectInBackground();
-            _hasCollected = true;
+            (_hasCollected, _needsSecondCollection) = (true, hasGrown);
         }
     }
 
@@ -64,6 +69,7 @@ internal sealed class MemoryReclaimer : IDisposable
             return false;
         }
 
+        _memory.DiscardPooledBuffers();
         _memory.Compact();
         _compactedAt = _clock.GetTimestamp();
         return true;

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Runtime.InteropServices;
 
 namespace ActorBroker.Node.Memory;
@@ -22,6 +23,8 @@ internal sealed class ProcessMemory : IProcessMemory
             return (heap.HeapSizeBytes - heap.FragmentedBytes, heap.TotalCommittedBytes);
         }
     }
+
+    public void DiscardPooledBuffers() => PooledBuffers.Discard(ArrayPool<byte>.Shared);
 
     public void CollectInBackground() => GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
 
