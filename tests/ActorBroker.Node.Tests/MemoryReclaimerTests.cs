@@ -21,17 +21,17 @@ public sealed class MemoryReclaimerTests
     }
 
     [Theory]
-    [InlineData(15, 60, 10)]
-    [InlineData(15, 33, 0)]
-    [InlineData(400, 600, 0)]
-    public void Only_a_small_and_mostly_unused_heap_is_compacted_and_at_most_once_a_minute(int live, int committed, int compactions)
+    [InlineData(15, 60, 10, 10)]
+    [InlineData(15, 33, 15, 0)]
+    [InlineData(400, 600, 15, 0)]
+    public void Only_a_small_and_mostly_unused_heap_is_compacted_and_at_most_once_a_minute(
+        int live, int committed, int collections, int compactions)
     {
         _memory.Heap = (live * MiB, committed * MiB);
 
         Run(TimeSpan.FromMinutes(10), growthPerTick: 5 * MiB);
 
-        Assert.Equal(compactions, _memory.Compactions);
-        Assert.InRange(_memory.Collections, 10, 15);
+        Assert.Equal((collections, compactions), (_memory.Collections, _memory.Compactions));
     }
 
     [Fact]
