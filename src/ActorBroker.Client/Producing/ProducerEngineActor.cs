@@ -102,6 +102,9 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
         return lane;
     }
 
+    /// <summary>Includes partitions whose first record is accepted, but whose notification has not arrived yet.</summary>
+    private IEnumerable<PartitionLane> AllLanes() => _accumulator.Buffers.Select(LaneOf);
+
     /// <summary>Sends what may be sent.</summary>
     private void Pump(PartitionLane lane)
     {
@@ -486,7 +489,7 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
     {
         var count = new FlushCount(flush.Done);
         OnWake();
-        foreach (var lane in _lanes)
+        foreach (var lane in AllLanes())
         {
             lane.Buffer.TakeAll(_closed);
             Enqueue(lane);
@@ -507,7 +510,7 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
         _isClosing = true;
         Timers.StartSingleTimer(new CloseTick(), new CloseTick(), close.Timeout);
         OnWake();
-        foreach (var lane in _lanes)
+        foreach (var lane in AllLanes())
         {
             Pump(lane);
         }
@@ -522,7 +525,7 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
             return;
         }
 
-        foreach (var lane in _lanes)
+        foreach (var lane in AllLanes())
         {
             Gather(lane);
             if (lane.Queue.Count > 0)

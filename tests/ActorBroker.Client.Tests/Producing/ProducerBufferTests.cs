@@ -148,6 +148,27 @@ public sealed class ProducerBufferTests
         await FakeCluster.Outcome(producer.DisposeAsync().AsTask());
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Flushing_and_disposing_write_the_first_records_of_a_partition_that_the_engine_has_not_heard_of(bool disposes)
+    {
+        using var broker = new FakeProducerBroker("batch-bytes = 1KiB", partitions: 2);
+        using var partitioner = new PausingPartitioner(pausedPartition: 1);
+        var producer = broker.NewProducer(new() { Partitioner = partitioner });
+        await FakeCluster.Outcome(producer.SendAsync(new("t", "k", "loads the metadata") { Partition = 0 }));
+        var full = Task.Run(() => producer.SendAsync(new("t", "k", new string('x', 2000)) { Partition = 1 }));
+        await FakeCluster.Outcome(partitioner.Paused);
+        var accepted = producer.SendAsync(new("t", "k", "accepted") { Partition = 1 });
+
+        await FakeCluster.Outcome(disposes ? producer.DisposeAsync().AsTask() : producer.FlushAsync());
+
+        var written = broker.Values(partition: 1);
+        partitioner.Resume();
+        Assert.Equal(2, written.Count);
+        await FakeCluster.Outcome(Task.WhenAll(full, accepted));
+    }
+
     [Fact]
     public async Task What_is_pending_fails_when_the_actor_system_ends()
     {

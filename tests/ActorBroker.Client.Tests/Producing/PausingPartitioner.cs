@@ -1,0 +1,26 @@
+using ActorBroker.Log;
+
+namespace ActorBroker.Client.Tests.Producing;
+
+/// <summary>Holds the thread that closes a partition's first batch: its record is buffered, and the engine is not yet notified.</summary>
+internal sealed class PausingPartitioner(int pausedPartition) : IPartitioner, IDisposable
+{
+    private readonly TaskCompletionSource _paused = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _resumed = new();
+
+    public Task Paused => _paused.Task;
+
+    public int Choose(string topic, NullableBytes key, int partitionCount) => 0;
+
+    public void BatchClosed(string topic, int partition)
+    {
+        if (partition == pausedPartition && _paused.TrySetResult())
+        {
+            _resumed.Task.Wait();
+        }
+    }
+
+    public void Resume() => _resumed.TrySetResult();
+
+    public void Dispose() => Resume();
+}
