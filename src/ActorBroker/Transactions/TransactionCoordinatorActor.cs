@@ -80,6 +80,11 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
                 entry.Untold = [.. entry.State.Partitions];
                 TellPartitions(entry);
             }
+            else if (entry.State.Status == TransactionStatus.Ongoing)
+            {
+                // Only the time of day connects two coordinators. A start in the future comes from a wrong clock.
+                entry.OpenedAt = Now - TimeSpan.FromMilliseconds(Math.Clamp(WallNow - entry.State.StartedAt, 0, int.MaxValue));
+            }
         }
 
         EnsureTicks(_entries.Values.Any(NeedsTicks));
@@ -249,6 +254,11 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
             return;
         }
 
+        if (entry.State.Status != TransactionStatus.Ongoing)
+        {
+            entry.OpenedAt = Now;
+        }
+
         entry.IsStoring = true;
         Records.Write([(TransactionRecords.KeyOf(entry.Id), TransactionRecords.ValueOf(next))], null, written =>
         {
@@ -355,7 +365,7 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
             {
                 TellPartitions(entry);
             }
-            else if (entry is { IsStoring: false, State.Status: TransactionStatus.Ongoing } && wallNow - entry.State.StartedAt > entry.State.Timeout.TotalMilliseconds)
+            else if (entry is { IsStoring: false, State.Status: TransactionStatus.Ongoing } && now - entry.OpenedAt > entry.State.Timeout)
             {
                 Log.Info("Transaction of {0} takes longer than its {1}: it is aborted", entry.Id, entry.State.Timeout);
                 AbortLate(entry, wallNow);

@@ -12,6 +12,9 @@ internal sealed class TransactionEntry(string id)
     /// <summary>As it is stored.</summary>
     public TransactionState State { get; set; } = TransactionState.None;
 
+    /// <summary>When the open transaction began, on the monotonic clock: a step of the time of day must not end or prolong it.</summary>
+    public TimeSpan OpenedAt { get; set; }
+
     /// <summary>A change is being stored: others have to wait.</summary>
     public bool IsStoring { get; set; }
 

@@ -16,6 +16,7 @@ internal sealed class CoordinatorRig : IDisposable
 
     private readonly IActorRef _partition;
     private readonly IActorRef _parent;
+    private readonly VirtualTime _clock;
     private IActorRef _coordinator = ActorRefs.Nobody;
 
     private CoordinatorRig(ActorSystem system, ModelLog log, Func<PartitionRoute, PartitionDirectory, TimeProvider, Props> coordinator)
@@ -25,7 +26,8 @@ internal sealed class CoordinatorRig : IDisposable
         var route = new PartitionRoute(_partition, PartitionRole.Leader, new(1), Guid.Empty, Defaults.TopicDefaults, null);
         var directory = new PartitionDirectory();
         directory.Set(Partition, route);
-        var props = coordinator(route, directory, new VirtualTime(system.Scheduler)).WithDispatcher(CallingThreadDispatcher.Id);
+        _clock = new VirtualTime(system.Scheduler);
+        var props = coordinator(route, directory, _clock).WithDispatcher(CallingThreadDispatcher.Id);
         _parent = Start(system, context => _coordinator = context.ActorOf(props), (message, _) => Received.Add(message));
     }
 
@@ -47,6 +49,9 @@ internal sealed class CoordinatorRig : IDisposable
             Partition, route, Defaults.Transactions with { IdExpiry = TimeSpan.FromMinutes(1) }, directory, clock));
 
     public void Tell(object command, IActorRef? client = null) => _coordinator.Tell(command, client ?? _parent);
+
+    /// <summary>Moves the coordinator's time of day, while no time passes.</summary>
+    public void StepClock(TimeSpan by) => _clock.Step += by;
 
     /// <summary>Sends a command, lets the log serve everything, and returns the last reply of this type.</summary>
     public T Ask<T>(object command)
@@ -79,10 +84,12 @@ internal sealed class CoordinatorRig : IDisposable
 
     private sealed class VirtualTime(IScheduler scheduler) : TimeProvider
     {
+        public TimeSpan Step { get; set; }
+
         public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
         public override long GetTimestamp() => scheduler.Now.Ticks;
 
-        public override DateTimeOffset GetUtcNow() => scheduler.Now;
+        public override DateTimeOffset GetUtcNow() => scheduler.Now + Step;
     }
 }
