@@ -328,7 +328,8 @@ public sealed class BrokerNode : IAsyncDisposable
 
         NodeStorage.Register(system, storage);
         var cluster = Akka.Cluster.Cluster.Get(system);
-        var hadOthers = PeersFile.Read(options.Files!, data.Path).Any(peer => peer.Node != settings.NodeId);
+        var peers = PeersFile.Read(options.Files!, data.Path);
+        var hadOthers = peers.Any(peer => peer.Node != settings.NodeId);
         system.ActorOf(Props.Create<ClusterWatchActor>(hadOthers, (Action<MajorityReach>)(reach => broker.Tell(reach))), "cluster");
         system.ActorOf(Props.Create<IncompatiblePeerActor>(clock), "peers");
         if (Discovery.Read(system.Settings.Config) is { NeedsWitness: true })
@@ -346,7 +347,8 @@ public sealed class BrokerNode : IAsyncDisposable
             settings.NodeId.Value, new PeerKey(RandomNumberGenerator.GetBytes(PeerKey.Bytes)), PlacesOf(listeners, cluster.SelfAddress.Host), new SocketPeerNetwork(security.Certificates));
         var (image, directory) = (new PublishedImage(), new PartitionDirectory());
         var surroundings = new NodeSurroundings(
-            Props.Create(() => new ClusterMembersActor()).WithDispatcher("broker.control-dispatcher"), identity, new Random(options.Seed ?? data.Id.GetHashCode()), Guid.NewGuid)
+            Props.Create<ClusterMembersActor>(peers.Count == 0).WithDispatcher("broker.control-dispatcher"),
+            identity, new Random(options.Seed ?? data.Id.GetHashCode()), Guid.NewGuid)
 #pragma warning restore RS0030
         {
             Security = security.ForClients(image, clock),

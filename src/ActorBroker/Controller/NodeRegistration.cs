@@ -88,8 +88,10 @@ internal sealed class NodeRegistration(
     {
         if (replica.Log is not null && (accepted.ClusterId != replica.ClusterId || accepted.Incarnation != replica.Incarnation))
         {
-            Fail($"its data folder holds metadata of cluster {replica.ClusterId}, incarnation {replica.Incarnation}, and the cluster "
-                + $"expects {accepted.ClusterId}, incarnation {accepted.Incarnation}: start it with an empty data folder");
+            Fail($"its data folder {context.Node.Storage.DataFolder} holds metadata of cluster {ClusterImage.TextOf(replica.ClusterId)}, "
+                + $"incarnation {replica.Incarnation}, and the cluster expects {ClusterImage.TextOf(accepted.ClusterId)}, incarnation "
+                + $"{accepted.Incarnation}. If the node has run with another data folder since, use that one. "
+                + "Otherwise start it with an empty data folder, while the other nodes run");
             return;
         }
 

@@ -305,5 +305,7 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
 
     /// <summary>Why a node with another cluster's data folder is refused.</summary>
     public static string OtherCluster(Guid folder, ClusterImage image) =>
-        $"its data folder belongs to cluster {ClusterImage.TextOf(folder)}, and this is cluster {image.ClusterIdText}: start it with the seeds of its own cluster, or with an empty data folder";
+        $"its data folder belongs to cluster {ClusterImage.TextOf(folder)}, and this is cluster {image.ClusterIdText}: "
+        + "start it with the seeds of its own cluster. If an empty seed has formed this cluster by mistake, stop and empty that seed, "
+        + "and start it after the others. Only to discard this node's data, start it with an empty data folder";
 }

@@ -19,9 +19,18 @@ internal sealed class ClusterMembersActor : ReceiveActor, IWithTimers
     private static readonly TimeSpan ListenInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly Akka.Cluster.Cluster _cluster = Akka.Cluster.Cluster.Get(Context.System);
+    private bool _awaitsSeeds;
 
-    public ClusterMembersActor()
+    /// <param name="isNew">The node's data directory knows of no cluster.</param>
+    public ClusterMembersActor(bool isNew)
     {
+        _awaitsSeeds = isNew && SeedProbeActor.IsNeededIn(_cluster);
+        if (_awaitsSeeds)
+        {
+            Context.Watch(Context.ActorOf(Props.Create<SeedProbeActor>().WithDispatcher(Context.Props.Dispatcher), "seeds"));
+        }
+
+        Receive<Terminated>(_ => OnSeedsProbed());
         Receive<ClusterEvent.CurrentClusterState>(OnState);
         Receive<ClusterEvent.IClusterDomainEvent>(_ => _cluster.SendCurrentClusterState(Self));
         Receive<ListenTick>(_ => _cluster.SendCurrentClusterState(Self));
@@ -33,11 +42,18 @@ internal sealed class ClusterMembersActor : ReceiveActor, IWithTimers
 
     protected override void PostStop() => _cluster.Unsubscribe(Self);
 
+    private void OnSeedsProbed()
+    {
+        _cluster.SendCurrentClusterState(Self);
+        _awaitsSeeds = false;
+    }
+
     private void OnState(ClusterEvent.CurrentClusterState state)
     {
         Context.Parent.Tell(new MembersSeen(
             [.. state.Members.Order(Comparer<Member>.Create((one, other) => one.IsOlderThan(other) ? -1 : other.IsOlderThan(one) ? 1 : 0))
-                .Select(member => new ClusterMember(member.Address, NodeOf(member), member.Status, !state.Unreachable.Contains(member) || Hears(member.Address)))]));
+                .Select(member => new ClusterMember(member.Address, NodeOf(member), member.Status, !state.Unreachable.Contains(member) || Hears(member.Address)))],
+            _awaitsSeeds));
         if (state.Unreachable.Count > 0)
         {
             Timers.StartSingleTimer(nameof(ListenTick), new ListenTick(), ListenInterval);

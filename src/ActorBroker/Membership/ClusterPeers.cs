@@ -16,6 +16,9 @@ internal sealed class ClusterPeers(Address self)
     /// <summary>What the nodes have told, see <see cref="Reads"/>.</summary>
     public ImmutableDictionary<NodeId, int> Versions { get; private set; } = ImmutableDictionary<NodeId, int>.Empty;
 
+    /// <summary>A seed may be running that is no member yet.</summary>
+    public bool AwaitsSeeds { get; private set; }
+
     /// <summary>This node is a full member.</summary>
     public bool IsUp => _members.Any(member => member.Address.Equals(Self) && member.IsUp);
 
@@ -26,7 +29,7 @@ internal sealed class ClusterPeers(Address self)
     public IEnumerable<Address> Others => _members.Select(member => member.Address).Where(address => !address.Equals(Self)).Distinct();
 
     /// <summary>Takes over what is known now, as a whole.</summary>
-    public void Follow(MembersSeen seen) => _members = seen.Members;
+    public void Follow(MembersSeen seen) => (_members, AwaitsSeeds) = (seen.Members, seen.AwaitsSeeds);
 
     /// <summary>A node has told which events of the metadata log it knows, see <see cref="MetadataState.EventsVersion"/>.</summary>
     public void Reads(NodeId node, int events) => Versions = Versions.SetItem(node, events);

@@ -7,7 +7,8 @@ namespace ActorBroker.Membership;
 
 /// <summary>Event, to the transport from its child: who is there now. Comes at the start and after every change.</summary>
 /// <param name="Members">All of them, the oldest first.</param>
-internal sealed record MembersSeen(ImmutableArray<ClusterMember> Members);
+/// <param name="AwaitsSeeds">A seed may be running that is no member yet: see <see cref="SeedProbeActor"/>.</param>
+internal sealed record MembersSeen(ImmutableArray<ClusterMember> Members, bool AwaitsSeeds = false);
 
 /// <summary>A process that has joined.</summary>
 /// <param name="Node">The number that it says it has; several may say the same (a restart, a conflict).</param>

@@ -27,7 +27,8 @@ internal sealed class NodeAdmission(ClusterPeers peers, Func<TimeSpan> now)
     public long Version { get; private set; }
 
     /// <summary>This member may found a cluster.</summary>
-    public bool MayFound => peers.IsOldest && peers.Others.All(other => _answers.TryGetValue(other, out var hasMetadata) && !hasMetadata);
+    public bool MayFound => peers.IsOldest && !peers.AwaitsSeeds
+        && peers.Others.All(other => _answers.TryGetValue(other, out var hasMetadata) && !hasMetadata);
 
     /// <summary>Nobody objects.</summary>
     public bool MayServe => IsAccepted && peers.IsUp
