@@ -12,6 +12,7 @@ using ActorBroker.Cli.Migration;
 using ActorBroker.Cli.Output;
 using ActorBroker.Cli.Top;
 using ActorBroker.Client;
+using ActorBroker.Messages.Configuration;
 
 namespace ActorBroker.Cli;
 
@@ -50,7 +51,8 @@ internal static class CommandLine
         {
             return Ok;   // the reader has seen enough, as with `| head`
         }
-        catch (Exception failure) when (failure is CliException or BrokerException or OperationCanceledException or IOException or UnauthorizedAccessException)
+        catch (Exception failure) when (failure is CliException or BrokerException or SettingsException or OperationCanceledException
+            or IOException or UnauthorizedAccessException)
         {
             await io.Error.WriteLineAsync(failure is OperationCanceledException ? "interrupted" : $"{io.ErrorPalette.Paint("error:", Tone.Bad)} {ErrorText.Of(failure)}");
             return failure is UsageException ? WrongUsage : Failed;

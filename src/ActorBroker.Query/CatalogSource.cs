@@ -81,14 +81,15 @@ internal sealed class CatalogSource : ITableSource
         }
         catch (Exception cause) when (cause is HttpRequestException or OperationCanceledException && !ct.IsCancellationRequested)
         {
-            throw new CliException($"the catalog {_http.BaseAddress} cannot be reached: {cause.GetBaseException().Message}", cause);
+            var why = RegistryAccess.WhyUnreachable(_http.BaseAddress!, cause);
+            throw new CliException($"the catalog {_http.BaseAddress} cannot be reached: {why}", cause);
         }
     }
 
     private CliException FailureOf(Response response)
     {
         var why = response.Status == HttpStatusCode.Unauthorized
-            ? "set basic.auth.user.info=USER:PASSWORD in the client config"
+            ? RegistryAccess.WhyUnauthorized(_http)
             : (Parse(response.Body)?["error"] as JsonObject)?["message"]?.ToString() ?? "the URL of a node's catalog ends in /iceberg";
         return new CliException($"the catalog {_http.BaseAddress} returned {(int)response.Status}: {TextTable.Printable(why)}");
     }

@@ -1,6 +1,7 @@
 using ActorBroker.Cli;
 using ActorBroker.Cli.Commands;
 using ActorBroker.Cli.Input;
+using ActorBroker.Cli.Output;
 using ActorBroker.Client;
 using ActorBroker.Connect;
 using ActorBroker.Connect.Catalogs;
@@ -51,11 +52,26 @@ internal sealed class QueryRun(CommandContext context, ITableSource source, stri
         _cache.RemoveUnused();
 
         // A name that is no topic is left to DuckDB: it may be a common table expression or a file.
-        foreach (var spellings in names.GroupBy(name => TableLocator.TopicFor(string.Join('.', name), topics.Keys)))
+        var byTopic = names.ToLookup(name => TableLocator.TopicFor(string.Join('.', name), topics.Keys));
+        foreach (var spellings in byTopic)
         {
             if (spellings.Key is { } topic) engine.CreateViews(spellings, await ViewOfAsync(topics[topic]));
         }
 
+        try
+        {
+            await PrintAsync(engine, sql);
+        }
+        catch (DuckDBException failed) when (byTopic[null].FirstOrDefault(name => SqlEngine.SaysIsMissing(failed, name)) is { } name)
+        {
+            throw new CliException(
+                $"topic {TextTable.Printable(string.Join('.', name))} does not exist, or this user may not read it: "
+                + "see `actorbroker topics list` and `actorbroker acls list`", failed);
+        }
+    }
+
+    private async Task PrintAsync(SqlEngine engine, string sql)
+    {
         var format = context.IsJson ? "json" : context.Get(QueryCommand.Format);
         await (format == "table"
             ? ResultPrinter.PrintTableAsync(engine, sql, context.Output, context.Io)

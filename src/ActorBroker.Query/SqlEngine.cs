@@ -33,6 +33,11 @@ internal sealed class SqlEngine : IDisposable
     public static string MessageOf(Exception failure) =>
         TextTable.Printable(failure.Message.Split("\nLINE ")[0].Trim().ReplaceLineEndings(" "));
 
+    /// <summary>Whether a statement failed because a table of this name, its schema or its database is unknown.</summary>
+    public static bool SaysIsMissing(DuckDBException failure, string[] name) =>
+        ((string[])[$"Table with name {name[^1]}", $"Table with name \"{string.Join('.', name)}\"", $"Catalog \"{name[0]}\""])
+        .Any(subject => failure.Message.Contains($"{subject} does not exist", StringComparison.Ordinal));
+
     /// <summary>The names of the tables in a statement, each split at its unquoted dots.</summary>
     /// <exception cref="CliException">It is not one valid SELECT statement.</exception>
     public List<string[]> TablesIn(string sql)

@@ -17,7 +17,7 @@ internal static class ErrorText
         BrokerUnavailableException when failure.Message.Contains(KafkaConnection.Wordless, StringComparison.Ordinal) => $"{Begin(failure.Message)}: for TLS, see --client-config",
         BrokerUnavailableException when failure.Message.Contains(KafkaConnection.HandshakeTimedOut, StringComparison.Ordinal) =>
             $"{Begin(failure.Message)}: if the broker is busy, raise --timeout; for TLS, see --client-config",
-        BrokerUnavailableException => $"{Begin(failure.Message)}: start one with `dotnet run -c Release --project src/ActorBroker.Node`, or give --bootstrap HOST:PORT",
+        BrokerUnavailableException => $"{Begin(failure.Message)}: start the node, or name one that runs with --bootstrap HOST:PORT",
         BrokerTimeoutException { InnerException: BrokerException { Reason: KafkaConnection.Starting } } =>
             $"{Begin(failure.Message)}. To authenticate, see --client-config. "
             + "Or the node is waiting for the other nodes of its cluster: "

@@ -45,6 +45,17 @@ internal static class RegistryAccess
         string? Setting(string name) => settings.GetValueOrDefault(name) is [_, ..] value ? value : null;
     }
 
+    /// <summary>The remedy for status 401.</summary>
+    public static string WhyUnauthorized(HttpClient http) => http.DefaultRequestHeaders.Authorization is null
+        ? "set basic.auth.user.info=USER:PASSWORD in the client config"
+        : "wrong user or password in basic.auth.user.info of the client config";
+
+    /// <summary>Why a request got no response. A TLS port closes a plain connection without one.</summary>
+    public static string WhyUnreachable(Uri root, Exception cause) => cause.GetBaseException().Message
+        + (root.Scheme == "http" && cause is HttpRequestException { HttpRequestError: HttpRequestError.ResponseEnded }
+            ? " If the port uses TLS, begin the URL with https://"
+            : "");
+
     private static RegistryClient BuiltIn(CommandContext context)
     {
         SchemaRegistry? registry = null;
@@ -85,13 +96,12 @@ internal static class RegistryAccess
             http.MaxResponseContentBufferSize = ResponseBytesMax;
             using var response = await http.SendAsync(message, ct);
             return (int)response.StatusCode == 401
-                ? throw new CliException(
-                    $"the schema registry {root} answers 401: set basic.auth.user.info=USER:PASSWORD in the client config")
+                ? throw new CliException($"the schema registry {root} answers 401: {WhyUnauthorized(http)}")
                 : new((int)response.StatusCode, Encoding.UTF8.GetString(await response.Content.ReadAsByteArrayAsync(ct)));
         }
         catch (Exception cause) when (cause is HttpRequestException or OperationCanceledException)
         {
-            var why = cause is OperationCanceledException ? "no response in time" : cause.GetBaseException().Message;
+            var why = cause is OperationCanceledException ? "no response in time" : WhyUnreachable(root, cause);
             throw new CliException($"the schema registry {root} cannot be reached: {why}", cause);
         }
     }

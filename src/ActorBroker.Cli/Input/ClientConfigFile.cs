@@ -12,6 +12,8 @@ internal static class ClientConfigFile
     /// <summary>As Kafka's own client has it (KIP-768).</summary>
     private const string TokenAddress = "sasl.oauthbearer.token.endpoint.url";
 
+    private static readonly string[] TlsFiles = ["ssl.ca.location", "ssl.certificate.location", "ssl.key.location"];
+
     /// <param name="path">Null: the file that the environment names, if it does.</param>
     /// <exception cref="CliException">The file cannot be read, or says what does not fit together.</exception>
     /// <returns>Also where brokers are; null: the file does not say.</returns>
@@ -27,7 +29,13 @@ internal static class ClientConfigFile
         try
         {
             settings = Properties(path);
-            return (ClientSecurity.Of(settings, TokenOf(settings)), settings.GetValueOrDefault(Brokers));
+            var security = ClientSecurity.Of(settings, TokenOf(settings));
+            if (security.UsesTls && TlsFiles.FirstOrDefault(name => IsMissing(settings, name)) is { } missing)
+            {
+                throw new CliException($"{path}: {missing}={settings[missing]}: no such file in the working directory, or beside this one");
+            }
+
+            return (security, settings.GetValueOrDefault(Brokers));
         }
         catch (Exception cause) when (cause is ArgumentException or IOException or UnauthorizedAccessException)
         {
@@ -60,8 +68,20 @@ internal static class ClientConfigFile
         }
 
         JavaProperties.Translate(settings);
+        foreach (var name in TlsFiles.Append("schema.registry.ssl.ca.location").Where(name => IsMissing(settings, name)))
+        {
+            // The working directory comes first, as for librdkafka.
+            if (Path.Combine(Path.GetDirectoryName(Path.GetFullPath(path!))!, settings[name]) is var beside && File.Exists(beside))
+            {
+                settings[name] = beside;
+            }
+        }
+
         return settings;
     }
+
+    private static bool IsMissing(Dictionary<string, string> settings, string name) =>
+        settings.GetValueOrDefault(name) is [_, ..] file && !File.Exists(file);
 
     /// <summary>Read for each login: whoever gets tokens writes a new one there before the old one ends.</summary>
     private static Func<CancellationToken, Task<string>>? TokenOf(Dictionary<string, string> settings) =>

@@ -72,10 +72,13 @@ internal sealed class ClosedCluster(string folder, IReadOnlyList<string> hosts, 
         var (isLocal, offset) = (IsLocal(host), Before(index));
         var listens = isLocal ? $"host = {Quote(host)}" : $"host = \"0.0.0.0\", advertised-host = {Quote(host)}";
         var seeds = string.Join(", ", hosts.Select((seed, i) => $"\"akka.ssl.tcp://ActorBroker@{Address(seed, AkkaPort + Before(i))}\""));
+
+        // Absolute on this machine: started from another directory, the node would join with no data.
+        var data = isLocal ? Path.GetFullPath($"data/node-{index + 1}") : $"data/node-{index + 1}";
         return string.Create(CultureInfo.InvariantCulture, $$"""
             broker {
               node-id = {{index + 1}}
-              {{(hosts.Count(other => other == host) > 1 ? $"data-dir = \"data/node-{index + 1}\"" : "# data-dir = \"/var/lib/actorbroker\"")}}
+              {{(hosts.Count(other => other == host) > 1 ? $"data-dir = {Quote(data)}" : "# data-dir = \"/var/lib/actorbroker\"")}}
               kafka { {{listens}}, port = {{KafkaPort + offset}}, protocol = sasl_ssl }
               http.port = {{HttpPort + offset}}
               security {

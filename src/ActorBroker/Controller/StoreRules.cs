@@ -14,7 +14,7 @@ internal static class StoreRules
     /// <returns>Null if a topic can have these settings.</returns>
     public static string? WhyNotUse(ControllerSettings settings, ClusterImage image, ImmutableDictionary<string, string> configs) =>
         !settings.HasSharedStore && image.Nodes.Count > 1 && SettingThatUsesStore(settings, configs) is { } setting
-            ? $"{setting}=true cannot be used: {NodeBucket.NotShared}."
+            ? $"{setting}=true cannot be used: node {settings.Node.Id} has no shared store, and {NodeBucket.NotShared}."
             : null;
 
     /// <returns>Null if another node can join.</returns>

@@ -1,12 +1,33 @@
 using ActorBroker.Cli.Input;
+using ActorBroker.Cli.Tests.Support;
 
 namespace ActorBroker.Cli.Tests.Input;
 
 public sealed class ClientConfigFileTests : IDisposable
 {
-    private readonly string _path = Path.GetTempFileName();
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("actorbroker-client-config-");
+    private readonly string _path;
+    private readonly string _authority;
 
-    public void Dispose() => File.Delete(_path);
+    public ClientConfigFileTests()
+    {
+        (_path, _authority) = (Path.Combine(_folder.FullName, "client.properties"), Path.Combine(_folder.FullName, "ca.pem"));
+        File.WriteAllText(_authority, "not a certificate");
+    }
+
+    public void Dispose() => _folder.Delete(recursive: true);
+
+    [Theory]
+    [InlineData("ssl.ca.location=missing.pem", "ssl.ca.location=missing.pem: no such file")]
+    [InlineData("ssl.certificate.location=ca.pem", "error: ")]
+    public async Task An_unusable_TLS_file_fails_a_command_with_one_line(string setting, string expected)
+    {
+        await File.WriteAllTextAsync(_path, $"security.protocol=SSL\n{setting}\n");
+
+        var run = await CliRun.OfAsync("connect", "status", "-F", _path, "-b", "127.0.0.1:1");
+
+        Assert.Contains(expected, run.FailedWith(1).Error, StringComparison.Ordinal);
+    }
 
     [Fact]
     public void A_Java_client_file_gives_its_credentials_and_PEM_truststore()
@@ -23,7 +44,7 @@ public sealed class ClientConfigFileTests : IDisposable
 
         var security = ClientConfigFile.Read(_path).Security;
 
-        Assert.Equal(("shop", "a;b=\"c", "ca.pem"), (security.User, security.Password, security.Authorities));
+        Assert.Equal(("shop", "a;b=\"c", _authority), (security.User, security.Password, security.Authorities));
     }
 
     [Theory]

@@ -69,7 +69,11 @@ public sealed class QueryTests(SharedBed shared) : IClassFixture<SharedBed>, IDi
 
     [Theory]
     [InlineData("selec 1", 1, "syntax error")]
-    [InlineData("from nowhere", 1, "nowhere does not exist")]
+    [InlineData("from nowhere", 1, "topic nowhere does not exist, or this user may not read it")]
+    [InlineData("from no.where", 1, "topic no.where does not exist")]
+    [InlineData("with t as (select 1) from t, shop.public.order_", 1, "topic shop.public.order_ does not exist")]
+    [InlineData("from \"shop.public.order\"", 1, "topic shop.public.order does not exist")]
+    [InlineData("with t as (select 1) select missing from t", 1, "Binder Error")]
     [InlineData("set autoinstall_known_extensions = true", 2, "one SELECT")]
     [InlineData("select 1; select 2", 2, "one SELECT")]
     [InlineData("", 2, "one SELECT")]
