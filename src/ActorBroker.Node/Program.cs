@@ -8,6 +8,7 @@ internal static class Program
 {
     private static async Task<int> Main(string[] args)
     {
+        NativeHeap.LimitArenas();
         InlineCompletions.EnableForBrokerSocketsOnly();
         RemoteBuffers.DisablePooling();
         using var reclaimer = new MemoryReclaimer(new ProcessMemory(), TimeProvider.System);

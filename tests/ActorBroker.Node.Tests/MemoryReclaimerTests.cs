@@ -45,12 +45,23 @@ public sealed class MemoryReclaimerTests
         Assert.Equal(1, _memory.Compactions);
     }
 
-    private void Run(TimeSpan time, long growthPerTick)
+    [Fact]
+    public void A_busy_node_is_never_stopped_for_a_compaction()
+    {
+        _memory.Heap = (15 * MiB, 60 * MiB);
+
+        Run(TimeSpan.FromMinutes(10), growthPerTick: 5 * MiB, allocatedPerTick: 800 * MiB);
+
+        Assert.Equal((15, 0), (_memory.Collections, _memory.Compactions));
+    }
+
+    private void Run(TimeSpan time, long growthPerTick, long allocatedPerTick = 20 * MiB)
     {
         using var reclaimer = new MemoryReclaimer(_memory, _clock);
         for (var tick = 0; tick < time / MemoryReclaimer.Interval; tick++)
         {
             _memory.ResidentBytes += growthPerTick;
+            _memory.AllocatedBytes += allocatedPerTick;
             _clock.Advance(MemoryReclaimer.Interval);
         }
     }
@@ -58,6 +69,8 @@ public sealed class MemoryReclaimerTests
     private sealed class FakeMemory : IProcessMemory
     {
         public long ResidentBytes { get; set; }
+
+        public long AllocatedBytes { get; set; }
 
         public (long LiveBytes, long CommittedBytes) Heap { get; set; }
 

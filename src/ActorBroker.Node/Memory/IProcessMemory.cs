@@ -5,6 +5,9 @@ internal interface IProcessMemory
 {
     long ResidentBytes { get; }
 
+    /// <summary>All managed allocations since the process started.</summary>
+    long AllocatedBytes { get; }
+
     /// <summary>The objects in the managed heap, and all the memory that it holds, after the latest collection.</summary>
     (long LiveBytes, long CommittedBytes) Heap { get; }
 

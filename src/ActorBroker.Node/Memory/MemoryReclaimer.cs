@@ -3,7 +3,7 @@ namespace ActorBroker.Node.Memory;
 /// <summary>Collects garbage whenever the process has grown, and returns the freed memory to the system.</summary>
 /// <remarks>A node promotes so little that .NET can go for an hour without a full collection. Until one runs, it frees neither closed
 /// connections and stopped actors, nor their native TLS state, nor unused pooled buffers. A background collection leaves their space
-/// resident, and later buffers of other sizes do not fit into it, so a small heap is also compacted.</remarks>
+/// resident, and later buffers of other sizes do not fit into it, so a small heap is also compacted while the load is light.</remarks>
 internal sealed class MemoryReclaimer : IDisposable
 {
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(20);
@@ -20,10 +20,14 @@ internal sealed class MemoryReclaimer : IDisposable
     /// <summary>A compaction stops all threads, for a time that grows with the live objects.</summary>
     private const long CompactedBytesMax = 40 * ByteSizes.MiB;
 
+    /// <summary>About 2,000 replicated requests a second. Above it, that pause would delay many, and the memory is soon needed again.</summary>
+    private const long LightLoadBytesPerSecond = 8 * ByteSizes.MiB;
+
     private readonly IProcessMemory _memory;
     private readonly TimeProvider _clock;
     private readonly ITimer _timer;
     private long _baseline;
+    private long _allocated;
     private long _compactedAt;
     private bool _hasCollected;
 
@@ -41,7 +45,7 @@ internal sealed class MemoryReclaimer : IDisposable
     private void OnTick()
     {
         // At every tick: a heap that has stopped growing may still hold what its last burst needed.
-        var hasCompacted = TryCompact();
+        var hasCompacted = MeasureLoad() <= LightLoadBytesPerSecond && TryCompact();
         if (_hasCollected || hasCompacted)
         {
             // A background collection began a tick ago: it has ended, and its finalizers have freed their native memory.
@@ -59,6 +63,14 @@ internal sealed class MemoryReclaimer : IDisposable
             _memory.CollectInBackground();
             (_hasCollected, _needsSecondCollection) = (true, hasGrown);
         }
+    }
+
+    /// <returns>Bytes allocated per second since the last tick.</returns>
+    private double MeasureLoad()
+    {
+        var before = _allocated;
+        _allocated = _memory.AllocatedBytes;
+        return (_allocated - before) / Interval.TotalSeconds;
     }
 
     private bool TryCompact()
