@@ -3,7 +3,7 @@ using ActorBroker.MultiNode.Support;
 
 namespace ActorBroker.Node.Tests;
 
-/// <summary>The first seed has lost its disk, and all nodes start again.</summary>
+/// <summary>A first seed with an empty data directory cannot tell a first start from the loss of its disk.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class EmptyFirstSeedTests : IDisposable
 {
@@ -31,11 +31,25 @@ public sealed class EmptyFirstSeedTests : IDisposable
         await Task.WhenAll(two.ReadyAsync(), three.ReadyAsync());
     }
 
+    [Fact]
+    public async Task It_searches_again_while_a_running_seed_does_not_join_and_starts_alone_when_none_answers()
+    {
+        var stranger = Start(2, seeds: [_ports[2]]);
+        using var one = Start(1);
+        using (stranger)
+        {
+            await one.SaidAsync($"restarting to join them: 127.0.0.1:{_ports[1]}");
+            Assert.DoesNotContain(one.Lines, line => line.Contains("bootstraps a new one", StringComparison.Ordinal));
+        }
+
+        await one.ReadyAsync();
+    }
+
     private string DataOf(int id) => Path.Combine(_folder.FullName, $"node-{id}");
 
-    private NodeProcess Start(int id) => NodeProcess.Start(
+    private NodeProcess Start(int id, int[]? seeds = null) => NodeProcess.Start(
     [
         "--data", DataOf(id), "--node-id", $"{id}", "--kafka-port", "0", "--http-port", "-1", "--akka-port", $"{_ports[id - 1]}",
-        .. _ports.SelectMany(port => (string[])["--seed", $"akka.tcp://ActorBroker@127.0.0.1:{port}"]),
+        .. (seeds ?? _ports).SelectMany(port => (string[])["--seed", $"akka.tcp://ActorBroker@127.0.0.1:{port}"]),
     ]);
 }

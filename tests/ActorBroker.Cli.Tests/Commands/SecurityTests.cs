@@ -1,3 +1,4 @@
+using System.Text.Json;
 using ActorBroker.Cli.Tests.Support;
 
 namespace ActorBroker.Cli.Tests.Commands;
@@ -78,6 +79,16 @@ public sealed class SecurityTests : IDisposable
         Assert.Empty(entries.Split('\n').Except(File.ReadAllText(Directory.EnumerateFiles(_folder["data/audit"]).Single()).Split('\n')));
 
         Task<CliRun> RunAsync(string client, string input, params string[] args) => CliRun.WithInputAsync(input, [.. args, "-b", node.Bootstrap, "-F", client]);
+    }
+
+    [Fact]
+    public async Task Nodes_on_this_machine_get_absolute_data_directories()
+    {
+        (await CliRun.OfAsync("security", "init", _folder["local"], "--node", "127.0.0.1", "--node", "127.0.0.1")).Ok();
+
+        var settings = await File.ReadAllLinesAsync(Path.Combine(_folder["local"], "node-2", "node.hocon"));
+        var quoted = settings.Single(line => line.Contains("data-dir", StringComparison.Ordinal)).Split('=', 2)[1];
+        Assert.Equal(Path.GetFullPath("data/node-2"), JsonSerializer.Deserialize<string>(quoted));
     }
 
     [Fact]

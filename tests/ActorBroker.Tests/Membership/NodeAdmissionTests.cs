@@ -37,6 +37,15 @@ public sealed class NodeAdmissionTests
     }
 
     [Fact]
+    public void A_node_founds_nothing_while_a_running_seed_has_not_joined()
+    {
+        Join(2, joined: 1);
+        _peers.Follow(new MembersSeen([.. _members.Values], AwaitsSeeds: true));
+
+        Assert.False(_admission.MayFound);
+    }
+
+    [Fact]
     public void A_younger_node_founds_nothing()
     {
         Join(1, joined: 1);
