@@ -584,10 +584,22 @@ public sealed class PartitionLog : IDisposable
     {
         // Only a snapshot recognizes the retry of a deleted batch. Usually the flush that follows each roll has made it durable.
         if (!_snapshots.IsDurableBefore(newStart) && _segments.Count > 1 && _segments.First.End <= newStart) Flush();
+        KeepProducersBefore(_segments[_segments.IndexOf(newStart)].BaseOffset);
         WriteStart(newStart);
         Offsets.StartMovedTo(newStart);
         _epochs.LiftStart(FirstBatch);    // replicas compare their logs before the first whole batch
         DeleteSegmentsBelowStart();
+    }
+
+    /// <summary>The snapshot of a roll includes the batches that caused it. If a new leader truncates those, the producers must not depend
+    /// on deleted segments. Scans a segment, but only when it is deleted before its successor's first batch is committed.</summary>
+    private void KeepProducersBefore(Offset firstKept)
+    {
+        if (firstKept > _segments.First.BaseOffset && _snapshots.HasOnlyUncommittedFrom(firstKept, Offsets.HighWatermark))
+        {
+            var producers = ProducerReplay.At(firstKept, _segments, _snapshots, _producers.Aborted, NowMs(), Settings);
+            _snapshots.WriteEarlier(producers, firstKept);
+        }
     }
 
     private void DeleteSegmentsBelowStart()

@@ -50,8 +50,9 @@ internal static class ProducerSnapshot
 
     /// <summary>Reads a snapshot into an empty table.</summary>
     /// <param name="expected">The offset that the file's name says.</param>
+    /// <param name="aborted">The log's, for a table that has none.</param>
     /// <returns>False when the bytes are not exactly what <see cref="Encode"/> writes; then the table is empty.</returns>
-    public static bool TryDecode(ReadOnlySpan<byte> bytes, Offset expected, ProducerTable table)
+    public static bool TryDecode(ReadOnlySpan<byte> bytes, Offset expected, ProducerTable table, AbortedTransactions? aborted = null)
     {
         Check.That(table.Count == 0);
         if (bytes.Length < FirstHeaderBytes + CrcBytes) return false;
@@ -68,7 +69,8 @@ internal static class ProducerSnapshot
         }
 
         // What the snapshot covers is not looked at again: the other file must have all of it.
-        if (version > FirstVersion && BinaryPrimitives.ReadInt64BigEndian(bytes[18..]) > (table.Aborted?.Newest ?? Offset.None).Value) return false;
+        var newestAborted = (aborted ?? table.Aborted)?.Newest ?? Offset.None;
+        if (version > FirstVersion && BinaryPrimitives.ReadInt64BigEndian(bytes[18..]) > newestAborted.Value) return false;
 
         var count = BinaryPrimitives.ReadInt32BigEndian(bytes[6..]);
         var at = body[headerBytes..];

@@ -54,6 +54,22 @@ internal sealed class SnapshotStore(ILogFiles files, string folder)
         Added(offset);
     }
 
+    /// <summary>Whether the log would be left with snapshots of uncommitted batches only, if it began at this offset.</summary>
+    public bool HasOnlyUncommittedFrom(Offset first, Offset committed) =>
+        Found.Exists(offset => offset > committed) && !Found.Exists(offset => first <= offset && offset <= committed);
+
+    /// <summary>Adds a snapshot that is older than the newest, durably.</summary>
+    public void WriteEarlier(ProducerTable table, Offset offset)
+    {
+        files.Replace(PathOf(offset), ProducerSnapshot.Encode(table, offset));
+        Added(offset);
+    }
+
+    /// <summary>As <see cref="Load"/> into an empty table, but deletes nothing.</summary>
+    public Offset Read(ProducerTable table, Offset end, AbortedTransactions? aborted) => Enumerable.Reverse(Found).FirstOrDefault(
+        offset => offset <= end && files.ReadAll(PathOf(offset)) is { } bytes && ProducerSnapshot.TryDecode(bytes, offset, table, aborted),
+        Offset.None);
+
     /// <summary>Loads the newest usable snapshot at or below <paramref name="end"/> into the table, which is cleared first. Unusable
     /// ones and those above <paramref name="end"/> are deleted.</summary>
     /// <returns>The offset it covers, <see cref="Offset.None"/> when there is no snapshot to use.</returns>
@@ -101,7 +117,7 @@ internal sealed class SnapshotStore(ILogFiles files, string folder)
 
     private void Added(Offset offset)
     {
-        if (!Found.Contains(offset)) Found.Add(offset);
+        if (!Found.Contains(offset)) Found.Insert(Found.Count(other => other < offset), offset);
         for (var i = Found.Count - SnapshotsMax - 1; i >= 0; i--)
         {
             if (Found[i] != _durable || Unflushed == Offset.None) Remove(i);

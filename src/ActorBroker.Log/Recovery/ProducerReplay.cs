@@ -16,9 +16,36 @@ internal static class ProducerReplay
         List<string> unusable,
         long? lastWriteMs = null)
     {
-        var from = Offset.Max(snapshots.Load(producers, end, unusable), segments.First.BaseOffset);
+        var from = StartAfter(snapshots.Load(producers, end, unusable), segments, producers);
         producers.Aborted?.TruncateTo(from);
         var nowMs = clock.GetUtcNow().ToUnixTimeMilliseconds();
+        Replay(segments, producers, from, end, lastWriteMs ?? nowMs, settings);
+        producers.Expire(nowMs, settings.ProducerExpiry);
+    }
+
+    /// <summary>The producers as of an earlier offset. Changes neither the log's table nor its files.</summary>
+    public static ProducerTable At(
+        Offset end, SegmentList segments, SnapshotStore snapshots, AbortedTransactions? aborted, long nowMs, LogSettings settings)
+    {
+        var producers = new ProducerTable();
+        Replay(segments, producers, StartAfter(snapshots.Read(producers, end, aborted), segments, producers), end, nowMs, settings);
+        return producers;
+    }
+
+    /// <summary>Batches are missing behind a snapshot from before the first segment. Its sequence numbers would reject valid batches, and
+    /// its transactions might never end, so it is not used.</summary>
+    private static Offset StartAfter(Offset snapshot, SegmentList segments, ProducerTable producers)
+    {
+        if (snapshot < segments.First.BaseOffset)
+        {
+            producers.Clear();
+        }
+
+        return Offset.Max(snapshot, segments.First.BaseOffset);
+    }
+
+    private static void Replay(SegmentList segments, ProducerTable producers, Offset from, Offset end, long writtenMs, LogSettings settings)
+    {
         while (from < end)
         {
             var segment = segments[segments.IndexOf(from)];
@@ -27,13 +54,11 @@ internal static class ProducerReplay
             {
                 if (walk.Current.BaseOffset < from) continue;
                 if (walk.Current is { IsControl: true, IsTransactional: true } && !walk.ReadWhole()) break;
-                producers.Note(walk.Current, lastWriteMs ?? nowMs, settings);
+                producers.Note(walk.Current, writtenMs, settings);
             }
 
             if (walk.Problem is { } problem) throw new LogCorruptException(segment.Path, walk.Position, problem);
             from = segment.End;
         }
-
-        producers.Expire(nowMs, settings.ProducerExpiry);
     }
 }

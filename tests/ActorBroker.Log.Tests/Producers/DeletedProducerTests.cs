@@ -52,6 +52,69 @@ public sealed class DeletedProducerTests
         Assert.Equal((1, before), (log.SegmentCount, _fixture.Disk.Calls[DiskOperation.Flush]));
     }
 
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, true)]
+    public void Truncating_the_batch_that_rolled_a_segment_keeps_the_producers_of_the_deleted_one(bool byRetention, bool crashes)
+    {
+        var log = _fixture.Open();
+        var next = ProduceUntil(log, segments: 3);
+        var uncommitted = log.ActiveSegmentStart;
+        log.Flush();
+        log.Offsets.Committed(uncommitted);
+        if (byRetention)
+        {
+            log.ApplyRetention(age: null, bytes: 1, uncommitted);
+        }
+        else
+        {
+            log.DeleteBefore(uncommitted);
+        }
+
+        Assert.Equal(1, log.SegmentCount);
+        if (crashes)
+        {
+            _fixture.Crash(CrashKind.LoseUnflushed);
+            log = _fixture.Open();
+        }
+
+        log.TruncateTo(uncommitted);
+
+        Assert.Equal(AppendVerdict.Duplicate, log.Append(Produced(7, 0, next - 2), Epoch(2)).Verdict);
+        Assert.Equal(AppendVerdict.Appended, log.Append(Produced(7, 0, next - 1), Epoch(2)).Verdict);
+        log.Dispose();
+    }
+
+    [Fact]
+    public void A_snapshot_from_before_deleted_batches_does_not_reject_a_producers_next_batch()
+    {
+        var log = _fixture.Open();
+        var next = ProduceUntil(log, segments: 3);
+        var (start, newest) = (log.ActiveSegmentStart, log.Offsets.End);
+        log.Flush();
+        log.Offsets.Committed(newest);
+        log.DeleteBefore(start);
+        log.Dispose();
+        using var reopened = _fixture.Open();    // knows of no commit beyond its start
+
+        reopened.TruncateTo(start);
+
+        Assert.Equal(AppendVerdict.Appended, reopened.Append(Produced(7, 0, next - 1), Epoch(2)).Verdict);
+    }
+
+    /// <returns>The producer's next sequence number. Its last batch is the only one in the active segment.</returns>
+    private static int ProduceUntil(PartitionLog log, int segments)
+    {
+        var sequence = 0;
+        while (log.SegmentCount < segments)
+        {
+            Assert.Equal(AppendVerdict.Appended, log.Append(Produced(7, 0, sequence++), Epoch(1)).Verdict);
+        }
+
+        return sequence;
+    }
+
     private static void Append(PartitionLog log, int batches)
     {
         for (var i = 0; i < batches; i++)
