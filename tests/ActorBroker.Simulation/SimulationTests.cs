@@ -11,7 +11,7 @@ public sealed class SimulationTests(ITestOutputHelper output)
     private static readonly string[] FailedBefore =
     [
         "--seed 142", "--seed 1063", "--scenario tiered --minutes 0.5 --seed 105", "--scenario tiered --minutes 0.2 --seed 5420300",
-        "--scenario tiered --minutes 0.2 --seed 7106600", "--scenario tiered --minutes 0.2 --seed 7109601",
+        "--scenario tiered --minutes 0.2 --seed 7106600", "--scenario tiered --minutes 0.2 --seed 7109601", "--seed 7704010",
         .. ((int[])[5500574, 5500575, 5500605, 5500635]).Select(seed => $"--scenario idle-replicas --seed {seed}"),
     ];
 

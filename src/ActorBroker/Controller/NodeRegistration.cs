@@ -86,6 +86,11 @@ internal sealed class NodeRegistration(
 
     public void OnAccepted(NodeAccepted accepted, Address from)
     {
+        if (accepted.FolderId is { } folder && folder != context.Settings.Node.FolderId)
+        {
+            return;    // for the previous process at this address: an empty node must not take over its vote
+        }
+
         if (replica.Log is not null && (accepted.ClusterId != replica.ClusterId || accepted.Incarnation != replica.Incarnation))
         {
             Fail($"its data folder {context.Node.Storage.DataFolder} holds metadata of cluster {ClusterImage.TextOf(replica.ClusterId)}, "

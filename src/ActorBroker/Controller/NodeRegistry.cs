@@ -80,7 +80,7 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
                     leadership.Log.Info("Node {0} {1} at {2}, Kafka clients at {3}:{4}", id, known is null ? "joined" : "is back", command.AkkaAddress, command.Host, command.Port);
                 }
 
-                Accept(client, incarnation);
+                Accept(client, incarnation, command.FolderId);
             }
         });
     }
@@ -288,8 +288,8 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
         return known.Select(replica => replica.Incarnation + 1).Append(command.Incarnation).Max();
     }
 
-    private void Accept(IActorRef client, int incarnation) =>
-        client.Tell(new NodeAccepted(leadership.Committed.ClusterId, incarnation, membership(), leadership.Committed.Version));
+    private void Accept(IActorRef client, int incarnation, Guid folder) =>
+        client.Tell(new NodeAccepted(leadership.Committed.ClusterId, incarnation, membership(), leadership.Committed.Version, folder));
 
     private string? WhyNotJoin(RegisterNode command, NodeImage? known) =>
         known is null ? StoreRules.WhyNotGrow(leadership.Settings, leadership.Tip.Image)

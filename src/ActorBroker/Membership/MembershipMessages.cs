@@ -16,7 +16,9 @@ internal sealed record RegisterNode(
 /// <summary>Reply of the metadata leader: the node is registered.</summary>
 /// <param name="Membership">The metadata log's group, for a node that begins to follow it.</param>
 /// <param name="Version">The image is up to date, for this node's start, from here on.</param>
-internal sealed record NodeAccepted(Guid ClusterId, int Incarnation, StoredMembership Membership, long Version) : IPeerMessage;
+/// <param name="FolderId">Of the request; null from a node of 1.0.0.</param>
+internal sealed record NodeAccepted(
+    Guid ClusterId, int Incarnation, StoredMembership Membership, long Version, Guid? FolderId = null) : IPeerMessage;
 
 /// <summary>Reply: the node cannot be part of this cluster. It ends.</summary>
 internal sealed record NodeRejected(string Reason) : IPeerMessage;

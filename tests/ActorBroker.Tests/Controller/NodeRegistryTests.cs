@@ -78,10 +78,12 @@ public sealed class NodeRegistryTests
     [Fact]
     public void A_node_with_an_empty_folder_is_another_replica()
     {
-        _registry.Register(Registration(2) with { FolderId = Guid.NewGuid() }, _client);
+        var folder = Guid.NewGuid();
+        _registry.Register(Registration(2) with { FolderId = folder }, _client);
         _leadership.Commit();
 
-        Assert.Equal(1, _client.One<NodeAccepted>().Incarnation);
+        var accepted = _client.One<NodeAccepted>();
+        Assert.Equal((1, folder), (accepted.Incarnation, accepted.FolderId));
         Assert.Equal(1, Node(2).Incarnation);
     }
 
