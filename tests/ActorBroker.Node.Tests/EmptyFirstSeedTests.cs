@@ -34,9 +34,9 @@ public sealed class EmptyFirstSeedTests : IDisposable
     [Fact]
     public async Task It_searches_again_while_a_running_seed_does_not_join_and_starts_alone_when_none_answers()
     {
-        var stranger = Start(2, seeds: [_ports[2]]);
+        var waitingElsewhere = Start(2, seeds: [_ports[2]]);
         using var one = Start(1);
-        using (stranger)
+        using (waitingElsewhere)
         {
             await one.SaidAsync($"restarting to join them: 127.0.0.1:{_ports[1]}");
             Assert.DoesNotContain(one.Lines, line => line.Contains("bootstraps a new one", StringComparison.Ordinal));

@@ -52,7 +52,8 @@ internal sealed class ClusterMembersActor : ReceiveActor, IWithTimers
     {
         Context.Parent.Tell(new MembersSeen(
             [.. state.Members.Order(Comparer<Member>.Create((one, other) => one.IsOlderThan(other) ? -1 : other.IsOlderThan(one) ? 1 : 0))
-                .Select(member => new ClusterMember(member.Address, NodeOf(member), member.Status, !state.Unreachable.Contains(member) || Hears(member.Address)))],
+                .Select(member => new ClusterMember(
+                    member.Address, NodeOf(member), member.Status, !state.Unreachable.Contains(member) || Hears(member.Address)))],
             _awaitsSeeds));
         if (state.Unreachable.Count > 0)
         {

@@ -25,7 +25,8 @@ public sealed class NoBrokerTests
 
         var run = (await CliRun.OfAsync([.. line.Split(' '), "--bootstrap", bootstrap])).FailedWith(1);
 
-        Assert.Contains($"no broker answers at {bootstrap} (connection refused): start the node, or name one", run.Error, StringComparison.Ordinal);
+        Assert.Contains(
+            $"no broker answers at {bootstrap} (connection refused): start the node, or name one", run.Error, StringComparison.Ordinal);
         Assert.Contains("--bootstrap", run.Error, StringComparison.Ordinal);
     }
 
