@@ -158,6 +158,7 @@ internal sealed class FireRun(NodeCluster cluster, SmallDisk? disk, FirePlan pla
         var first = MeasureNodes();
         var faults = new FaultPlan(cluster, disk, plan.Seed, plan.Only);
         var began = Stopwatch.GetTimestamp();
+        var sampling = _memory.SampleAsync(cluster.Nodes[FaultPlan.LastingNode - 1], plan.Time, end);
         while (Stopwatch.GetElapsedTime(began) < plan.Time)
         {
             if (working.FirstOrDefault(load => load.IsCompleted) is { } ended)
@@ -167,11 +168,10 @@ internal sealed class FireRun(NodeCluster cluster, SmallDisk? disk, FirePlan pla
             }
 
             await HappenAsync(faults.Next(isLate: Stopwatch.GetElapsedTime(began) > plan.Time / 4), orders, end);
-            var use = MeasureNodes();
-            output.WriteLine($"resident memory: {string.Join(", ", use.Select(node => node.Megabytes))} MB");
-            _memory.Add(Stopwatch.GetElapsedTime(began), use[FaultPlan.LastingNode - 1].Megabytes);
+            output.WriteLine($"resident memory: {string.Join(", ", MeasureNodes().Select(node => node.Megabytes))} MB");
         }
 
+        await sampling;
         await Pause.ForAsync(plan.Calm, end);
         return first;
     }

@@ -1,4 +1,7 @@
+using System.Diagnostics;
 using System.Globalization;
+using ActorBroker.Benchmarks.Cluster;
+using ActorBroker.MultiNode.Support;
 using Xunit.Abstractions;
 
 namespace ActorBroker.Fire.Checks;
@@ -12,27 +15,41 @@ internal sealed class MemoryTrend
     /// <summary>Samples are averaged over this time, because each collection moves a single one by more than the limit.</summary>
     private static readonly TimeSpan Window = TimeSpan.FromMinutes(3);
 
+    /// <summary>Samples differ by up to 40 MB, so a window needs many of them for a mean that is good to a few.</summary>
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
     private readonly List<(TimeSpan At, int Megabytes)> _samples = [];
 
-    public void Add(TimeSpan at, int megabytes) => _samples.Add((at, megabytes));
+    /// <summary>Samples the end of a run that starts now. Under 45 minutes it does nothing: the last period includes the warm-up.</summary>
+    public async Task SampleAsync(ClusterNode node, TimeSpan duration, CancellationToken end)
+    {
+        if (duration < Period * 3)
+        {
+            return;
+        }
 
-    /// <summary>Runs shorter than 45 minutes are not checked: their last period includes the warm-up.</summary>
+        var run = Stopwatch.StartNew();
+        await Pause.ForAsync(duration - Period - Window, end);
+        while (run.Elapsed < duration && !end.IsCancellationRequested)
+        {
+            _samples.Add((run.Elapsed, NodeUse.ResidentMegabytes(node.Process.ProcessId)));
+            await Pause.ForAsync(Interval, end);
+        }
+    }
+
     public void Check(ITestOutputHelper output)
     {
-        if (_samples is not [.., var (end, _)] || end < Period * 3)
+        if (_samples is not [.., var (end, _)])
         {
             return;
         }
 
         var (before, after) = (MeanAt(end - Period), MeanAt(end));
-        var result = string.Create(CultureInfo.InvariantCulture, $"memory in the last {Period}: from {before:0} to {after:0} MB");
+        var result = string.Create(CultureInfo.InvariantCulture, $"memory in the last {Period}: from {before:0.0} to {after:0.0} MB");
         output.WriteLine(result);
         Assert.True(after - before < GrowthMegabytesMax, result);
     }
 
-    private double MeanAt(TimeSpan time)
-    {
-        var last = _samples.Last(sample => sample.At <= time).At;
-        return _samples.Where(sample => sample.At <= last && sample.At > last - Window).Average(sample => sample.Megabytes);
-    }
+    private double MeanAt(TimeSpan time) =>
+        _samples.Where(sample => sample.At <= time && sample.At > time - Window).Average(sample => sample.Megabytes);
 }

@@ -18,14 +18,11 @@ internal sealed record NodeUse(string Node, int Files, int Threads, int Megabyte
 
     public static NodeUse Of(string node, int processId)
     {
-        var folder = string.Create(CultureInfo.InvariantCulture, $"/proc/{processId}");
-        var status = File.ReadLines(Path.Combine(folder, "status")).Select(line => line.Split(':')).ToDictionary(pair => pair[0], pair => pair[1].Trim());
-        return new NodeUse(
-            node,
-            Directory.EnumerateFileSystemEntries(Path.Combine(folder, "fdinfo")).Count(IsOwn),
-            int.Parse(status["Threads"], CultureInfo.InvariantCulture),
-            int.Parse(status["VmRSS"].Split(' ')[0], CultureInfo.InvariantCulture) / 1024);
+        var descriptors = Directory.EnumerateFileSystemEntries(string.Create(CultureInfo.InvariantCulture, $"/proc/{processId}/fdinfo"));
+        return new NodeUse(node, descriptors.Count(IsOwn), Status(processId, "Threads:"), ResidentMegabytes(processId));
     }
+
+    public static int ResidentMegabytes(int processId) => Status(processId, "VmRSS:") / 1024;
 
     /// <summary>Fails when a node holds more than it did at first.</summary>
     public static void Compare(IReadOnlyList<NodeUse> first, IReadOnlyList<NodeUse> last, ITestOutputHelper output)
@@ -41,6 +38,13 @@ internal sealed record NodeUse(string Node, int Files, int Threads, int Megabyte
             Assert.InRange(pair.Second.Threads, 0, pair.First.Threads * 2);
             Assert.InRange(pair.Second.Megabytes, 0, pair.First.Megabytes + MegabytesMore);
         });
+    }
+
+    private static int Status(int processId, string field)
+    {
+        var line = File.ReadLines(string.Create(CultureInfo.InvariantCulture, $"/proc/{processId}/status"))
+            .First(line => line.StartsWith(field, StringComparison.Ordinal));
+        return int.Parse(line[field.Length..].Trim().Split(' ')[0], CultureInfo.InvariantCulture);
     }
 
     /// <summary>.NET opens nothing that a child would inherit. librdkafka does: a node that is started again gets the pipes of all clients in this process.</summary>
