@@ -14,10 +14,20 @@ internal static class ClientConfigFile
 
     private static readonly string[] TlsFiles = ["ssl.ca.location", "ssl.certificate.location", "ssl.key.location"];
 
+    /// <summary>The properties that the tool reads, and <c>ssl.crl.location</c>, which would look like a typing error.</summary>
+    private static readonly string[] Known =
+    [
+        Brokers, TokenAddress, JavaProperties.Jaas, .. TlsFiles, "security.protocol", "sasl.mechanism", "sasl.mechanisms", "sasl.username",
+        "sasl.password", "ssl.truststore.location", "ssl.truststore.type", "ssl.keystore.location", "ssl.keystore.type", "ssl.crl.location",
+        "schema.registry.url", "schema.registry.ssl.ca.location", "schema.registry.ssl.crl.location", "basic.auth.user.info",
+        "schema.registry.basic.auth.user.info",
+    ];
+
     /// <param name="path">Null: the file that the environment names, if it does.</param>
+    /// <param name="warnings">Is told of misspelled properties. Other unknown ones are for the other programs.</param>
     /// <exception cref="CliException">The file cannot be read, or says what does not fit together.</exception>
     /// <returns>Also where brokers are; null: the file does not say.</returns>
-    public static (ClientSecurity Security, string? Brokers) Read(string? path)
+    public static (ClientSecurity Security, string? Brokers) Read(string? path, TextWriter? warnings = null)
     {
         path ??= Environment.GetEnvironmentVariable(Variable);
         if (string.IsNullOrEmpty(path))
@@ -29,6 +39,14 @@ internal static class ClientConfigFile
         try
         {
             settings = Properties(path);
+            foreach (var name in settings.Keys)
+            {
+                if (Spelling.Correct(name, Known) is { } meant && meant != name)
+                {
+                    warnings?.WriteLine($"warning: {path}: {name} is ignored. Did you mean {meant}?");
+                }
+            }
+
             var security = ClientSecurity.Of(settings, TokenOf(settings));
             if (security.UsesTls && TlsFiles.FirstOrDefault(name => IsMissing(settings, name)) is { } missing)
             {

@@ -74,23 +74,7 @@ internal sealed class KnownSettings(Config reference, Func<string, string?> equi
 
     /// <summary>By its last name, then by all of them: <c>broker.port</c> is nearer to <c>broker.kafka.port</c> than to <c>broker.rack</c>.</summary>
     private static string Nearest(string path, IEnumerable<string> known) =>
-        known.MinBy(candidate => (Distance(Last(candidate), Last(path)), Distance(candidate, path)))!;
+        known.MinBy(candidate => (Spelling.Distance(Last(candidate), Last(path)), Spelling.Distance(candidate, path)))!;
 
     private static string Last(string path) => path[(path.LastIndexOf('.') + 1)..];
-
-    /// <summary>Letters to add, to leave out or to change (Levenshtein).</summary>
-    private static int Distance(string one, string other)
-    {
-        var row = Enumerable.Range(0, other.Length + 1).ToArray();
-        for (var i = 0; i < one.Length; i++)
-        {
-            var diagonal = row[0]++;
-            for (var j = 0; j < other.Length; j++)
-            {
-                (diagonal, row[j + 1]) = (row[j + 1], Math.Min(Math.Min(row[j], row[j + 1]) + 1, diagonal + (one[i] == other[j] ? 0 : 1)));
-            }
-        }
-
-        return row[^1];
-    }
 }

@@ -161,7 +161,9 @@ public sealed record TopicSettings(
         {
             if (!TopicSetting.All.TryGetValue(name, out var setting))
             {
-                return $"{name} is not a topic setting here. Known: {string.Join(", ", TopicSetting.All.Keys.Order(StringComparer.Ordinal))}.";
+                var known = TopicSetting.All.Keys.Order(StringComparer.Ordinal);
+                return $"{name} is not a topic setting here. "
+                    + (Spelling.Correct(name, known) is { } meant ? $"Did you mean {meant}?" : $"Known: {string.Join(", ", known)}.");
             }
 
             if (value is null || setting.Apply(this, value) is null)

@@ -30,6 +30,18 @@ public sealed class ClientConfigFileTests : IDisposable
     }
 
     [Fact]
+    public async Task A_misspelled_property_gets_a_warning_and_those_of_other_clients_do_not()
+    {
+        await File.WriteAllTextAsync(_path, "sasl.pasword=secret\nlinger.ms=5\nssl.crl.location=a.crl\nsasl.mechanisms=PLAIN\n");
+
+        var run = await CliRun.OfAsync("topics", "list", "-F", _path, "-b", "127.0.0.1:1");
+
+        Assert.Equal(
+            [$"warning: {_path}: sasl.pasword is ignored. Did you mean sasl.password?"],
+            run.Error.Split(Environment.NewLine).Where(line => line.StartsWith("warning", StringComparison.Ordinal)));
+    }
+
+    [Fact]
     public void A_Java_client_file_gives_its_credentials_and_PEM_truststore()
     {
         File.WriteAllText(_path, """

@@ -83,6 +83,7 @@ public sealed class SettingTests(PlainNode shared) : IClassFixture<PlainNode>
         await RefusedAsync(client, TopicResource, ErrorCode.InvalidConfig, "cleanup.policy=delete,purge", ("cleanup.policy", Append, "purge"));
         await RefusedAsync(client, TopicResource, ErrorCode.InvalidConfig, "partition:node", (Leaders, Set, "0-1"));
         await RefusedAsync(client, TopicResource, ErrorCode.InvalidConfig, "no.such.setting is not a topic setting", ("no.such.setting", Append, "1"));
+        await RefusedAsync(client, TopicResource, ErrorCode.InvalidConfig, "Did you mean retention.ms?", ("retentoin.ms", Set, "1"));
         await RefusedAsync(client, TopicResource, ErrorCode.InvalidRequest, "there is no operation 9", ("retention.ms", 9, "1"));
         await RefusedAsync(client, TopicResource, ErrorCode.InvalidRequest, "retention.ms needs a value", ("retention.ms", Set, null));
         await RefusedAsync(client, TopicResource, ErrorCode.InvalidRequest, "retention.ms appears in the request more than once", ("retention.ms", Set, "1"), ("retention.ms", Delete, null));
