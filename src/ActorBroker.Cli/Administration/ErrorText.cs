@@ -29,7 +29,8 @@ internal static class ErrorText
             $"{Begin(failure.Message)}. Start the missing nodes; if they are gone for good, see `actorbroker-node force-new-quorum`",
         BrokerTimeoutException { InnerException: BrokerUnavailableException } => $"{Begin(failure.Message)}. Start the nodes",
         BrokerTimeoutException => $"{Begin(failure.Message)}: raise --timeout, or look at the broker's log",
-        BrokerException { Reason.Length: > 0 } refused => Begin(refused.Message.Replace(refused.Reason, OfReason(refused.Reason), StringComparison.Ordinal)),
+        BrokerException { Reason.Length: > 0 } refused =>
+            Begin(refused.Message.Replace(refused.Reason, OfReason(refused.Reason), StringComparison.Ordinal)) + AclHint(refused),
         _ => failure.Message,
     };
 
@@ -46,6 +47,12 @@ internal static class ErrorText
     /// <summary><c>NOT_LEADER_OR_FOLLOWER</c>, as the protocol's documents write it; the number for a code of a newer broker.</summary>
     public static string NameOf(ErrorCode error) =>
         Enum.IsDefined(error) ? JsonNamingPolicy.SnakeCaseUpper.ConvertName(error.ToString()) : $"error code {(short)error}";
+
+    /// <summary>An ACL on the topics of connectors is not enough, and the protocol's error cannot say so.</summary>
+    private static string AclHint(BrokerException refused) =>
+        refused.Error == SessionError.NotAllowed && refused.Message.Contains(OwnNames.ConnectPrefix, StringComparison.Ordinal)
+            ? ". Connectors also need Alter on the cluster"
+            : "";
 
     /// <summary>The client's sentences begin with a word of their own, and something follows them.</summary>
     private static string Begin(string sentence) => $"{char.ToLowerInvariant(sentence[0])}{sentence.AsSpan(1).TrimEnd('.')}";

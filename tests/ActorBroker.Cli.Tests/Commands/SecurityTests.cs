@@ -55,6 +55,8 @@ public sealed class SecurityTests : IDisposable
         Assert.NotEqual(0, (await RunAsync(shop, "", "consume", "orders")).ExitCode);
         Assert.Contains("orders", (await RunAsync(reader, "", "top")).Ok().Output, StringComparison.Ordinal);
         Assert.Contains("online", (await RunAsync(reader, "", "cluster", "nodes")).Ok().Output, StringComparison.Ordinal);
+        var connectors = (await RunAsync(reader, "", "connect", "status")).FailedWith(1);
+        Assert.Contains("Alter on the cluster", connectors.Error, StringComparison.Ordinal);
         Assert.DoesNotContain("error: ", (await RunAsync(reader, "", "doctor")).Error, StringComparison.Ordinal);
         (await RunAsync(administrator, "", "access", "allow", "shop", "read", "--topic", "orders")).Ok();
         Assert.Equal("1", (await RunAsync(shop, "", "consume", "orders")).Ok().Output.Trim());

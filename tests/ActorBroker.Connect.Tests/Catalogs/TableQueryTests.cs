@@ -43,6 +43,22 @@ public sealed class TableQueryTests(ClosedNode node)
         Assert.Empty((await node.QueryAsync("shop", Sql, catalog)).FailedWith(1).Output);
     }
 
+    [Theory]
+    [InlineData("anonymous", "", "set basic.auth.user.info")]
+    [InlineData("mistyped", "basic.auth.user.info=admin:wrong", "wrong user or password")]
+    public async Task A_failed_authentication_at_the_catalog_names_the_property(string topic, string credentials, string remedy)
+    {
+        await node.CreateTableAsync(topic, "append", ("a", """{"n":1}"""));
+        using var folder = new TemporaryFolder();
+        var config = Path.Combine(folder.Path, "client.properties");
+        await File.WriteAllTextAsync(config, await File.ReadAllTextAsync($"{node.Process.Folder}/client.properties") + credentials);
+
+        var run = await CatalogNode.QueryAsync(
+            node.Bootstrap, folder.Path, [$"select * from {topic}", "-F", config, "--catalog", $"{node.Url}/iceberg"]);
+
+        Assert.Contains(remedy, run.FailedWith(1).Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task The_main_tool_starts_the_engine_and_passes_on_its_arguments_and_exit_code()
     {
