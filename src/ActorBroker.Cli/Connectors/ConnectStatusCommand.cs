@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using ActorBroker.Cli.Administration;
 using ActorBroker.Cli.Commands;
 using ActorBroker.Cli.Output;
 using ActorBroker.Client.Connectors;
@@ -9,9 +10,6 @@ namespace ActorBroker.Cli.Connectors;
 /// <summary><c>connect status</c></summary>
 internal static class ConnectStatusCommand
 {
-    /// <summary>Workers speak every ten seconds.</summary>
-    private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(30);
-
     public static Command Create(CliIo io)
     {
         var name = new Argument<string?>("NAME") { Description = "Only this connector.", Arity = ArgumentArity.ZeroOrOne };
@@ -25,7 +23,7 @@ internal static class ConnectStatusCommand
             List<string> troubles = [];
             foreach (var connector in connectors.OrderBy(connector => connector.Name, StringComparer.Ordinal))
             {
-                var status = statuses.GetValueOrDefault(connector.Name) is { } said && said.Revision == connector.Revision && io.Clock.GetUtcNow() - said.Time < SilenceMax ? said : null;
+                var status = ConnectorReports.CurrentStatus(connector, statuses, io.Clock);
                 var lag = status?.Lag is not { } behind ? "-" : behind.Unit == "bytes" ? Words.Size(behind.Amount) : $"{behind.Amount} {behind.Unit}";
                 table.Add(connector.Name, connector.Kind, Toned.State(StateOf(connector, status)), status?.Worker, lag, status?.Records, status?.DeadLetters, status?.Failures);
                 all.Add(ToJson(connector, status));

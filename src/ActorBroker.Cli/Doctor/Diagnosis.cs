@@ -8,9 +8,11 @@ internal static class Diagnosis
 {
     public const string NotChecked = "not-checked";
 
+    /// <param name="client">See <see cref="ConnectorChecks.FindAsync"/>.</param>
     /// <param name="deadLetters">Replaces that check, which reads every dead letter, with a caching one.</param>
     public static async Task<IEnumerable<Finding>> FindAsync(
-        BrokerAdmin admin, ClusterLoad load, CancellationToken ct, Func<Task<IEnumerable<Finding>>>? deadLetters = null)
+        BrokerAdmin admin, Func<Task<BrokerClient>> client, ClusterLoad load, CancellationToken ct,
+        Func<Task<IEnumerable<Finding>>>? deadLetters = null)
     {
         var groups = new GroupChecks(admin, load, ct);
         IReadOnlyDictionary<string, IReadOnlyList<ConfigEntry>> configs = new Dictionary<string, IReadOnlyList<ConfigEntry>>();
@@ -25,6 +27,7 @@ internal static class Diagnosis
             CheckAsync("members of groups", () => load.Silent.Count == 0 ? groups.OfMembersAsync() : throw new CliException("a node does not answer")),
             CheckAsync("transactions", () => load.Silent.Count == 0 ? groups.OfTransactionsAsync() : throw new CliException("a node does not answer")),
             CheckAsync("share groups", new ShareChecks(admin, load, ct).FindAsync),
+            CheckAsync("connectors", () => ConnectorChecks.FindAsync(client, load, admin.Options.Clock, ct)),
             CheckAsync("dead letters", deadLetters ?? groups.OfDeadLettersAsync));
         return [.. NodeChecks.Of(load, admin.Options.Security), .. TopicChecks.Of(load, configs), .. found.SelectMany(each => each)];
     }

@@ -23,7 +23,7 @@ internal static class DoctorCommand
         }.Does(io, async context =>
         {
             var load = await ClusterLoad.ReadAsync(context.Admin, context.Cancellation);
-            var found = await Diagnosis.FindAsync(context.Admin, load, context.Cancellation);
+            var found = await Diagnosis.FindAsync(context.Admin, context.ClientAsync, load, context.Cancellation);
             Finding[] findings = [.. found.OrderBy(finding => finding.Severity)];
             if (context.IsJson) WriteJson(context, findings);
             else WriteText(context, load, findings, context.Get(all) ? int.MaxValue : OfAKindMax);

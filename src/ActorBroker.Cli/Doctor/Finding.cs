@@ -14,7 +14,7 @@ internal enum Severity
 
 /// <summary>Something that <c>doctor</c> would change.</summary>
 /// <param name="Check">Its kind, for scripts: <c>node-away</c>.</param>
-/// <param name="Subject">The node, topic, group or transactional id; "" for the cluster.</param>
+/// <param name="Subject">The node, topic, group, connector or transactional id; "" for the cluster.</param>
 /// <param name="Text">What is so, and why that matters.</param>
 /// <param name="Remedy">What to do, leading to <paramref name="Command"/>.</param>
 /// <param name="Command">The words behind <c>actorbroker</c>.</param>

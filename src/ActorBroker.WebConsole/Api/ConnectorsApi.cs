@@ -1,5 +1,5 @@
 using System.ComponentModel;
-using System.Text.RegularExpressions;
+using ActorBroker.Cli.Administration;
 using ActorBroker.Client.Connectors;
 using ActorBroker.WebConsole.Http;
 
@@ -23,18 +23,16 @@ internal sealed record ConnectorView(
     bool MayControl);
 
 /// <summary>Connectors, as their workers tell of them. Settings are never shown: they may hold secrets.</summary>
-internal static partial class ConnectorsApi
+internal static class ConnectorsApi
 {
-    /// <summary>Workers speak every ten seconds.</summary>
-    private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(30);
+    public static IEnumerable<string> WorkerGroups(Call call) => ConnectorReports.WorkerGroups(call.Image.Topics.Keys);
 
-    public static IEnumerable<string> WorkerGroups(Call call) => call.Image.Topics.Keys.Select(topic => Descriptions().Match(topic))
-        .Where(match => match.Success).Select(match => match.Groups["workers"].Value).Order(StringComparer.Ordinal);
+    public static bool MayRead(Call call, ConnectorCatalog catalog) =>
+        call.Caller.MayRead(catalog.Descriptions.Name) && call.Caller.MayRead(catalog.Statuses.Name);
 
-    /// <returns>Null unless a worker has recently reported on this revision.</returns>
+    /// <inheritdoc cref="ConnectorReports.CurrentStatus"/>
     public static ConnectorStatus? StatusOf(Call call, ConnectorDescription connector, IReadOnlyDictionary<string, ConnectorStatus?> all) =>
-        all.GetValueOrDefault(connector.Name) is { } status && status.Revision == connector.Revision
-        && call.Services.Host.Clock.GetUtcNow() - status.Time < SilenceMax ? status : null;
+        ConnectorReports.CurrentStatus(connector, all, call.Services.Host.Clock);
 
     public static async Task<ConnectorView[]> ListAsync(Call call)
     {
@@ -42,7 +40,7 @@ internal static partial class ConnectorsApi
         foreach (var workers in WorkerGroups(call))
         {
             var catalog = new ConnectorCatalog(call.Client, workers);
-            if (!call.Caller.MayRead(catalog.Descriptions.Name) || !call.Caller.MayRead(catalog.Statuses.Name)) continue;
+            if (!MayRead(call, catalog)) continue;
             var (connectors, statuses) = (await catalog.ListAsync(ct: call.Ct), await catalog.ReadStatusesAsync(call.Ct));
             var mayControl = call.Caller.MayWrite(catalog.Descriptions.Name);
             foreach (var connector in connectors.Values.OrderBy(each => each.Name, StringComparer.Ordinal))
@@ -59,7 +57,7 @@ internal static partial class ConnectorsApi
     public static async Task ControlAsync(Call call, ConnectorOrder order)
     {
         call.Details = order.Action.ToString();
-        var catalog = Descriptions().IsMatch(ConnectorCatalog.DescriptionsOf(call["workers"])) ? new ConnectorCatalog(call.Client, call["workers"]) : null;
+        var catalog = ConnectorReports.IsWorkerGroup(call["workers"]) ? new ConnectorCatalog(call.Client, call["workers"]) : null;
         if (catalog is null || (await catalog.ListAsync(ct: call.Ct)).GetValueOrDefault(call["name"]) is not { Goal: not ConnectorGoal.Delete } connector)
         {
             throw Refusal.NotFound("There is no such connector, or it is being deleted.");
@@ -67,7 +65,4 @@ internal static partial class ConnectorsApi
 
         await catalog.PutAsync(connector with { Goal = order.Action == ConnectorAction.Pause ? ConnectorGoal.Pause : ConnectorGoal.Run }, call.Ct);
     }
-
-    [GeneratedRegex(@"^__connect\.(?<workers>[a-z0-9-]{1,40})\.descriptions\z")]
-    private static partial Regex Descriptions();
 }

@@ -45,6 +45,8 @@ internal static class HealthApi
         {
             "dead-letters" => caller.MayRead(subject),
             "object-lost" => isTopic && caller.SeesCluster,    // its text has the store's URL
+            _ when finding.Check.StartsWith(ConnectorChecks.Prefix, StringComparison.Ordinal) =>
+                ConnectorsApi.WorkerGroups(call).All(group => ConnectorsApi.MayRead(call, new(call.Client, group))),
             "long-transaction" => caller.Has(new Need(AccessOperation.Describe, ResourceKind.TransactionalId, subject)),
 
             // Its text is an error message, which can name anything.

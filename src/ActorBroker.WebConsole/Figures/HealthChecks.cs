@@ -55,7 +55,8 @@ internal sealed class HealthChecks(ConsoleHost host, CancellationToken end)
             limit.CancelAfter(RunTimeMax);
             var admin = host.Client().Admin;
             var load = await ClusterLoad.ReadAsync(admin, limit.Token);
-            return [.. await Diagnosis.FindAsync(admin, load, limit.Token, () => CountDeadLettersAsync(admin, load, limit.Token))];
+            return [.. await Diagnosis.FindAsync(
+                admin, () => Task.FromResult(host.Client()), load, limit.Token, () => CountDeadLettersAsync(admin, load, limit.Token))];
         }
         catch (Exception cause)
         {

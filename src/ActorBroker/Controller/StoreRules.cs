@@ -13,15 +13,21 @@ internal static class StoreRules
 
     /// <returns>Null if a topic can have these settings.</returns>
     public static string? WhyNotUse(ControllerSettings settings, ClusterImage image, ImmutableDictionary<string, string> configs) =>
-        !settings.HasSharedStore && image.Nodes.Count > 1 && SettingThatUsesStore(settings, configs) is { } setting
+        !settings.HasSharedStore && image.Nodes.Count > 1 && SettingThatUsesStore(settings.Defaults, configs) is { } setting
             ? $"{setting}=true cannot be used: node {settings.Node.Id} has no shared store, and {NodeBucket.NotShared}."
             : null;
 
     /// <returns>Null if another node can join.</returns>
     public static string? WhyNotGrow(ControllerSettings settings, ClusterImage image) => !settings.HasSharedStore && image.Nodes.Count == 1
-        && image.Topics.Values.Where(topic => !topic.IsInternal)
-            .FirstOrDefault(topic => SettingThatUsesStore(settings, image.ConfigsOf(topic)) is not null) is { } user
+        && TopicThatUsesStore(settings.Defaults, image) is { } user
             ? $"topic {user.Name} has objects in the data directory of node {settings.Node.Id}, and {NodeBucket.NotShared}"
+            : null;
+
+    /// <summary>For a node without a shared store: the metadata leader may have one, and have allowed topics to use it.</summary>
+    /// <returns>Null if the node does not need one.</returns>
+    public static string? WhyStoreIsNeeded(TopicSettings defaults, ClusterImage image) =>
+        image.Nodes.Count > 1 && TopicThatUsesStore(defaults, image) is { } user
+            ? $"it has none, but topic {user.Name} uses it, and {NodeBucket.NotShared}"
             : null;
 
     /// <param name="topic">Null for the cluster's topic defaults, which affect every topic that does not override them.</param>
@@ -37,9 +43,12 @@ internal static class StoreRules
             .FirstOrDefault(reason => reason is not null);
     }
 
-    private static string? SettingThatUsesStore(ControllerSettings settings, ImmutableDictionary<string, string> configs) =>
-        IsOn(configs, TieringSettings.Enable, settings.Defaults.Tiering.IsEnabled) ? TieringSettings.Enable
-        : IsOn(configs, TableNames.Enable, settings.Defaults.Table.IsEnabled) ? TableNames.Enable
+    private static TopicImage? TopicThatUsesStore(TopicSettings defaults, ClusterImage image) => image.Topics.Values
+        .FirstOrDefault(topic => !topic.IsInternal && SettingThatUsesStore(defaults, image.ConfigsOf(topic)) is not null);
+
+    private static string? SettingThatUsesStore(TopicSettings defaults, ImmutableDictionary<string, string> configs) =>
+        IsOn(configs, TieringSettings.Enable, defaults.Tiering.IsEnabled) ? TieringSettings.Enable
+        : IsOn(configs, TableNames.Enable, defaults.Table.IsEnabled) ? TableNames.Enable
         : null;
 
     private static bool IsOn(ImmutableDictionary<string, string> configs, string name, bool byDefault) =>

@@ -3,6 +3,7 @@ using ActorBroker.Cli.Administration;
 using ActorBroker.Cli.Doctor;
 using ActorBroker.Cli.Tests.Support;
 using ActorBroker.Client;
+using ActorBroker.Client.Connectors;
 using ActorBroker.Kafka;
 using ActorBroker.Log;
 using ActorBroker.Messages;
@@ -58,6 +59,20 @@ public sealed class DoctorTests
         var configs = new Dictionary<string, IReadOnlyList<ConfigEntry>> { ["t"] = [new("min.insync.replicas", $"{least}", ConfigSource.Topic)] };
 
         Assert.Equal(found, Text(TopicChecks.Of(Loads.Of(Loads.Topic("t", leader, replicas, inSync)), configs)));
+    }
+
+    [Theory]
+    [InlineData(ConnectorGoal.Run, ConnectorState.Running, null, null)]
+    [InlineData(ConnectorGoal.Run, ConnectorState.Running, "the slot holds 9 GB", "connector-alarm")]
+    [InlineData(ConnectorGoal.Run, ConnectorState.Stalled, null, "connector-stalled")]
+    [InlineData(ConnectorGoal.Delete, ConnectorState.Failing, null, "connector-failing")]
+    [InlineData(ConnectorGoal.Pause, null, null, null)]
+    public void A_connector_is_judged_by_its_status(ConnectorGoal goal, ConnectorState? state, string? alarm, string? check)
+    {
+        var connector = new ConnectorDescription("shop", "postgres", new Dictionary<string, string>()) { Goal = goal };
+        var status = state is null ? null : new ConnectorStatus("", "worker", state.Value) { Lag = new(1, "bytes", alarm) };
+
+        Assert.Equal(check, ConnectorChecks.Of(ConnectorCatalog.DefaultGroup, connector, status)?.Check);
     }
 
     [Fact]

@@ -115,6 +115,19 @@ public sealed class ClusterRestoreTests : IAsyncLifetime, IDisposable
         await RefusedAsync(await _bed.StartClusterAsync(2, NoStore), $"topics create orders {BucketBed.Tiered}", "broker.object-store.url");
     }
 
+    [Fact]
+    [Trait(Tier.Name, Tier.Integration)]
+    public async Task Doctor_reports_a_node_that_joined_without_the_store()
+    {
+        var node = await _bed.StartAsync();
+        await _bed.RunAsync(node, $"topics create orders {BucketBed.Tiered}");
+        await _bed.SnapshotsHaveAsync(node, "orders");
+
+        await _bed.StartAsync(2, node, "broker.object-store.url = \"\"");
+
+        await DoctorSaysAsync(node, "it has none, but topic orders uses it");
+    }
+
     public async Task DisposeAsync() => await _bed.DisposeAsync();
 
     public void Dispose() => _folder.Dispose();

@@ -46,6 +46,25 @@ public sealed class WorkerTests
     }
 
     [Fact]
+    public async Task Doctor_reports_failing_connectors_and_those_without_a_worker()
+    {
+        await using var bed = await StartAsync();
+        var error = await bed.ErrorAsync(await bed.CreateAsync("broken", "numbers"));
+        await bed.StatusAsync(await bed.CreateAsync("good", "numbers", "topic=t", "count=1"), status => status.Lag?.Amount == 0);
+        await new ConnectorCatalog(bed.Client, "edge").PutAsync(new("orphan", "numbers", ConnectBed.Settings()));
+
+        var run = await CliRun.OfAsync("doctor", "--json", "-b", bed.Node.Bootstrap, "--timeout", "90");
+
+        var findings = run.Json.Where(each => $"{each.GetProperty("check")}".StartsWith("connector-", StringComparison.Ordinal)).ToArray();
+        Assert.Equal(1, run.ExitCode);
+        Assert.Equal(
+            ["connector-failing broken", "connector-unassigned orphan"],
+            findings.Select(each => $"{each.GetProperty("check")} {each.GetProperty("subject")}"));
+        Assert.Contains(error.TrimEnd('.'), $"{findings[0].GetProperty("finding")}", StringComparison.Ordinal);
+        Assert.Contains("connect status orphan --group edge", $"{findings[1].GetProperty("command")}", StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_run_that_was_replaced_can_store_nothing()
     {
         using var meter = new ConnectorMeter();

@@ -73,7 +73,9 @@ public sealed partial class ClusterPagesTests(Stage stage)
         var points = Tab.Screenshots is null ? 1 : 20;
         await shop.SellUntilAsync(() => shop.Cluster.Api.GetAsync("overview"), overview =>
             overview["rates"]!["recordsIn"]!.AsArray().Count(rate => (double?)rate > 0) >= points);
-        await tab.SeeAsync("No problems or warnings");
+        await tab.SeeAsync("files connector suppliers is failing");
+        await tab.SeeAsync("The cluster has problems");
+        await tab.Page.Locator("summary", new() { HasText = "Advice" }).ClickAsync();
         await tab.SeeAsync("group billing has no members");
         await Expect(tab.Rows("Worst lags").First).ToContainTextAsync("billing");
         await Expect(tab.Rows("Nodes")).ToContainTextAsync([DiskLeft(), DiskLeft(), DiskLeft()]);

@@ -1,3 +1,4 @@
+using ActorBroker.Controller;
 using ActorBroker.Groups;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Messages;
@@ -19,7 +20,8 @@ internal sealed class FiguresCall(PendingRequest request, DescribeClusterRespons
         var node = Request.Node;
         response.Figures = _figures;
         (_figures.Connections, _figures.IsDiskFull) = (node.Limits.Connections, node.Storage.Space.Shortage is not null);
-        _figures.ObjectStoreProblem = node.Storage.Bucket.Readings().Problem;
+        var missingStore = node.Storage.Bucket.IsShared ? null : StoreRules.WhyStoreIsNeeded(node.TopicDefaults, node.Metadata.Current);
+        _figures.ObjectStoreProblem = missingStore ?? node.Storage.Bucket.Readings().Problem;
         AddTopics(node);
         AddPositions(node);
         Ask(0, node.Host, new MeasureDisk(Request.Part(0)));

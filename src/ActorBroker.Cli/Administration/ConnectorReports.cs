@@ -1,0 +1,26 @@
+using System.Text.RegularExpressions;
+using ActorBroker.Client.Connectors;
+
+namespace ActorBroker.Cli.Administration;
+
+/// <summary>Interprets what connector workers store in a cluster. The web console compiles it too.</summary>
+internal static partial class ConnectorReports
+{
+    /// <summary>Workers report every ten seconds.</summary>
+    public static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(30);
+
+    /// <summary>The worker groups whose connector descriptions are among these topics, by name.</summary>
+    public static IEnumerable<string> WorkerGroups(IEnumerable<string> topics) => topics.Select(topic => Descriptions().Match(topic))
+        .Where(match => match.Success).Select(match => match.Groups["workers"].Value).Order(StringComparer.Ordinal);
+
+    public static bool IsWorkerGroup(string name) => Descriptions().IsMatch(ConnectorCatalog.DescriptionsOf(name));
+
+    /// <returns>Null unless a worker has recently reported on this revision.</returns>
+    public static ConnectorStatus? CurrentStatus(
+        ConnectorDescription connector, IReadOnlyDictionary<string, ConnectorStatus?> all, TimeProvider clock) =>
+        all.GetValueOrDefault(connector.Name) is { } status && status.Revision == connector.Revision
+        && clock.GetUtcNow() - status.Time < SilenceMax ? status : null;
+
+    [GeneratedRegex(@"^__connect\.(?<workers>[a-z0-9-]{1,40})\.descriptions\z")]
+    private static partial Regex Descriptions();
+}
