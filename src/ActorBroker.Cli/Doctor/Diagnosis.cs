@@ -22,7 +22,9 @@ internal static class Diagnosis
                 if (load.State.Topics.Count > 0) configs = await admin.DescribeConfigsAsync([.. load.State.Topics.Select(topic => topic.Name)], ct: ct);
                 return [];
             }),
-            CheckAsync("disks", () => load.Figures.Count > 0 ? Task.FromResult<IEnumerable<Finding>>([]) : throw new CliException("no node reports metrics to this client")),
+            CheckAsync("disks", () => load.Figures.Count > 0
+                ? Task.FromResult<IEnumerable<Finding>>([])
+                : throw new CliException("no node reports metrics to this client; an ActorBroker node does with Describe on the cluster")),
             CheckAsync("committed offsets", groups.OfPositionsAsync),
             CheckAsync("members of groups", () => load.Silent.Count == 0 ? groups.OfMembersAsync() : throw new CliException("a node does not answer")),
             CheckAsync("transactions", () => load.Silent.Count == 0 ? groups.OfTransactionsAsync() : throw new CliException("a node does not answer")),
