@@ -148,6 +148,12 @@ public sealed partial class ClusterPagesTests(Stage stage)
             await Expect(good).ToContainTextAsync(state);
         }
 
+        await tab.PressAsync("Pause suppliers");
+        await tab.PressAsync("Pause");
+        await Expect(bad).ToContainTextAsync("paused");
+        await tab.FollowAsync("Overview");
+        await tab.SeeAsync("No problems or warnings");
+
         async Task<string> RevisionAsync() => $"{(await cluster.Api.GetAsync("connectors"))[0]!["status"]?["revision"]}";
     }
 
