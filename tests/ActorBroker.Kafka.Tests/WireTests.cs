@@ -169,6 +169,23 @@ public sealed class WireTests
     }
 
     [Fact]
+    public void Tagged_fields_can_follow_each_other_nest_and_hold_spliced_bytes()
+    {
+        byte[] large = [.. Enumerable.Range(0, 2000).Select(i => (byte)i)];
+        using var writer = new WireWriter();
+
+        writer.WriteTag(1, large, static (outer, large) =>
+        {
+            outer.WriteInt8(7);
+            outer.WriteRaw(large);
+            outer.WriteTag(2, (sbyte)8, static (inner, value) => inner.WriteInt8(value));
+        });
+        writer.WriteTag(3, (sbyte)9, static (inner, value) => inner.WriteInt8(value));
+
+        Assert.Equal([1, 0xD4, 0x0F, 7, .. large, 2, 1, 8, 3, 1, 9], writer.ToArray());    // 2,004 bytes as a varint
+    }
+
+    [Fact]
     public void Minima_that_clients_draw_conclusions_from_are_low_enough()
     {
         Assert.Equal(0, ApiVersions.Served[ApiKey.Produce].Min);

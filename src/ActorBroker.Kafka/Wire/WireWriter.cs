@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Runtime.InteropServices;
 using System.Text;
 
 namespace ActorBroker.Kafka.Wire;
@@ -16,6 +17,7 @@ public sealed class WireWriter : IDisposable
     // Most messages fit into the first chunk, and need neither list.
     private List<byte[]>? _filled;
     private List<ReadOnlyMemory<byte>>? _segments;
+    private WireWriter? _tagWriter;
     private byte[] _chunk = [];
     private int _sealed;
     private int _at;
@@ -169,14 +171,11 @@ public sealed class WireWriter : IDisposable
     public void WriteTag<T>(int tag, T state, Action<WireWriter, T> content)
     {
         ArgumentNullException.ThrowIfNull(content);
-        using var inner = new WireWriter();
+        using var inner = _tagWriter ??= new WireWriter();
         content(inner, state);
         WriteUnsignedVarInt((uint)tag);
         WriteUnsignedVarInt((uint)inner.Length);
-        foreach (var segment in inner.Segments)
-        {
-            segment.Span.CopyTo(Reserve(segment.Length));
-        }
+        inner.CopyTo(Reserve(inner.Length));
     }
 
     /// <summary>Overwrites the first four bytes written, for a frame's length.</summary>
@@ -189,19 +188,8 @@ public sealed class WireWriter : IDisposable
     /// <summary>A copy of all bytes.</summary>
     public byte[] ToArray()
     {
-        if (_segments is null)
-        {
-            return _chunk[.._at];
-        }
-
         var bytes = new byte[Length];
-        var at = 0;
-        foreach (var segment in Segments)
-        {
-            segment.Span.CopyTo(bytes.AsSpan(at));
-            at += segment.Length;
-        }
-
+        CopyTo(bytes);
         return bytes;
     }
 
@@ -221,6 +209,17 @@ public sealed class WireWriter : IDisposable
     }
 
     public void Dispose() => Reset();
+
+    private void CopyTo(Span<byte> target)
+    {
+        foreach (var segment in CollectionsMarshal.AsSpan(_segments))
+        {
+            segment.Span.CopyTo(target);
+            target = target[segment.Length..];
+        }
+
+        _chunk.AsSpan(_sealed.._at).CopyTo(target);
+    }
 
     private Span<byte> Reserve(int count)
     {

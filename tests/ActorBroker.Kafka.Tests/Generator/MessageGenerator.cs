@@ -27,6 +27,7 @@ internal sealed class MessageGenerator(MessageDefinition message)
         Line("#nullable enable");
         Line("using System;");
         Line("using System.Collections.Generic;");
+        Line("using System.Runtime.InteropServices;");
         Line("using ActorBroker.Kafka.Wire;");
         Line("");
         Line("namespace ActorBroker.Kafka.Messages;");
@@ -75,9 +76,17 @@ internal sealed class MessageGenerator(MessageDefinition message)
 
     private void Body(string type, List<FieldDefinition> fields)
     {
+        foreach (var field in fields.Where(IsLazy))
+        {
+            Line($"private {PropertyType(field)}? {Storage(field)};");
+            Line("");
+        }
+
         foreach (var field in fields)
         {
-            Line($"public {PropertyType(field)} {field.Name} {{ get; set; }}{Initial(field)}");
+            Line(IsLazy(field)
+                ? $"public {PropertyType(field)} {field.Name} {{ get => {Storage(field)} ??= []; set => {Storage(field)} = value; }}"
+                : $"public {PropertyType(field)} {field.Name} {{ get; set; }}{Initial(field)}");
             Line("");
         }
 
@@ -85,6 +94,13 @@ internal sealed class MessageGenerator(MessageDefinition message)
         Line("");
         Writer(fields);
     }
+
+    /// <summary>A list that cannot be null is created on first use, because most stay empty.</summary>
+    private static bool IsLazy(FieldDefinition field) => field.IsArray && !field.IsNullable;
+
+    /// <summary>The member that reading and writing use.</summary>
+    private static string Storage(FieldDefinition field) =>
+        IsLazy(field) ? $"_{char.ToLowerInvariant(field.Name[0])}{field.Name[1..]}" : field.Name;
 
     private void Reader(string type, List<FieldDefinition> fields)
     {
@@ -181,7 +197,7 @@ internal sealed class MessageGenerator(MessageDefinition message)
             }
 
             Close();
-            Line("else");
+            Line(IsLazy(field) ? "else if (count > 0)" : "else");
             Open();
             Line($"var list = new List<{ElementType(field)}>(Math.Min(count, 1024));");
             Line("for (var n = 0; n < count && reader.Error == WireError.None; n++)");
@@ -243,7 +259,7 @@ internal sealed class MessageGenerator(MessageDefinition message)
         {
             if (Minus(field) is { } plain)
             {
-                Guarded(plain, () => WriteField(field, FlexibleText(field), "writer", $"{field.Name}"));
+                Guarded(plain, () => WriteField(field, FlexibleText(field), "writer", Storage(field)));
             }
         }
 
@@ -281,7 +297,7 @@ internal sealed class MessageGenerator(MessageDefinition message)
             Open();
             Line($"writer.WriteTag({field.Tag}, (Message: this, Version: version), static (inner, state) =>");
             Open();
-            WriteField(field, "true", "inner", $"state.Message.{field.Name}", "state.Version");
+            WriteField(field, "true", "inner", $"state.Message.{Storage(field)}", "state.Version");
             _depth--;
             Line("});");
             Close();
@@ -305,8 +321,8 @@ internal sealed class MessageGenerator(MessageDefinition message)
                 Open();
             }
 
-            Line($"{writer}.WriteArrayCount({value}.Count, {flexible});");
-            Line($"foreach (var element in {value})");
+            Line($"{writer}.WriteArrayCount({value}{(IsLazy(field) ? "?.Count ?? 0" : ".Count")}, {flexible});");
+            Line($"foreach (var element in CollectionsMarshal.AsSpan({value}))");
             Open();
             Line(_structs.ContainsKey(field.ElementType) ? $"element.Write({writer}, {version});" : WriteValue(field.ElementType, flexible, writer, "element", false));
             Close();
@@ -418,7 +434,8 @@ internal sealed class MessageGenerator(MessageDefinition message)
     {
         if (field.IsArray)
         {
-            return field.IsNullable ? $"{field.Name} is {(field.Default == "null" ? "not null" : "null or { Count: > 0 }")}" : $"{field.Name}.Count > 0";
+            return field.IsNullable ? $"{field.Name} is {(field.Default == "null" ? "not null" : "null or { Count: > 0 }")}"
+                : $"{Storage(field)}?.Count > 0";
         }
 
         if (_structs.ContainsKey(field.ElementType) || field.Default == "null")

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,7 +14,11 @@ public sealed class AddPartitionsToTxnRequest : IRequest
 {
     public ApiKey Api => ApiKey.AddPartitionsToTxn;
 
-    public List<AddPartitionsToTxnTransaction> Transactions { get; set; } = [];
+    private List<AddPartitionsToTxnTransaction>? _transactions;
+
+    private List<AddPartitionsToTxnTopic>? _v3AndBelowTopics;
+
+    public List<AddPartitionsToTxnTransaction> Transactions { get => _transactions ??= []; set => _transactions = value; }
 
     public string V3AndBelowTransactionalId { get; set; } = "";
 
@@ -21,7 +26,7 @@ public sealed class AddPartitionsToTxnRequest : IRequest
 
     public short V3AndBelowProducerEpoch { get; set; }
 
-    public List<AddPartitionsToTxnTopic> V3AndBelowTopics { get; set; } = [];
+    public List<AddPartitionsToTxnTopic> V3AndBelowTopics { get => _v3AndBelowTopics ??= []; set => _v3AndBelowTopics = value; }
 
     public static AddPartitionsToTxnRequest Read(ref WireReader reader, short version)
     {
@@ -39,7 +44,7 @@ public sealed class AddPartitionsToTxnRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<AddPartitionsToTxnTransaction>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -75,7 +80,7 @@ public sealed class AddPartitionsToTxnRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<AddPartitionsToTxnTopic>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -100,8 +105,8 @@ public sealed class AddPartitionsToTxnRequest : IRequest
     {
         if (version >= 4)
         {
-            writer.WriteArrayCount(Transactions.Count, version >= 3);
-            foreach (var element in Transactions)
+            writer.WriteArrayCount(_transactions?.Count ?? 0, version >= 3);
+            foreach (var element in CollectionsMarshal.AsSpan(_transactions))
             {
                 element.Write(writer, version);
             }
@@ -124,8 +129,8 @@ public sealed class AddPartitionsToTxnRequest : IRequest
 
         if (version <= 3)
         {
-            writer.WriteArrayCount(V3AndBelowTopics.Count, version >= 3);
-            foreach (var element in V3AndBelowTopics)
+            writer.WriteArrayCount(_v3AndBelowTopics?.Count ?? 0, version >= 3);
+            foreach (var element in CollectionsMarshal.AsSpan(_v3AndBelowTopics))
             {
                 element.Write(writer, version);
             }
@@ -140,6 +145,8 @@ public sealed class AddPartitionsToTxnRequest : IRequest
 
     public sealed class AddPartitionsToTxnTransaction
     {
+        private List<AddPartitionsToTxnTopic>? _topics;
+
         public string TransactionalId { get; set; } = "";
 
         public long ProducerId { get; set; }
@@ -148,7 +155,7 @@ public sealed class AddPartitionsToTxnRequest : IRequest
 
         public bool VerifyOnly { get; set; }
 
-        public List<AddPartitionsToTxnTopic> Topics { get; set; } = [];
+        public List<AddPartitionsToTxnTopic> Topics { get => _topics ??= []; set => _topics = value; }
 
         public static AddPartitionsToTxnTransaction Read(ref WireReader reader, short version)
         {
@@ -181,7 +188,7 @@ public sealed class AddPartitionsToTxnRequest : IRequest
                     {
                         reader.NotNull();
                     }
-                    else
+                    else if (count > 0)
                     {
                         var list = new List<AddPartitionsToTxnTopic>(Math.Min(count, 1024));
                         for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -226,8 +233,8 @@ public sealed class AddPartitionsToTxnRequest : IRequest
 
             if (version >= 4)
             {
-                writer.WriteArrayCount(Topics.Count, version >= 3);
-                foreach (var element in Topics)
+                writer.WriteArrayCount(_topics?.Count ?? 0, version >= 3);
+                foreach (var element in CollectionsMarshal.AsSpan(_topics))
                 {
                     element.Write(writer, version);
                 }
@@ -243,9 +250,11 @@ public sealed class AddPartitionsToTxnRequest : IRequest
 
     public sealed class AddPartitionsToTxnTopic
     {
+        private List<int>? _partitions;
+
         public string Name { get; set; } = "";
 
-        public List<int> Partitions { get; set; } = [];
+        public List<int> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static AddPartitionsToTxnTopic Read(ref WireReader reader, short version)
         {
@@ -258,7 +267,7 @@ public sealed class AddPartitionsToTxnRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<int>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -282,8 +291,8 @@ public sealed class AddPartitionsToTxnRequest : IRequest
         {
             writer.WriteString(Name, version >= 3);
 
-            writer.WriteArrayCount(Partitions.Count, version >= 3);
-            foreach (var element in Partitions)
+            writer.WriteArrayCount(_partitions?.Count ?? 0, version >= 3);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
             {
                 writer.WriteInt32(element);
             }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,13 +14,17 @@ public sealed class AddPartitionsToTxnResponse : IResponse
 {
     public ApiKey Api => ApiKey.AddPartitionsToTxn;
 
+    private List<AddPartitionsToTxnResult>? _resultsByTransaction;
+
+    private List<AddPartitionsToTxnTopicResult>? _resultsByTopicV3AndBelow;
+
     public int ThrottleTimeMs { get; set; }
 
     public short ErrorCode { get; set; }
 
-    public List<AddPartitionsToTxnResult> ResultsByTransaction { get; set; } = [];
+    public List<AddPartitionsToTxnResult> ResultsByTransaction { get => _resultsByTransaction ??= []; set => _resultsByTransaction = value; }
 
-    public List<AddPartitionsToTxnTopicResult> ResultsByTopicV3AndBelow { get; set; } = [];
+    public List<AddPartitionsToTxnTopicResult> ResultsByTopicV3AndBelow { get => _resultsByTopicV3AndBelow ??= []; set => _resultsByTopicV3AndBelow = value; }
 
     public static AddPartitionsToTxnResponse Read(ref WireReader reader, short version)
     {
@@ -44,7 +49,7 @@ public sealed class AddPartitionsToTxnResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<AddPartitionsToTxnResult>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -65,7 +70,7 @@ public sealed class AddPartitionsToTxnResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<AddPartitionsToTxnTopicResult>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -97,8 +102,8 @@ public sealed class AddPartitionsToTxnResponse : IResponse
 
         if (version >= 4)
         {
-            writer.WriteArrayCount(ResultsByTransaction.Count, version >= 3);
-            foreach (var element in ResultsByTransaction)
+            writer.WriteArrayCount(_resultsByTransaction?.Count ?? 0, version >= 3);
+            foreach (var element in CollectionsMarshal.AsSpan(_resultsByTransaction))
             {
                 element.Write(writer, version);
             }
@@ -106,8 +111,8 @@ public sealed class AddPartitionsToTxnResponse : IResponse
 
         if (version <= 3)
         {
-            writer.WriteArrayCount(ResultsByTopicV3AndBelow.Count, version >= 3);
-            foreach (var element in ResultsByTopicV3AndBelow)
+            writer.WriteArrayCount(_resultsByTopicV3AndBelow?.Count ?? 0, version >= 3);
+            foreach (var element in CollectionsMarshal.AsSpan(_resultsByTopicV3AndBelow))
             {
                 element.Write(writer, version);
             }
@@ -122,9 +127,11 @@ public sealed class AddPartitionsToTxnResponse : IResponse
 
     public sealed class AddPartitionsToTxnResult
     {
+        private List<AddPartitionsToTxnTopicResult>? _topicResults;
+
         public string TransactionalId { get; set; } = "";
 
-        public List<AddPartitionsToTxnTopicResult> TopicResults { get; set; } = [];
+        public List<AddPartitionsToTxnTopicResult> TopicResults { get => _topicResults ??= []; set => _topicResults = value; }
 
         public static AddPartitionsToTxnResult Read(ref WireReader reader, short version)
         {
@@ -142,7 +149,7 @@ public sealed class AddPartitionsToTxnResponse : IResponse
                     {
                         reader.NotNull();
                     }
-                    else
+                    else if (count > 0)
                     {
                         var list = new List<AddPartitionsToTxnTopicResult>(Math.Min(count, 1024));
                         for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -172,8 +179,8 @@ public sealed class AddPartitionsToTxnResponse : IResponse
 
             if (version >= 4)
             {
-                writer.WriteArrayCount(TopicResults.Count, version >= 3);
-                foreach (var element in TopicResults)
+                writer.WriteArrayCount(_topicResults?.Count ?? 0, version >= 3);
+                foreach (var element in CollectionsMarshal.AsSpan(_topicResults))
                 {
                     element.Write(writer, version);
                 }
@@ -189,9 +196,11 @@ public sealed class AddPartitionsToTxnResponse : IResponse
 
     public sealed class AddPartitionsToTxnTopicResult
     {
+        private List<AddPartitionsToTxnPartitionResult>? _resultsByPartition;
+
         public string Name { get; set; } = "";
 
-        public List<AddPartitionsToTxnPartitionResult> ResultsByPartition { get; set; } = [];
+        public List<AddPartitionsToTxnPartitionResult> ResultsByPartition { get => _resultsByPartition ??= []; set => _resultsByPartition = value; }
 
         public static AddPartitionsToTxnTopicResult Read(ref WireReader reader, short version)
         {
@@ -204,7 +213,7 @@ public sealed class AddPartitionsToTxnResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<AddPartitionsToTxnPartitionResult>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -228,8 +237,8 @@ public sealed class AddPartitionsToTxnResponse : IResponse
         {
             writer.WriteString(Name, version >= 3);
 
-            writer.WriteArrayCount(ResultsByPartition.Count, version >= 3);
-            foreach (var element in ResultsByPartition)
+            writer.WriteArrayCount(_resultsByPartition?.Count ?? 0, version >= 3);
+            foreach (var element in CollectionsMarshal.AsSpan(_resultsByPartition))
             {
                 element.Write(writer, version);
             }

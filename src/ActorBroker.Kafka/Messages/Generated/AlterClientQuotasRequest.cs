@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,7 +14,9 @@ public sealed class AlterClientQuotasRequest : IRequest
 {
     public ApiKey Api => ApiKey.AlterClientQuotas;
 
-    public List<EntryData> Entries { get; set; } = [];
+    private List<EntryData>? _entries;
+
+    public List<EntryData> Entries { get => _entries ??= []; set => _entries = value; }
 
     public bool ValidateOnly { get; set; }
 
@@ -31,7 +34,7 @@ public sealed class AlterClientQuotasRequest : IRequest
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<EntryData>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -55,8 +58,8 @@ public sealed class AlterClientQuotasRequest : IRequest
 
     public void Write(WireWriter writer, short version)
     {
-        writer.WriteArrayCount(Entries.Count, version >= 1);
-        foreach (var element in Entries)
+        writer.WriteArrayCount(_entries?.Count ?? 0, version >= 1);
+        foreach (var element in CollectionsMarshal.AsSpan(_entries))
         {
             element.Write(writer, version);
         }
@@ -72,9 +75,13 @@ public sealed class AlterClientQuotasRequest : IRequest
 
     public sealed class EntryData
     {
-        public List<EntityData> Entity { get; set; } = [];
+        private List<EntityData>? _entity;
 
-        public List<OpData> Ops { get; set; } = [];
+        private List<OpData>? _ops;
+
+        public List<EntityData> Entity { get => _entity ??= []; set => _entity = value; }
+
+        public List<OpData> Ops { get => _ops ??= []; set => _ops = value; }
 
         public static EntryData Read(ref WireReader reader, short version)
         {
@@ -85,7 +92,7 @@ public sealed class AlterClientQuotasRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<EntityData>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -103,7 +110,7 @@ public sealed class AlterClientQuotasRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<OpData>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -125,14 +132,14 @@ public sealed class AlterClientQuotasRequest : IRequest
 
         public void Write(WireWriter writer, short version)
         {
-            writer.WriteArrayCount(Entity.Count, version >= 1);
-            foreach (var element in Entity)
+            writer.WriteArrayCount(_entity?.Count ?? 0, version >= 1);
+            foreach (var element in CollectionsMarshal.AsSpan(_entity))
             {
                 element.Write(writer, version);
             }
 
-            writer.WriteArrayCount(Ops.Count, version >= 1);
-            foreach (var element in Ops)
+            writer.WriteArrayCount(_ops?.Count ?? 0, version >= 1);
+            foreach (var element in CollectionsMarshal.AsSpan(_ops))
             {
                 element.Write(writer, version);
             }

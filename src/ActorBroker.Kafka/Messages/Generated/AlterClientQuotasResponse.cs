@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,9 +14,11 @@ public sealed class AlterClientQuotasResponse : IResponse
 {
     public ApiKey Api => ApiKey.AlterClientQuotas;
 
+    private List<EntryData>? _entries;
+
     public int ThrottleTimeMs { get; set; }
 
-    public List<EntryData> Entries { get; set; } = [];
+    public List<EntryData> Entries { get => _entries ??= []; set => _entries = value; }
 
     public static AlterClientQuotasResponse Read(ref WireReader reader, short version)
     {
@@ -33,7 +36,7 @@ public sealed class AlterClientQuotasResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<EntryData>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -57,8 +60,8 @@ public sealed class AlterClientQuotasResponse : IResponse
     {
         writer.WriteInt32(ThrottleTimeMs);
 
-        writer.WriteArrayCount(Entries.Count, version >= 1);
-        foreach (var element in Entries)
+        writer.WriteArrayCount(_entries?.Count ?? 0, version >= 1);
+        foreach (var element in CollectionsMarshal.AsSpan(_entries))
         {
             element.Write(writer, version);
         }
@@ -72,11 +75,13 @@ public sealed class AlterClientQuotasResponse : IResponse
 
     public sealed class EntryData
     {
+        private List<EntityData>? _entity;
+
         public short ErrorCode { get; set; }
 
         public string? ErrorMessage { get; set; } = "";
 
-        public List<EntityData> Entity { get; set; } = [];
+        public List<EntityData> Entity { get => _entity ??= []; set => _entity = value; }
 
         public static EntryData Read(ref WireReader reader, short version)
         {
@@ -91,7 +96,7 @@ public sealed class AlterClientQuotasResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<EntityData>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -117,8 +122,8 @@ public sealed class AlterClientQuotasResponse : IResponse
 
             writer.WriteNullableString(ErrorMessage, version >= 1);
 
-            writer.WriteArrayCount(Entity.Count, version >= 1);
-            foreach (var element in Entity)
+            writer.WriteArrayCount(_entity?.Count ?? 0, version >= 1);
+            foreach (var element in CollectionsMarshal.AsSpan(_entity))
             {
                 element.Write(writer, version);
             }

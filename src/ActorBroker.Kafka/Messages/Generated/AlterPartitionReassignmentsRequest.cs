@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,9 +14,11 @@ public sealed class AlterPartitionReassignmentsRequest : IRequest
 {
     public ApiKey Api => ApiKey.AlterPartitionReassignments;
 
+    private List<ReassignableTopic>? _topics;
+
     public int TimeoutMs { get; set; } = 60000;
 
-    public List<ReassignableTopic> Topics { get; set; } = [];
+    public List<ReassignableTopic> Topics { get => _topics ??= []; set => _topics = value; }
 
     public static AlterPartitionReassignmentsRequest Read(ref WireReader reader, short version)
     {
@@ -33,7 +36,7 @@ public sealed class AlterPartitionReassignmentsRequest : IRequest
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<ReassignableTopic>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -54,8 +57,8 @@ public sealed class AlterPartitionReassignmentsRequest : IRequest
     {
         writer.WriteInt32(TimeoutMs);
 
-        writer.WriteArrayCount(Topics.Count, true);
-        foreach (var element in Topics)
+        writer.WriteArrayCount(_topics?.Count ?? 0, true);
+        foreach (var element in CollectionsMarshal.AsSpan(_topics))
         {
             element.Write(writer, version);
         }
@@ -66,9 +69,11 @@ public sealed class AlterPartitionReassignmentsRequest : IRequest
 
     public sealed class ReassignableTopic
     {
+        private List<ReassignablePartition>? _partitions;
+
         public string Name { get; set; } = "";
 
-        public List<ReassignablePartition> Partitions { get; set; } = [];
+        public List<ReassignablePartition> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static ReassignableTopic Read(ref WireReader reader, short version)
         {
@@ -81,7 +86,7 @@ public sealed class AlterPartitionReassignmentsRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<ReassignablePartition>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -102,8 +107,8 @@ public sealed class AlterPartitionReassignmentsRequest : IRequest
         {
             writer.WriteString(Name, true);
 
-            writer.WriteArrayCount(Partitions.Count, true);
-            foreach (var element in Partitions)
+            writer.WriteArrayCount(_partitions?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
             {
                 element.Write(writer, version);
             }
@@ -158,7 +163,7 @@ public sealed class AlterPartitionReassignmentsRequest : IRequest
             else
             {
                 writer.WriteArrayCount(Replicas.Count, true);
-                foreach (var element in Replicas)
+                foreach (var element in CollectionsMarshal.AsSpan(Replicas))
                 {
                     writer.WriteInt32(element);
                 }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,13 +14,15 @@ public sealed class AlterPartitionReassignmentsResponse : IResponse
 {
     public ApiKey Api => ApiKey.AlterPartitionReassignments;
 
+    private List<ReassignableTopicResponse>? _responses;
+
     public int ThrottleTimeMs { get; set; }
 
     public short ErrorCode { get; set; }
 
     public string? ErrorMessage { get; set; } = "";
 
-    public List<ReassignableTopicResponse> Responses { get; set; } = [];
+    public List<ReassignableTopicResponse> Responses { get => _responses ??= []; set => _responses = value; }
 
     public static AlterPartitionReassignmentsResponse Read(ref WireReader reader, short version)
     {
@@ -41,7 +44,7 @@ public sealed class AlterPartitionReassignmentsResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<ReassignableTopicResponse>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -66,8 +69,8 @@ public sealed class AlterPartitionReassignmentsResponse : IResponse
 
         writer.WriteNullableString(ErrorMessage, true);
 
-        writer.WriteArrayCount(Responses.Count, true);
-        foreach (var element in Responses)
+        writer.WriteArrayCount(_responses?.Count ?? 0, true);
+        foreach (var element in CollectionsMarshal.AsSpan(_responses))
         {
             element.Write(writer, version);
         }
@@ -78,9 +81,11 @@ public sealed class AlterPartitionReassignmentsResponse : IResponse
 
     public sealed class ReassignableTopicResponse
     {
+        private List<ReassignablePartitionResponse>? _partitions;
+
         public string Name { get; set; } = "";
 
-        public List<ReassignablePartitionResponse> Partitions { get; set; } = [];
+        public List<ReassignablePartitionResponse> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static ReassignableTopicResponse Read(ref WireReader reader, short version)
         {
@@ -93,7 +98,7 @@ public sealed class AlterPartitionReassignmentsResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<ReassignablePartitionResponse>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -114,8 +119,8 @@ public sealed class AlterPartitionReassignmentsResponse : IResponse
         {
             writer.WriteString(Name, true);
 
-            writer.WriteArrayCount(Partitions.Count, true);
-            foreach (var element in Partitions)
+            writer.WriteArrayCount(_partitions?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
             {
                 element.Write(writer, version);
             }

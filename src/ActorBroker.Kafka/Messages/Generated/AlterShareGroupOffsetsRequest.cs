@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,9 +14,11 @@ public sealed class AlterShareGroupOffsetsRequest : IRequest
 {
     public ApiKey Api => ApiKey.AlterShareGroupOffsets;
 
+    private List<TopicData>? _topics;
+
     public string GroupId { get; set; } = "";
 
-    public List<TopicData> Topics { get; set; } = [];
+    public List<TopicData> Topics { get => _topics ??= []; set => _topics = value; }
 
     public static AlterShareGroupOffsetsRequest Read(ref WireReader reader, short version)
     {
@@ -33,7 +36,7 @@ public sealed class AlterShareGroupOffsetsRequest : IRequest
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<TopicData>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -54,8 +57,8 @@ public sealed class AlterShareGroupOffsetsRequest : IRequest
     {
         writer.WriteString(GroupId, true);
 
-        writer.WriteArrayCount(Topics.Count, true);
-        foreach (var element in Topics)
+        writer.WriteArrayCount(_topics?.Count ?? 0, true);
+        foreach (var element in CollectionsMarshal.AsSpan(_topics))
         {
             element.Write(writer, version);
         }
@@ -66,9 +69,11 @@ public sealed class AlterShareGroupOffsetsRequest : IRequest
 
     public sealed class TopicData
     {
+        private List<PartitionData>? _partitions;
+
         public string TopicName { get; set; } = "";
 
-        public List<PartitionData> Partitions { get; set; } = [];
+        public List<PartitionData> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static TopicData Read(ref WireReader reader, short version)
         {
@@ -81,7 +86,7 @@ public sealed class AlterShareGroupOffsetsRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<PartitionData>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -102,8 +107,8 @@ public sealed class AlterShareGroupOffsetsRequest : IRequest
         {
             writer.WriteString(TopicName, true);
 
-            writer.WriteArrayCount(Partitions.Count, true);
-            foreach (var element in Partitions)
+            writer.WriteArrayCount(_partitions?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
             {
                 element.Write(writer, version);
             }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,13 +14,15 @@ public sealed class AlterShareGroupOffsetsResponse : IResponse
 {
     public ApiKey Api => ApiKey.AlterShareGroupOffsets;
 
+    private List<TopicData>? _responses;
+
     public int ThrottleTimeMs { get; set; }
 
     public short ErrorCode { get; set; }
 
     public string? ErrorMessage { get; set; }
 
-    public List<TopicData> Responses { get; set; } = [];
+    public List<TopicData> Responses { get => _responses ??= []; set => _responses = value; }
 
     public static AlterShareGroupOffsetsResponse Read(ref WireReader reader, short version)
     {
@@ -41,7 +44,7 @@ public sealed class AlterShareGroupOffsetsResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<TopicData>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -66,8 +69,8 @@ public sealed class AlterShareGroupOffsetsResponse : IResponse
 
         writer.WriteNullableString(ErrorMessage, true);
 
-        writer.WriteArrayCount(Responses.Count, true);
-        foreach (var element in Responses)
+        writer.WriteArrayCount(_responses?.Count ?? 0, true);
+        foreach (var element in CollectionsMarshal.AsSpan(_responses))
         {
             element.Write(writer, version);
         }
@@ -78,11 +81,13 @@ public sealed class AlterShareGroupOffsetsResponse : IResponse
 
     public sealed class TopicData
     {
+        private List<PartitionData>? _partitions;
+
         public string TopicName { get; set; } = "";
 
         public Guid TopicId { get; set; }
 
-        public List<PartitionData> Partitions { get; set; } = [];
+        public List<PartitionData> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static TopicData Read(ref WireReader reader, short version)
         {
@@ -97,7 +102,7 @@ public sealed class AlterShareGroupOffsetsResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<PartitionData>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -120,8 +125,8 @@ public sealed class AlterShareGroupOffsetsResponse : IResponse
 
             writer.WriteUuid(TopicId);
 
-            writer.WriteArrayCount(Partitions.Count, true);
-            foreach (var element in Partitions)
+            writer.WriteArrayCount(_partitions?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
             {
                 element.Write(writer, version);
             }

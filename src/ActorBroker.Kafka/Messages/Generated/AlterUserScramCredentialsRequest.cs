@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,9 +14,13 @@ public sealed class AlterUserScramCredentialsRequest : IRequest
 {
     public ApiKey Api => ApiKey.AlterUserScramCredentials;
 
-    public List<ScramCredentialDeletion> Deletions { get; set; } = [];
+    private List<ScramCredentialDeletion>? _deletions;
 
-    public List<ScramCredentialUpsertion> Upsertions { get; set; } = [];
+    private List<ScramCredentialUpsertion>? _upsertions;
+
+    public List<ScramCredentialDeletion> Deletions { get => _deletions ??= []; set => _deletions = value; }
+
+    public List<ScramCredentialUpsertion> Upsertions { get => _upsertions ??= []; set => _upsertions = value; }
 
     public static AlterUserScramCredentialsRequest Read(ref WireReader reader, short version)
     {
@@ -31,7 +36,7 @@ public sealed class AlterUserScramCredentialsRequest : IRequest
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<ScramCredentialDeletion>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -49,7 +54,7 @@ public sealed class AlterUserScramCredentialsRequest : IRequest
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<ScramCredentialUpsertion>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -68,14 +73,14 @@ public sealed class AlterUserScramCredentialsRequest : IRequest
 
     public void Write(WireWriter writer, short version)
     {
-        writer.WriteArrayCount(Deletions.Count, true);
-        foreach (var element in Deletions)
+        writer.WriteArrayCount(_deletions?.Count ?? 0, true);
+        foreach (var element in CollectionsMarshal.AsSpan(_deletions))
         {
             element.Write(writer, version);
         }
 
-        writer.WriteArrayCount(Upsertions.Count, true);
-        foreach (var element in Upsertions)
+        writer.WriteArrayCount(_upsertions?.Count ?? 0, true);
+        foreach (var element in CollectionsMarshal.AsSpan(_upsertions))
         {
             element.Write(writer, version);
         }

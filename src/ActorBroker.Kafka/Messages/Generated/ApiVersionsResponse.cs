@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,17 +14,23 @@ public sealed class ApiVersionsResponse : IResponse
 {
     public ApiKey Api => ApiKey.ApiVersions;
 
+    private List<ApiVersion>? _apiKeys;
+
+    private List<SupportedFeatureKey>? _supportedFeatures;
+
+    private List<FinalizedFeatureKey>? _finalizedFeatures;
+
     public short ErrorCode { get; set; }
 
-    public List<ApiVersion> ApiKeys { get; set; } = [];
+    public List<ApiVersion> ApiKeys { get => _apiKeys ??= []; set => _apiKeys = value; }
 
     public int ThrottleTimeMs { get; set; }
 
-    public List<SupportedFeatureKey> SupportedFeatures { get; set; } = [];
+    public List<SupportedFeatureKey> SupportedFeatures { get => _supportedFeatures ??= []; set => _supportedFeatures = value; }
 
     public long FinalizedFeaturesEpoch { get; set; } = -1;
 
-    public List<FinalizedFeatureKey> FinalizedFeatures { get; set; } = [];
+    public List<FinalizedFeatureKey> FinalizedFeatures { get => _finalizedFeatures ??= []; set => _finalizedFeatures = value; }
 
     public bool ZkMigrationReady { get; set; }
 
@@ -43,7 +50,7 @@ public sealed class ApiVersionsResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<ApiVersion>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -76,7 +83,7 @@ public sealed class ApiVersionsResponse : IResponse
                             {
                                 reader.NotNull();
                             }
-                            else
+                            else if (count > 0)
                             {
                                 var list = new List<SupportedFeatureKey>(Math.Min(count, 1024));
                                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -100,7 +107,7 @@ public sealed class ApiVersionsResponse : IResponse
                             {
                                 reader.NotNull();
                             }
-                            else
+                            else if (count > 0)
                             {
                                 var list = new List<FinalizedFeatureKey>(Math.Min(count, 1024));
                                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -131,8 +138,8 @@ public sealed class ApiVersionsResponse : IResponse
     {
         writer.WriteInt16(ErrorCode);
 
-        writer.WriteArrayCount(ApiKeys.Count, version >= 3);
-        foreach (var element in ApiKeys)
+        writer.WriteArrayCount(_apiKeys?.Count ?? 0, version >= 3);
+        foreach (var element in CollectionsMarshal.AsSpan(_apiKeys))
         {
             element.Write(writer, version);
         }
@@ -145,7 +152,7 @@ public sealed class ApiVersionsResponse : IResponse
         if (version >= 3)
         {
             var tags = 0u;
-            if (version >= 3 && SupportedFeatures.Count > 0)
+            if (version >= 3 && _supportedFeatures?.Count > 0)
             {
                 tags++;
             }
@@ -155,7 +162,7 @@ public sealed class ApiVersionsResponse : IResponse
                 tags++;
             }
 
-            if (version >= 3 && FinalizedFeatures.Count > 0)
+            if (version >= 3 && _finalizedFeatures?.Count > 0)
             {
                 tags++;
             }
@@ -166,12 +173,12 @@ public sealed class ApiVersionsResponse : IResponse
             }
 
             writer.WriteUnsignedVarInt(tags);
-            if (version >= 3 && SupportedFeatures.Count > 0)
+            if (version >= 3 && _supportedFeatures?.Count > 0)
             {
                 writer.WriteTag(0, (Message: this, Version: version), static (inner, state) =>
                 {
-                    inner.WriteArrayCount(state.Message.SupportedFeatures.Count, true);
-                    foreach (var element in state.Message.SupportedFeatures)
+                    inner.WriteArrayCount(state.Message._supportedFeatures?.Count ?? 0, true);
+                    foreach (var element in CollectionsMarshal.AsSpan(state.Message._supportedFeatures))
                     {
                         element.Write(inner, state.Version);
                     }
@@ -186,12 +193,12 @@ public sealed class ApiVersionsResponse : IResponse
                 });
             }
 
-            if (version >= 3 && FinalizedFeatures.Count > 0)
+            if (version >= 3 && _finalizedFeatures?.Count > 0)
             {
                 writer.WriteTag(2, (Message: this, Version: version), static (inner, state) =>
                 {
-                    inner.WriteArrayCount(state.Message.FinalizedFeatures.Count, true);
-                    foreach (var element in state.Message.FinalizedFeatures)
+                    inner.WriteArrayCount(state.Message._finalizedFeatures?.Count ?? 0, true);
+                    foreach (var element in CollectionsMarshal.AsSpan(state.Message._finalizedFeatures))
                     {
                         element.Write(inner, state.Version);
                     }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -11,15 +12,19 @@ namespace ActorBroker.Kafka.Messages;
 /// <summary>ConsumerGroupCurrentMemberAssignmentValue, versions 0 to 0.</summary>
 public sealed class ConsumerGroupCurrentMemberAssignmentValue
 {
+    private List<TopicPartitions>? _assignedPartitions;
+
+    private List<TopicPartitions>? _partitionsPendingRevocation;
+
     public int MemberEpoch { get; set; }
 
     public int PreviousMemberEpoch { get; set; }
 
     public sbyte State { get; set; }
 
-    public List<TopicPartitions> AssignedPartitions { get; set; } = [];
+    public List<TopicPartitions> AssignedPartitions { get => _assignedPartitions ??= []; set => _assignedPartitions = value; }
 
-    public List<TopicPartitions> PartitionsPendingRevocation { get; set; } = [];
+    public List<TopicPartitions> PartitionsPendingRevocation { get => _partitionsPendingRevocation ??= []; set => _partitionsPendingRevocation = value; }
 
     public static ConsumerGroupCurrentMemberAssignmentValue Read(ref WireReader reader, short version)
     {
@@ -41,7 +46,7 @@ public sealed class ConsumerGroupCurrentMemberAssignmentValue
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<TopicPartitions>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -59,7 +64,7 @@ public sealed class ConsumerGroupCurrentMemberAssignmentValue
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<TopicPartitions>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -84,14 +89,14 @@ public sealed class ConsumerGroupCurrentMemberAssignmentValue
 
         writer.WriteInt8(State);
 
-        writer.WriteArrayCount(AssignedPartitions.Count, true);
-        foreach (var element in AssignedPartitions)
+        writer.WriteArrayCount(_assignedPartitions?.Count ?? 0, true);
+        foreach (var element in CollectionsMarshal.AsSpan(_assignedPartitions))
         {
             element.Write(writer, version);
         }
 
-        writer.WriteArrayCount(PartitionsPendingRevocation.Count, true);
-        foreach (var element in PartitionsPendingRevocation)
+        writer.WriteArrayCount(_partitionsPendingRevocation?.Count ?? 0, true);
+        foreach (var element in CollectionsMarshal.AsSpan(_partitionsPendingRevocation))
         {
             element.Write(writer, version);
         }
@@ -102,9 +107,11 @@ public sealed class ConsumerGroupCurrentMemberAssignmentValue
 
     public sealed class TopicPartitions
     {
+        private List<int>? _partitions;
+
         public Guid TopicId { get; set; }
 
-        public List<int> Partitions { get; set; } = [];
+        public List<int> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static TopicPartitions Read(ref WireReader reader, short version)
         {
@@ -117,7 +124,7 @@ public sealed class ConsumerGroupCurrentMemberAssignmentValue
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<int>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -138,8 +145,8 @@ public sealed class ConsumerGroupCurrentMemberAssignmentValue
         {
             writer.WriteUuid(TopicId);
 
-            writer.WriteArrayCount(Partitions.Count, true);
-            foreach (var element in Partitions)
+            writer.WriteArrayCount(_partitions?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
             {
                 writer.WriteInt32(element);
             }

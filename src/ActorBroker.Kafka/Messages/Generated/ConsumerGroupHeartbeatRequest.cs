@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -139,7 +140,7 @@ public sealed class ConsumerGroupHeartbeatRequest : IRequest
         else
         {
             writer.WriteArrayCount(SubscribedTopicNames.Count, true);
-            foreach (var element in SubscribedTopicNames)
+            foreach (var element in CollectionsMarshal.AsSpan(SubscribedTopicNames))
             {
                 writer.WriteString(element, true);
             }
@@ -166,7 +167,7 @@ public sealed class ConsumerGroupHeartbeatRequest : IRequest
         else
         {
             writer.WriteArrayCount(TopicPartitions.Count, true);
-            foreach (var element in TopicPartitions)
+            foreach (var element in CollectionsMarshal.AsSpan(TopicPartitions))
             {
                 element.Write(writer, version);
             }
@@ -192,9 +193,11 @@ public sealed class ConsumerGroupHeartbeatRequest : IRequest
 
     public sealed class TopicPartitionsData
     {
+        private List<int>? _partitions;
+
         public Guid TopicId { get; set; }
 
-        public List<int> Partitions { get; set; } = [];
+        public List<int> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static TopicPartitionsData Read(ref WireReader reader, short version)
         {
@@ -207,7 +210,7 @@ public sealed class ConsumerGroupHeartbeatRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<int>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -228,8 +231,8 @@ public sealed class ConsumerGroupHeartbeatRequest : IRequest
         {
             writer.WriteUuid(TopicId);
 
-            writer.WriteArrayCount(Partitions.Count, true);
-            foreach (var element in Partitions)
+            writer.WriteArrayCount(_partitions?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
             {
                 writer.WriteInt32(element);
             }

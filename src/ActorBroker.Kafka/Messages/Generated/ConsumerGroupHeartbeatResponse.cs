@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -77,7 +78,9 @@ public sealed class ConsumerGroupHeartbeatResponse : IResponse
 
     public sealed class AssignmentData
     {
-        public List<TopicPartitionsData> TopicPartitions { get; set; } = [];
+        private List<TopicPartitionsData>? _topicPartitions;
+
+        public List<TopicPartitionsData> TopicPartitions { get => _topicPartitions ??= []; set => _topicPartitions = value; }
 
         public static AssignmentData Read(ref WireReader reader, short version)
         {
@@ -88,7 +91,7 @@ public sealed class ConsumerGroupHeartbeatResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<TopicPartitionsData>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -107,8 +110,8 @@ public sealed class ConsumerGroupHeartbeatResponse : IResponse
 
         public void Write(WireWriter writer, short version)
         {
-            writer.WriteArrayCount(TopicPartitions.Count, true);
-            foreach (var element in TopicPartitions)
+            writer.WriteArrayCount(_topicPartitions?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_topicPartitions))
             {
                 element.Write(writer, version);
             }
@@ -120,9 +123,11 @@ public sealed class ConsumerGroupHeartbeatResponse : IResponse
 
     public sealed class TopicPartitionsData
     {
+        private List<int>? _partitions;
+
         public Guid TopicId { get; set; }
 
-        public List<int> Partitions { get; set; } = [];
+        public List<int> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static TopicPartitionsData Read(ref WireReader reader, short version)
         {
@@ -135,7 +140,7 @@ public sealed class ConsumerGroupHeartbeatResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<int>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -156,8 +161,8 @@ public sealed class ConsumerGroupHeartbeatResponse : IResponse
         {
             writer.WriteUuid(TopicId);
 
-            writer.WriteArrayCount(Partitions.Count, true);
-            foreach (var element in Partitions)
+            writer.WriteArrayCount(_partitions?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
             {
                 writer.WriteInt32(element);
             }

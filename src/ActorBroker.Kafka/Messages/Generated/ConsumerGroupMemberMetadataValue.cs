@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -11,6 +12,8 @@ namespace ActorBroker.Kafka.Messages;
 /// <summary>ConsumerGroupMemberMetadataValue, versions 0 to 0.</summary>
 public sealed class ConsumerGroupMemberMetadataValue
 {
+    private List<string>? _subscribedTopicNames;
+
     public string? InstanceId { get; set; } = "";
 
     public string? RackId { get; set; } = "";
@@ -19,7 +22,7 @@ public sealed class ConsumerGroupMemberMetadataValue
 
     public string ClientHost { get; set; } = "";
 
-    public List<string> SubscribedTopicNames { get; set; } = [];
+    public List<string> SubscribedTopicNames { get => _subscribedTopicNames ??= []; set => _subscribedTopicNames = value; }
 
     public string? SubscribedTopicRegex { get; set; } = "";
 
@@ -57,7 +60,7 @@ public sealed class ConsumerGroupMemberMetadataValue
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<string>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -117,8 +120,8 @@ public sealed class ConsumerGroupMemberMetadataValue
 
         writer.WriteString(ClientHost, true);
 
-        writer.WriteArrayCount(SubscribedTopicNames.Count, true);
-        foreach (var element in SubscribedTopicNames)
+        writer.WriteArrayCount(_subscribedTopicNames?.Count ?? 0, true);
+        foreach (var element in CollectionsMarshal.AsSpan(_subscribedTopicNames))
         {
             writer.WriteString(element, true);
         }
@@ -189,9 +192,11 @@ public sealed class ConsumerGroupMemberMetadataValue
 
     public sealed class ClassicMemberMetadataData
     {
+        private List<ClassicProtocol>? _supportedProtocols;
+
         public int SessionTimeoutMs { get; set; }
 
-        public List<ClassicProtocol> SupportedProtocols { get; set; } = [];
+        public List<ClassicProtocol> SupportedProtocols { get => _supportedProtocols ??= []; set => _supportedProtocols = value; }
 
         public static ClassicMemberMetadataData Read(ref WireReader reader, short version)
         {
@@ -204,7 +209,7 @@ public sealed class ConsumerGroupMemberMetadataValue
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<ClassicProtocol>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -225,8 +230,8 @@ public sealed class ConsumerGroupMemberMetadataValue
         {
             writer.WriteInt32(SessionTimeoutMs);
 
-            writer.WriteArrayCount(SupportedProtocols.Count, true);
-            foreach (var element in SupportedProtocols)
+            writer.WriteArrayCount(_supportedProtocols?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_supportedProtocols))
             {
                 element.Write(writer, version);
             }

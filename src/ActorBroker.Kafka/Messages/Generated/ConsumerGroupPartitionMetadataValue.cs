@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -11,7 +12,9 @@ namespace ActorBroker.Kafka.Messages;
 /// <summary>ConsumerGroupPartitionMetadataValue, versions 0 to 0.</summary>
 public sealed class ConsumerGroupPartitionMetadataValue
 {
-    public List<TopicMetadata> Topics { get; set; } = [];
+    private List<TopicMetadata>? _topics;
+
+    public List<TopicMetadata> Topics { get => _topics ??= []; set => _topics = value; }
 
     public static ConsumerGroupPartitionMetadataValue Read(ref WireReader reader, short version)
     {
@@ -27,7 +30,7 @@ public sealed class ConsumerGroupPartitionMetadataValue
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<TopicMetadata>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -46,8 +49,8 @@ public sealed class ConsumerGroupPartitionMetadataValue
 
     public void Write(WireWriter writer, short version)
     {
-        writer.WriteArrayCount(Topics.Count, true);
-        foreach (var element in Topics)
+        writer.WriteArrayCount(_topics?.Count ?? 0, true);
+        foreach (var element in CollectionsMarshal.AsSpan(_topics))
         {
             element.Write(writer, version);
         }
@@ -58,13 +61,15 @@ public sealed class ConsumerGroupPartitionMetadataValue
 
     public sealed class TopicMetadata
     {
+        private List<PartitionMetadataData>? _partitionMetadata;
+
         public Guid TopicId { get; set; }
 
         public string TopicName { get; set; } = "";
 
         public int NumPartitions { get; set; }
 
-        public List<PartitionMetadataData> PartitionMetadata { get; set; } = [];
+        public List<PartitionMetadataData> PartitionMetadata { get => _partitionMetadata ??= []; set => _partitionMetadata = value; }
 
         public static TopicMetadata Read(ref WireReader reader, short version)
         {
@@ -81,7 +86,7 @@ public sealed class ConsumerGroupPartitionMetadataValue
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<PartitionMetadataData>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -106,8 +111,8 @@ public sealed class ConsumerGroupPartitionMetadataValue
 
             writer.WriteInt32(NumPartitions);
 
-            writer.WriteArrayCount(PartitionMetadata.Count, true);
-            foreach (var element in PartitionMetadata)
+            writer.WriteArrayCount(_partitionMetadata?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitionMetadata))
             {
                 element.Write(writer, version);
             }
@@ -119,9 +124,11 @@ public sealed class ConsumerGroupPartitionMetadataValue
 
     public sealed class PartitionMetadataData
     {
+        private List<string>? _racks;
+
         public int Partition { get; set; }
 
-        public List<string> Racks { get; set; } = [];
+        public List<string> Racks { get => _racks ??= []; set => _racks = value; }
 
         public static PartitionMetadataData Read(ref WireReader reader, short version)
         {
@@ -134,7 +141,7 @@ public sealed class ConsumerGroupPartitionMetadataValue
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<string>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -155,8 +162,8 @@ public sealed class ConsumerGroupPartitionMetadataValue
         {
             writer.WriteInt32(Partition);
 
-            writer.WriteArrayCount(Racks.Count, true);
-            foreach (var element in Racks)
+            writer.WriteArrayCount(_racks?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_racks))
             {
                 writer.WriteString(element, true);
             }

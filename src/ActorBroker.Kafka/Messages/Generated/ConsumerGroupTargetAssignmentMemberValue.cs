@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -11,7 +12,9 @@ namespace ActorBroker.Kafka.Messages;
 /// <summary>ConsumerGroupTargetAssignmentMemberValue, versions 0 to 0.</summary>
 public sealed class ConsumerGroupTargetAssignmentMemberValue
 {
-    public List<TopicPartition> TopicPartitions { get; set; } = [];
+    private List<TopicPartition>? _topicPartitions;
+
+    public List<TopicPartition> TopicPartitions { get => _topicPartitions ??= []; set => _topicPartitions = value; }
 
     public static ConsumerGroupTargetAssignmentMemberValue Read(ref WireReader reader, short version)
     {
@@ -27,7 +30,7 @@ public sealed class ConsumerGroupTargetAssignmentMemberValue
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<TopicPartition>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -46,8 +49,8 @@ public sealed class ConsumerGroupTargetAssignmentMemberValue
 
     public void Write(WireWriter writer, short version)
     {
-        writer.WriteArrayCount(TopicPartitions.Count, true);
-        foreach (var element in TopicPartitions)
+        writer.WriteArrayCount(_topicPartitions?.Count ?? 0, true);
+        foreach (var element in CollectionsMarshal.AsSpan(_topicPartitions))
         {
             element.Write(writer, version);
         }
@@ -58,9 +61,11 @@ public sealed class ConsumerGroupTargetAssignmentMemberValue
 
     public sealed class TopicPartition
     {
+        private List<int>? _partitions;
+
         public Guid TopicId { get; set; }
 
-        public List<int> Partitions { get; set; } = [];
+        public List<int> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static TopicPartition Read(ref WireReader reader, short version)
         {
@@ -73,7 +78,7 @@ public sealed class ConsumerGroupTargetAssignmentMemberValue
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<int>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -94,8 +99,8 @@ public sealed class ConsumerGroupTargetAssignmentMemberValue
         {
             writer.WriteUuid(TopicId);
 
-            writer.WriteArrayCount(Partitions.Count, true);
-            foreach (var element in Partitions)
+            writer.WriteArrayCount(_partitions?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
             {
                 writer.WriteInt32(element);
             }

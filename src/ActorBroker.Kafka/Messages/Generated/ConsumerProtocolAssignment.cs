@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -11,7 +12,9 @@ namespace ActorBroker.Kafka.Messages;
 /// <summary>ConsumerProtocolAssignment, versions 0 to 3.</summary>
 public sealed class ConsumerProtocolAssignment
 {
-    public List<TopicPartition> AssignedPartitions { get; set; } = [];
+    private List<TopicPartition>? _assignedPartitions;
+
+    public List<TopicPartition> AssignedPartitions { get => _assignedPartitions ??= []; set => _assignedPartitions = value; }
 
     public ReadOnlyMemory<byte>? UserData { get; set; }
 
@@ -29,7 +32,7 @@ public sealed class ConsumerProtocolAssignment
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<TopicPartition>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -48,8 +51,8 @@ public sealed class ConsumerProtocolAssignment
 
     public void Write(WireWriter writer, short version)
     {
-        writer.WriteArrayCount(AssignedPartitions.Count, false);
-        foreach (var element in AssignedPartitions)
+        writer.WriteArrayCount(_assignedPartitions?.Count ?? 0, false);
+        foreach (var element in CollectionsMarshal.AsSpan(_assignedPartitions))
         {
             element.Write(writer, version);
         }
@@ -60,9 +63,11 @@ public sealed class ConsumerProtocolAssignment
 
     public sealed class TopicPartition
     {
+        private List<int>? _partitions;
+
         public string Topic { get; set; } = "";
 
-        public List<int> Partitions { get; set; } = [];
+        public List<int> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static TopicPartition Read(ref WireReader reader, short version)
         {
@@ -75,7 +80,7 @@ public sealed class ConsumerProtocolAssignment
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<int>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -94,8 +99,8 @@ public sealed class ConsumerProtocolAssignment
         {
             writer.WriteString(Topic, false);
 
-            writer.WriteArrayCount(Partitions.Count, false);
-            foreach (var element in Partitions)
+            writer.WriteArrayCount(_partitions?.Count ?? 0, false);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
             {
                 writer.WriteInt32(element);
             }

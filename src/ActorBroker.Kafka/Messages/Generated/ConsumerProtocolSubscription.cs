@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -11,11 +12,15 @@ namespace ActorBroker.Kafka.Messages;
 /// <summary>ConsumerProtocolSubscription, versions 0 to 3.</summary>
 public sealed class ConsumerProtocolSubscription
 {
-    public List<string> Topics { get; set; } = [];
+    private List<string>? _topics;
+
+    private List<TopicPartition>? _ownedPartitions;
+
+    public List<string> Topics { get => _topics ??= []; set => _topics = value; }
 
     public ReadOnlyMemory<byte>? UserData { get; set; }
 
-    public List<TopicPartition> OwnedPartitions { get; set; } = [];
+    public List<TopicPartition> OwnedPartitions { get => _ownedPartitions ??= []; set => _ownedPartitions = value; }
 
     public int GenerationId { get; set; } = -1;
 
@@ -35,7 +40,7 @@ public sealed class ConsumerProtocolSubscription
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<string>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -57,7 +62,7 @@ public sealed class ConsumerProtocolSubscription
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<TopicPartition>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -85,8 +90,8 @@ public sealed class ConsumerProtocolSubscription
 
     public void Write(WireWriter writer, short version)
     {
-        writer.WriteArrayCount(Topics.Count, false);
-        foreach (var element in Topics)
+        writer.WriteArrayCount(_topics?.Count ?? 0, false);
+        foreach (var element in CollectionsMarshal.AsSpan(_topics))
         {
             writer.WriteString(element, false);
         }
@@ -95,8 +100,8 @@ public sealed class ConsumerProtocolSubscription
 
         if (version >= 1)
         {
-            writer.WriteArrayCount(OwnedPartitions.Count, false);
-            foreach (var element in OwnedPartitions)
+            writer.WriteArrayCount(_ownedPartitions?.Count ?? 0, false);
+            foreach (var element in CollectionsMarshal.AsSpan(_ownedPartitions))
             {
                 element.Write(writer, version);
             }
@@ -123,9 +128,11 @@ public sealed class ConsumerProtocolSubscription
 
     public sealed class TopicPartition
     {
+        private List<int>? _partitions;
+
         public string Topic { get; set; } = "";
 
-        public List<int> Partitions { get; set; } = [];
+        public List<int> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static TopicPartition Read(ref WireReader reader, short version)
         {
@@ -143,7 +150,7 @@ public sealed class ConsumerProtocolSubscription
                     {
                         reader.NotNull();
                     }
-                    else
+                    else if (count > 0)
                     {
                         var list = new List<int>(Math.Min(count, 1024));
                         for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -168,8 +175,8 @@ public sealed class ConsumerProtocolSubscription
 
             if (version >= 1)
             {
-                writer.WriteArrayCount(Partitions.Count, false);
-                foreach (var element in Partitions)
+                writer.WriteArrayCount(_partitions?.Count ?? 0, false);
+                foreach (var element in CollectionsMarshal.AsSpan(_partitions))
                 {
                     writer.WriteInt32(element);
                 }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,7 +14,9 @@ public sealed class CreateAclsRequest : IRequest
 {
     public ApiKey Api => ApiKey.CreateAcls;
 
-    public List<AclCreation> Creations { get; set; } = [];
+    private List<AclCreation>? _creations;
+
+    public List<AclCreation> Creations { get => _creations ??= []; set => _creations = value; }
 
     public static CreateAclsRequest Read(ref WireReader reader, short version)
     {
@@ -29,7 +32,7 @@ public sealed class CreateAclsRequest : IRequest
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<AclCreation>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -51,8 +54,8 @@ public sealed class CreateAclsRequest : IRequest
 
     public void Write(WireWriter writer, short version)
     {
-        writer.WriteArrayCount(Creations.Count, version >= 2);
-        foreach (var element in Creations)
+        writer.WriteArrayCount(_creations?.Count ?? 0, version >= 2);
+        foreach (var element in CollectionsMarshal.AsSpan(_creations))
         {
             element.Write(writer, version);
         }

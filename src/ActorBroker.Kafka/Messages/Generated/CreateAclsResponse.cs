@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,9 +14,11 @@ public sealed class CreateAclsResponse : IResponse
 {
     public ApiKey Api => ApiKey.CreateAcls;
 
+    private List<AclCreationResult>? _results;
+
     public int ThrottleTimeMs { get; set; }
 
-    public List<AclCreationResult> Results { get; set; } = [];
+    public List<AclCreationResult> Results { get => _results ??= []; set => _results = value; }
 
     public static CreateAclsResponse Read(ref WireReader reader, short version)
     {
@@ -33,7 +36,7 @@ public sealed class CreateAclsResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<AclCreationResult>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -57,8 +60,8 @@ public sealed class CreateAclsResponse : IResponse
     {
         writer.WriteInt32(ThrottleTimeMs);
 
-        writer.WriteArrayCount(Results.Count, version >= 2);
-        foreach (var element in Results)
+        writer.WriteArrayCount(_results?.Count ?? 0, version >= 2);
+        foreach (var element in CollectionsMarshal.AsSpan(_results))
         {
             element.Write(writer, version);
         }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,7 +14,9 @@ public sealed class CreatePartitionsRequest : IRequest
 {
     public ApiKey Api => ApiKey.CreatePartitions;
 
-    public List<CreatePartitionsTopic> Topics { get; set; } = [];
+    private List<CreatePartitionsTopic>? _topics;
+
+    public List<CreatePartitionsTopic> Topics { get => _topics ??= []; set => _topics = value; }
 
     public int TimeoutMs { get; set; }
 
@@ -33,7 +36,7 @@ public sealed class CreatePartitionsRequest : IRequest
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<CreatePartitionsTopic>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -59,8 +62,8 @@ public sealed class CreatePartitionsRequest : IRequest
 
     public void Write(WireWriter writer, short version)
     {
-        writer.WriteArrayCount(Topics.Count, version >= 2);
-        foreach (var element in Topics)
+        writer.WriteArrayCount(_topics?.Count ?? 0, version >= 2);
+        foreach (var element in CollectionsMarshal.AsSpan(_topics))
         {
             element.Write(writer, version);
         }
@@ -130,7 +133,7 @@ public sealed class CreatePartitionsRequest : IRequest
             else
             {
                 writer.WriteArrayCount(Assignments.Count, version >= 2);
-                foreach (var element in Assignments)
+                foreach (var element in CollectionsMarshal.AsSpan(Assignments))
                 {
                     element.Write(writer, version);
                 }
@@ -146,7 +149,9 @@ public sealed class CreatePartitionsRequest : IRequest
 
     public sealed class CreatePartitionsAssignment
     {
-        public List<int> BrokerIds { get; set; } = [];
+        private List<int>? _brokerIds;
+
+        public List<int> BrokerIds { get => _brokerIds ??= []; set => _brokerIds = value; }
 
         public static CreatePartitionsAssignment Read(ref WireReader reader, short version)
         {
@@ -157,7 +162,7 @@ public sealed class CreatePartitionsRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<int>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -179,8 +184,8 @@ public sealed class CreatePartitionsRequest : IRequest
 
         public void Write(WireWriter writer, short version)
         {
-            writer.WriteArrayCount(BrokerIds.Count, version >= 2);
-            foreach (var element in BrokerIds)
+            writer.WriteArrayCount(_brokerIds?.Count ?? 0, version >= 2);
+            foreach (var element in CollectionsMarshal.AsSpan(_brokerIds))
             {
                 writer.WriteInt32(element);
             }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,7 +14,9 @@ public sealed class CreateTopicsRequest : IRequest
 {
     public ApiKey Api => ApiKey.CreateTopics;
 
-    public List<CreatableTopic> Topics { get; set; } = [];
+    private List<CreatableTopic>? _topics;
+
+    public List<CreatableTopic> Topics { get => _topics ??= []; set => _topics = value; }
 
     public int TimeoutMs { get; set; } = 60000;
 
@@ -33,7 +36,7 @@ public sealed class CreateTopicsRequest : IRequest
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<CreatableTopic>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -62,8 +65,8 @@ public sealed class CreateTopicsRequest : IRequest
 
     public void Write(WireWriter writer, short version)
     {
-        writer.WriteArrayCount(Topics.Count, version >= 5);
-        foreach (var element in Topics)
+        writer.WriteArrayCount(_topics?.Count ?? 0, version >= 5);
+        foreach (var element in CollectionsMarshal.AsSpan(_topics))
         {
             element.Write(writer, version);
         }
@@ -84,15 +87,19 @@ public sealed class CreateTopicsRequest : IRequest
 
     public sealed class CreatableTopic
     {
+        private List<CreatableReplicaAssignment>? _assignments;
+
+        private List<CreatableTopicConfig>? _configs;
+
         public string Name { get; set; } = "";
 
         public int NumPartitions { get; set; }
 
         public short ReplicationFactor { get; set; }
 
-        public List<CreatableReplicaAssignment> Assignments { get; set; } = [];
+        public List<CreatableReplicaAssignment> Assignments { get => _assignments ??= []; set => _assignments = value; }
 
-        public List<CreatableTopicConfig> Configs { get; set; } = [];
+        public List<CreatableTopicConfig> Configs { get => _configs ??= []; set => _configs = value; }
 
         public static CreatableTopic Read(ref WireReader reader, short version)
         {
@@ -109,7 +116,7 @@ public sealed class CreateTopicsRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<CreatableReplicaAssignment>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -127,7 +134,7 @@ public sealed class CreateTopicsRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<CreatableTopicConfig>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -155,14 +162,14 @@ public sealed class CreateTopicsRequest : IRequest
 
             writer.WriteInt16(ReplicationFactor);
 
-            writer.WriteArrayCount(Assignments.Count, version >= 5);
-            foreach (var element in Assignments)
+            writer.WriteArrayCount(_assignments?.Count ?? 0, version >= 5);
+            foreach (var element in CollectionsMarshal.AsSpan(_assignments))
             {
                 element.Write(writer, version);
             }
 
-            writer.WriteArrayCount(Configs.Count, version >= 5);
-            foreach (var element in Configs)
+            writer.WriteArrayCount(_configs?.Count ?? 0, version >= 5);
+            foreach (var element in CollectionsMarshal.AsSpan(_configs))
             {
                 element.Write(writer, version);
             }
@@ -177,9 +184,11 @@ public sealed class CreateTopicsRequest : IRequest
 
     public sealed class CreatableReplicaAssignment
     {
+        private List<int>? _brokerIds;
+
         public int PartitionIndex { get; set; }
 
-        public List<int> BrokerIds { get; set; } = [];
+        public List<int> BrokerIds { get => _brokerIds ??= []; set => _brokerIds = value; }
 
         public static CreatableReplicaAssignment Read(ref WireReader reader, short version)
         {
@@ -192,7 +201,7 @@ public sealed class CreateTopicsRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<int>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -216,8 +225,8 @@ public sealed class CreateTopicsRequest : IRequest
         {
             writer.WriteInt32(PartitionIndex);
 
-            writer.WriteArrayCount(BrokerIds.Count, version >= 5);
-            foreach (var element in BrokerIds)
+            writer.WriteArrayCount(_brokerIds?.Count ?? 0, version >= 5);
+            foreach (var element in CollectionsMarshal.AsSpan(_brokerIds))
             {
                 writer.WriteInt32(element);
             }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,9 +14,11 @@ public sealed class CreateTopicsResponse : IResponse
 {
     public ApiKey Api => ApiKey.CreateTopics;
 
+    private List<CreatableTopicResult>? _topics;
+
     public int ThrottleTimeMs { get; set; }
 
-    public List<CreatableTopicResult> Topics { get; set; } = [];
+    public List<CreatableTopicResult> Topics { get => _topics ??= []; set => _topics = value; }
 
     public static CreateTopicsResponse Read(ref WireReader reader, short version)
     {
@@ -36,7 +39,7 @@ public sealed class CreateTopicsResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<CreatableTopicResult>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -63,8 +66,8 @@ public sealed class CreateTopicsResponse : IResponse
             writer.WriteInt32(ThrottleTimeMs);
         }
 
-        writer.WriteArrayCount(Topics.Count, version >= 5);
-        foreach (var element in Topics)
+        writer.WriteArrayCount(_topics?.Count ?? 0, version >= 5);
+        foreach (var element in CollectionsMarshal.AsSpan(_topics))
         {
             element.Write(writer, version);
         }
@@ -204,7 +207,7 @@ public sealed class CreateTopicsResponse : IResponse
                 else
                 {
                     writer.WriteArrayCount(Configs.Count, version >= 5);
-                    foreach (var element in Configs)
+                    foreach (var element in CollectionsMarshal.AsSpan(Configs))
                     {
                         element.Write(writer, version);
                     }

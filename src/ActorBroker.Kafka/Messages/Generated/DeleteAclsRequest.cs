@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,7 +14,9 @@ public sealed class DeleteAclsRequest : IRequest
 {
     public ApiKey Api => ApiKey.DeleteAcls;
 
-    public List<DeleteAclsFilter> Filters { get; set; } = [];
+    private List<DeleteAclsFilter>? _filters;
+
+    public List<DeleteAclsFilter> Filters { get => _filters ??= []; set => _filters = value; }
 
     public static DeleteAclsRequest Read(ref WireReader reader, short version)
     {
@@ -29,7 +32,7 @@ public sealed class DeleteAclsRequest : IRequest
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<DeleteAclsFilter>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -51,8 +54,8 @@ public sealed class DeleteAclsRequest : IRequest
 
     public void Write(WireWriter writer, short version)
     {
-        writer.WriteArrayCount(Filters.Count, version >= 2);
-        foreach (var element in Filters)
+        writer.WriteArrayCount(_filters?.Count ?? 0, version >= 2);
+        foreach (var element in CollectionsMarshal.AsSpan(_filters))
         {
             element.Write(writer, version);
         }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,9 +14,11 @@ public sealed class DeleteAclsResponse : IResponse
 {
     public ApiKey Api => ApiKey.DeleteAcls;
 
+    private List<DeleteAclsFilterResult>? _filterResults;
+
     public int ThrottleTimeMs { get; set; }
 
-    public List<DeleteAclsFilterResult> FilterResults { get; set; } = [];
+    public List<DeleteAclsFilterResult> FilterResults { get => _filterResults ??= []; set => _filterResults = value; }
 
     public static DeleteAclsResponse Read(ref WireReader reader, short version)
     {
@@ -33,7 +36,7 @@ public sealed class DeleteAclsResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<DeleteAclsFilterResult>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -57,8 +60,8 @@ public sealed class DeleteAclsResponse : IResponse
     {
         writer.WriteInt32(ThrottleTimeMs);
 
-        writer.WriteArrayCount(FilterResults.Count, version >= 2);
-        foreach (var element in FilterResults)
+        writer.WriteArrayCount(_filterResults?.Count ?? 0, version >= 2);
+        foreach (var element in CollectionsMarshal.AsSpan(_filterResults))
         {
             element.Write(writer, version);
         }
@@ -72,11 +75,13 @@ public sealed class DeleteAclsResponse : IResponse
 
     public sealed class DeleteAclsFilterResult
     {
+        private List<DeleteAclsMatchingAcl>? _matchingAcls;
+
         public short ErrorCode { get; set; }
 
         public string? ErrorMessage { get; set; } = "";
 
-        public List<DeleteAclsMatchingAcl> MatchingAcls { get; set; } = [];
+        public List<DeleteAclsMatchingAcl> MatchingAcls { get => _matchingAcls ??= []; set => _matchingAcls = value; }
 
         public static DeleteAclsFilterResult Read(ref WireReader reader, short version)
         {
@@ -91,7 +96,7 @@ public sealed class DeleteAclsResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<DeleteAclsMatchingAcl>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -117,8 +122,8 @@ public sealed class DeleteAclsResponse : IResponse
 
             writer.WriteNullableString(ErrorMessage, version >= 2);
 
-            writer.WriteArrayCount(MatchingAcls.Count, version >= 2);
-            foreach (var element in MatchingAcls)
+            writer.WriteArrayCount(_matchingAcls?.Count ?? 0, version >= 2);
+            foreach (var element in CollectionsMarshal.AsSpan(_matchingAcls))
             {
                 element.Write(writer, version);
             }

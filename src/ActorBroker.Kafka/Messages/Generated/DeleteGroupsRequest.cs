@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,7 +14,9 @@ public sealed class DeleteGroupsRequest : IRequest
 {
     public ApiKey Api => ApiKey.DeleteGroups;
 
-    public List<string> GroupsNames { get; set; } = [];
+    private List<string>? _groupsNames;
+
+    public List<string> GroupsNames { get => _groupsNames ??= []; set => _groupsNames = value; }
 
     public static DeleteGroupsRequest Read(ref WireReader reader, short version)
     {
@@ -29,7 +32,7 @@ public sealed class DeleteGroupsRequest : IRequest
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<string>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -51,8 +54,8 @@ public sealed class DeleteGroupsRequest : IRequest
 
     public void Write(WireWriter writer, short version)
     {
-        writer.WriteArrayCount(GroupsNames.Count, version >= 2);
-        foreach (var element in GroupsNames)
+        writer.WriteArrayCount(_groupsNames?.Count ?? 0, version >= 2);
+        foreach (var element in CollectionsMarshal.AsSpan(_groupsNames))
         {
             writer.WriteString(element, version >= 2);
         }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,9 +14,11 @@ public sealed class DeleteGroupsResponse : IResponse
 {
     public ApiKey Api => ApiKey.DeleteGroups;
 
+    private List<DeletableGroupResult>? _results;
+
     public int ThrottleTimeMs { get; set; }
 
-    public List<DeletableGroupResult> Results { get; set; } = [];
+    public List<DeletableGroupResult> Results { get => _results ??= []; set => _results = value; }
 
     public static DeleteGroupsResponse Read(ref WireReader reader, short version)
     {
@@ -33,7 +36,7 @@ public sealed class DeleteGroupsResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<DeletableGroupResult>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -57,8 +60,8 @@ public sealed class DeleteGroupsResponse : IResponse
     {
         writer.WriteInt32(ThrottleTimeMs);
 
-        writer.WriteArrayCount(Results.Count, version >= 2);
-        foreach (var element in Results)
+        writer.WriteArrayCount(_results?.Count ?? 0, version >= 2);
+        foreach (var element in CollectionsMarshal.AsSpan(_results))
         {
             element.Write(writer, version);
         }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,7 +14,9 @@ public sealed class DeleteRecordsRequest : IRequest
 {
     public ApiKey Api => ApiKey.DeleteRecords;
 
-    public List<DeleteRecordsTopic> Topics { get; set; } = [];
+    private List<DeleteRecordsTopic>? _topics;
+
+    public List<DeleteRecordsTopic> Topics { get => _topics ??= []; set => _topics = value; }
 
     public int TimeoutMs { get; set; }
 
@@ -31,7 +34,7 @@ public sealed class DeleteRecordsRequest : IRequest
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<DeleteRecordsTopic>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -55,8 +58,8 @@ public sealed class DeleteRecordsRequest : IRequest
 
     public void Write(WireWriter writer, short version)
     {
-        writer.WriteArrayCount(Topics.Count, version >= 2);
-        foreach (var element in Topics)
+        writer.WriteArrayCount(_topics?.Count ?? 0, version >= 2);
+        foreach (var element in CollectionsMarshal.AsSpan(_topics))
         {
             element.Write(writer, version);
         }
@@ -72,9 +75,11 @@ public sealed class DeleteRecordsRequest : IRequest
 
     public sealed class DeleteRecordsTopic
     {
+        private List<DeleteRecordsPartition>? _partitions;
+
         public string Name { get; set; } = "";
 
-        public List<DeleteRecordsPartition> Partitions { get; set; } = [];
+        public List<DeleteRecordsPartition> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static DeleteRecordsTopic Read(ref WireReader reader, short version)
         {
@@ -87,7 +92,7 @@ public sealed class DeleteRecordsRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<DeleteRecordsPartition>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -111,8 +116,8 @@ public sealed class DeleteRecordsRequest : IRequest
         {
             writer.WriteString(Name, version >= 2);
 
-            writer.WriteArrayCount(Partitions.Count, version >= 2);
-            foreach (var element in Partitions)
+            writer.WriteArrayCount(_partitions?.Count ?? 0, version >= 2);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
             {
                 element.Write(writer, version);
             }

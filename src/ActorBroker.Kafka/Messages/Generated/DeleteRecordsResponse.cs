@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,9 +14,11 @@ public sealed class DeleteRecordsResponse : IResponse
 {
     public ApiKey Api => ApiKey.DeleteRecords;
 
+    private List<DeleteRecordsTopicResult>? _topics;
+
     public int ThrottleTimeMs { get; set; }
 
-    public List<DeleteRecordsTopicResult> Topics { get; set; } = [];
+    public List<DeleteRecordsTopicResult> Topics { get => _topics ??= []; set => _topics = value; }
 
     public static DeleteRecordsResponse Read(ref WireReader reader, short version)
     {
@@ -33,7 +36,7 @@ public sealed class DeleteRecordsResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<DeleteRecordsTopicResult>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -57,8 +60,8 @@ public sealed class DeleteRecordsResponse : IResponse
     {
         writer.WriteInt32(ThrottleTimeMs);
 
-        writer.WriteArrayCount(Topics.Count, version >= 2);
-        foreach (var element in Topics)
+        writer.WriteArrayCount(_topics?.Count ?? 0, version >= 2);
+        foreach (var element in CollectionsMarshal.AsSpan(_topics))
         {
             element.Write(writer, version);
         }
@@ -72,9 +75,11 @@ public sealed class DeleteRecordsResponse : IResponse
 
     public sealed class DeleteRecordsTopicResult
     {
+        private List<DeleteRecordsPartitionResult>? _partitions;
+
         public string Name { get; set; } = "";
 
-        public List<DeleteRecordsPartitionResult> Partitions { get; set; } = [];
+        public List<DeleteRecordsPartitionResult> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static DeleteRecordsTopicResult Read(ref WireReader reader, short version)
         {
@@ -87,7 +92,7 @@ public sealed class DeleteRecordsResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<DeleteRecordsPartitionResult>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -111,8 +116,8 @@ public sealed class DeleteRecordsResponse : IResponse
         {
             writer.WriteString(Name, version >= 2);
 
-            writer.WriteArrayCount(Partitions.Count, version >= 2);
-            foreach (var element in Partitions)
+            writer.WriteArrayCount(_partitions?.Count ?? 0, version >= 2);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
             {
                 element.Write(writer, version);
             }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,9 +14,11 @@ public sealed class DeleteShareGroupOffsetsRequest : IRequest
 {
     public ApiKey Api => ApiKey.DeleteShareGroupOffsets;
 
+    private List<TopicData>? _topics;
+
     public string GroupId { get; set; } = "";
 
-    public List<TopicData> Topics { get; set; } = [];
+    public List<TopicData> Topics { get => _topics ??= []; set => _topics = value; }
 
     public static DeleteShareGroupOffsetsRequest Read(ref WireReader reader, short version)
     {
@@ -33,7 +36,7 @@ public sealed class DeleteShareGroupOffsetsRequest : IRequest
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<TopicData>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -54,8 +57,8 @@ public sealed class DeleteShareGroupOffsetsRequest : IRequest
     {
         writer.WriteString(GroupId, true);
 
-        writer.WriteArrayCount(Topics.Count, true);
-        foreach (var element in Topics)
+        writer.WriteArrayCount(_topics?.Count ?? 0, true);
+        foreach (var element in CollectionsMarshal.AsSpan(_topics))
         {
             element.Write(writer, version);
         }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,9 +14,13 @@ public sealed class DeleteTopicsRequest : IRequest
 {
     public ApiKey Api => ApiKey.DeleteTopics;
 
-    public List<DeleteTopicState> Topics { get; set; } = [];
+    private List<DeleteTopicState>? _topics;
 
-    public List<string> TopicNames { get; set; } = [];
+    private List<string>? _topicNames;
+
+    public List<DeleteTopicState> Topics { get => _topics ??= []; set => _topics = value; }
+
+    public List<string> TopicNames { get => _topicNames ??= []; set => _topicNames = value; }
 
     public int TimeoutMs { get; set; }
 
@@ -35,7 +40,7 @@ public sealed class DeleteTopicsRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<DeleteTopicState>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -56,7 +61,7 @@ public sealed class DeleteTopicsRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<string>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -83,8 +88,8 @@ public sealed class DeleteTopicsRequest : IRequest
     {
         if (version >= 6)
         {
-            writer.WriteArrayCount(Topics.Count, version >= 4);
-            foreach (var element in Topics)
+            writer.WriteArrayCount(_topics?.Count ?? 0, version >= 4);
+            foreach (var element in CollectionsMarshal.AsSpan(_topics))
             {
                 element.Write(writer, version);
             }
@@ -92,8 +97,8 @@ public sealed class DeleteTopicsRequest : IRequest
 
         if (version <= 5)
         {
-            writer.WriteArrayCount(TopicNames.Count, version >= 4);
-            foreach (var element in TopicNames)
+            writer.WriteArrayCount(_topicNames?.Count ?? 0, version >= 4);
+            foreach (var element in CollectionsMarshal.AsSpan(_topicNames))
             {
                 writer.WriteString(element, version >= 4);
             }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,9 +14,11 @@ public sealed class DeleteTopicsResponse : IResponse
 {
     public ApiKey Api => ApiKey.DeleteTopics;
 
+    private List<DeletableTopicResult>? _responses;
+
     public int ThrottleTimeMs { get; set; }
 
-    public List<DeletableTopicResult> Responses { get; set; } = [];
+    public List<DeletableTopicResult> Responses { get => _responses ??= []; set => _responses = value; }
 
     public static DeleteTopicsResponse Read(ref WireReader reader, short version)
     {
@@ -36,7 +39,7 @@ public sealed class DeleteTopicsResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<DeletableTopicResult>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -63,8 +66,8 @@ public sealed class DeleteTopicsResponse : IResponse
             writer.WriteInt32(ThrottleTimeMs);
         }
 
-        writer.WriteArrayCount(Responses.Count, version >= 4);
-        foreach (var element in Responses)
+        writer.WriteArrayCount(_responses?.Count ?? 0, version >= 4);
+        foreach (var element in CollectionsMarshal.AsSpan(_responses))
         {
             element.Write(writer, version);
         }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,13 +14,15 @@ public sealed class DescribeAclsResponse : IResponse
 {
     public ApiKey Api => ApiKey.DescribeAcls;
 
+    private List<DescribeAclsResource>? _resources;
+
     public int ThrottleTimeMs { get; set; }
 
     public short ErrorCode { get; set; }
 
     public string? ErrorMessage { get; set; } = "";
 
-    public List<DescribeAclsResource> Resources { get; set; } = [];
+    public List<DescribeAclsResource> Resources { get => _resources ??= []; set => _resources = value; }
 
     public static DescribeAclsResponse Read(ref WireReader reader, short version)
     {
@@ -41,7 +44,7 @@ public sealed class DescribeAclsResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<DescribeAclsResource>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -69,8 +72,8 @@ public sealed class DescribeAclsResponse : IResponse
 
         writer.WriteNullableString(ErrorMessage, version >= 2);
 
-        writer.WriteArrayCount(Resources.Count, version >= 2);
-        foreach (var element in Resources)
+        writer.WriteArrayCount(_resources?.Count ?? 0, version >= 2);
+        foreach (var element in CollectionsMarshal.AsSpan(_resources))
         {
             element.Write(writer, version);
         }
@@ -84,13 +87,15 @@ public sealed class DescribeAclsResponse : IResponse
 
     public sealed class DescribeAclsResource
     {
+        private List<AclDescription>? _acls;
+
         public sbyte ResourceType { get; set; }
 
         public string ResourceName { get; set; } = "";
 
         public sbyte PatternType { get; set; } = 3;
 
-        public List<AclDescription> Acls { get; set; } = [];
+        public List<AclDescription> Acls { get => _acls ??= []; set => _acls = value; }
 
         public static DescribeAclsResource Read(ref WireReader reader, short version)
         {
@@ -110,7 +115,7 @@ public sealed class DescribeAclsResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<AclDescription>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -141,8 +146,8 @@ public sealed class DescribeAclsResponse : IResponse
                 writer.WriteInt8(PatternType);
             }
 
-            writer.WriteArrayCount(Acls.Count, version >= 2);
-            foreach (var element in Acls)
+            writer.WriteArrayCount(_acls?.Count ?? 0, version >= 2);
+            foreach (var element in CollectionsMarshal.AsSpan(_acls))
             {
                 element.Write(writer, version);
             }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,7 +14,9 @@ public sealed class DescribeClientQuotasRequest : IRequest
 {
     public ApiKey Api => ApiKey.DescribeClientQuotas;
 
-    public List<ComponentData> Components { get; set; } = [];
+    private List<ComponentData>? _components;
+
+    public List<ComponentData> Components { get => _components ??= []; set => _components = value; }
 
     public bool Strict { get; set; }
 
@@ -31,7 +34,7 @@ public sealed class DescribeClientQuotasRequest : IRequest
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<ComponentData>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -55,8 +58,8 @@ public sealed class DescribeClientQuotasRequest : IRequest
 
     public void Write(WireWriter writer, short version)
     {
-        writer.WriteArrayCount(Components.Count, version >= 1);
-        foreach (var element in Components)
+        writer.WriteArrayCount(_components?.Count ?? 0, version >= 1);
+        foreach (var element in CollectionsMarshal.AsSpan(_components))
         {
             element.Write(writer, version);
         }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -76,7 +77,7 @@ public sealed class DescribeClientQuotasResponse : IResponse
         else
         {
             writer.WriteArrayCount(Entries.Count, version >= 1);
-            foreach (var element in Entries)
+            foreach (var element in CollectionsMarshal.AsSpan(Entries))
             {
                 element.Write(writer, version);
             }
@@ -91,9 +92,13 @@ public sealed class DescribeClientQuotasResponse : IResponse
 
     public sealed class EntryData
     {
-        public List<EntityData> Entity { get; set; } = [];
+        private List<EntityData>? _entity;
 
-        public List<ValueData> Values { get; set; } = [];
+        private List<ValueData>? _values;
+
+        public List<EntityData> Entity { get => _entity ??= []; set => _entity = value; }
+
+        public List<ValueData> Values { get => _values ??= []; set => _values = value; }
 
         public static EntryData Read(ref WireReader reader, short version)
         {
@@ -104,7 +109,7 @@ public sealed class DescribeClientQuotasResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<EntityData>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -122,7 +127,7 @@ public sealed class DescribeClientQuotasResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<ValueData>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -144,14 +149,14 @@ public sealed class DescribeClientQuotasResponse : IResponse
 
         public void Write(WireWriter writer, short version)
         {
-            writer.WriteArrayCount(Entity.Count, version >= 1);
-            foreach (var element in Entity)
+            writer.WriteArrayCount(_entity?.Count ?? 0, version >= 1);
+            foreach (var element in CollectionsMarshal.AsSpan(_entity))
             {
                 element.Write(writer, version);
             }
 
-            writer.WriteArrayCount(Values.Count, version >= 1);
-            foreach (var element in Values)
+            writer.WriteArrayCount(_values?.Count ?? 0, version >= 1);
+            foreach (var element in CollectionsMarshal.AsSpan(_values))
             {
                 element.Write(writer, version);
             }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -12,6 +13,8 @@ namespace ActorBroker.Kafka.Messages;
 public sealed class DescribeClusterResponse : IResponse
 {
     public ApiKey Api => ApiKey.DescribeCluster;
+
+    private List<DescribeClusterBroker>? _brokers;
 
     public int ThrottleTimeMs { get; set; }
 
@@ -25,7 +28,7 @@ public sealed class DescribeClusterResponse : IResponse
 
     public int ControllerId { get; set; } = -1;
 
-    public List<DescribeClusterBroker> Brokers { get; set; } = [];
+    public List<DescribeClusterBroker> Brokers { get => _brokers ??= []; set => _brokers = value; }
 
     public int ClusterAuthorizedOperations { get; set; } = -2147483648;
 
@@ -60,7 +63,7 @@ public sealed class DescribeClusterResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<DescribeClusterBroker>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -111,8 +114,8 @@ public sealed class DescribeClusterResponse : IResponse
 
         writer.WriteInt32(ControllerId);
 
-        writer.WriteArrayCount(Brokers.Count, true);
-        foreach (var element in Brokers)
+        writer.WriteArrayCount(_brokers?.Count ?? 0, true);
+        foreach (var element in CollectionsMarshal.AsSpan(_brokers))
         {
             element.Write(writer, version);
         }
@@ -193,6 +196,10 @@ public sealed class DescribeClusterResponse : IResponse
 
     public sealed class FiguresData
     {
+        private List<TopicData>? _topics;
+
+        private List<PositionData>? _positions;
+
         public long DiskBytes { get; set; }
 
         public long DiskFreeBytes { get; set; }
@@ -201,9 +208,9 @@ public sealed class DescribeClusterResponse : IResponse
 
         public int Connections { get; set; }
 
-        public List<TopicData> Topics { get; set; } = [];
+        public List<TopicData> Topics { get => _topics ??= []; set => _topics = value; }
 
-        public List<PositionData> Positions { get; set; } = [];
+        public List<PositionData> Positions { get => _positions ??= []; set => _positions = value; }
 
         public string? ObjectStoreProblem { get; set; }
 
@@ -224,7 +231,7 @@ public sealed class DescribeClusterResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<TopicData>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -242,7 +249,7 @@ public sealed class DescribeClusterResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<PositionData>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -284,14 +291,14 @@ public sealed class DescribeClusterResponse : IResponse
 
             writer.WriteInt32(Connections);
 
-            writer.WriteArrayCount(Topics.Count, true);
-            foreach (var element in Topics)
+            writer.WriteArrayCount(_topics?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_topics))
             {
                 element.Write(writer, version);
             }
 
-            writer.WriteArrayCount(Positions.Count, true);
-            foreach (var element in Positions)
+            writer.WriteArrayCount(_positions?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_positions))
             {
                 element.Write(writer, version);
             }
@@ -317,6 +324,8 @@ public sealed class DescribeClusterResponse : IResponse
 
     public sealed class TopicData
     {
+        private List<ReplicaData>? _replicas;
+
         public string Name { get; set; } = "";
 
         public long RecordsIn { get; set; }
@@ -327,7 +336,7 @@ public sealed class DescribeClusterResponse : IResponse
 
         public long BytesOut { get; set; }
 
-        public List<ReplicaData> Replicas { get; set; } = [];
+        public List<ReplicaData> Replicas { get => _replicas ??= []; set => _replicas = value; }
 
         public static TopicData Read(ref WireReader reader, short version)
         {
@@ -348,7 +357,7 @@ public sealed class DescribeClusterResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<ReplicaData>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -377,8 +386,8 @@ public sealed class DescribeClusterResponse : IResponse
 
             writer.WriteInt64(BytesOut);
 
-            writer.WriteArrayCount(Replicas.Count, true);
-            foreach (var element in Replicas)
+            writer.WriteArrayCount(_replicas?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_replicas))
             {
                 element.Write(writer, version);
             }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,7 +14,9 @@ public sealed class DescribeConfigsRequest : IRequest
 {
     public ApiKey Api => ApiKey.DescribeConfigs;
 
-    public List<DescribeConfigsResource> Resources { get; set; } = [];
+    private List<DescribeConfigsResource>? _resources;
+
+    public List<DescribeConfigsResource> Resources { get => _resources ??= []; set => _resources = value; }
 
     public bool IncludeSynonyms { get; set; }
 
@@ -33,7 +36,7 @@ public sealed class DescribeConfigsRequest : IRequest
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<DescribeConfigsResource>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -65,8 +68,8 @@ public sealed class DescribeConfigsRequest : IRequest
 
     public void Write(WireWriter writer, short version)
     {
-        writer.WriteArrayCount(Resources.Count, version >= 4);
-        foreach (var element in Resources)
+        writer.WriteArrayCount(_resources?.Count ?? 0, version >= 4);
+        foreach (var element in CollectionsMarshal.AsSpan(_resources))
         {
             element.Write(writer, version);
         }
@@ -142,7 +145,7 @@ public sealed class DescribeConfigsRequest : IRequest
             else
             {
                 writer.WriteArrayCount(ConfigurationKeys.Count, version >= 4);
-                foreach (var element in ConfigurationKeys)
+                foreach (var element in CollectionsMarshal.AsSpan(ConfigurationKeys))
                 {
                     writer.WriteString(element, version >= 4);
                 }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,9 +14,11 @@ public sealed class DescribeConfigsResponse : IResponse
 {
     public ApiKey Api => ApiKey.DescribeConfigs;
 
+    private List<DescribeConfigsResult>? _results;
+
     public int ThrottleTimeMs { get; set; }
 
-    public List<DescribeConfigsResult> Results { get; set; } = [];
+    public List<DescribeConfigsResult> Results { get => _results ??= []; set => _results = value; }
 
     public static DescribeConfigsResponse Read(ref WireReader reader, short version)
     {
@@ -33,7 +36,7 @@ public sealed class DescribeConfigsResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<DescribeConfigsResult>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -57,8 +60,8 @@ public sealed class DescribeConfigsResponse : IResponse
     {
         writer.WriteInt32(ThrottleTimeMs);
 
-        writer.WriteArrayCount(Results.Count, version >= 4);
-        foreach (var element in Results)
+        writer.WriteArrayCount(_results?.Count ?? 0, version >= 4);
+        foreach (var element in CollectionsMarshal.AsSpan(_results))
         {
             element.Write(writer, version);
         }
@@ -72,6 +75,8 @@ public sealed class DescribeConfigsResponse : IResponse
 
     public sealed class DescribeConfigsResult
     {
+        private List<DescribeConfigsResourceResult>? _configs;
+
         public short ErrorCode { get; set; }
 
         public string? ErrorMessage { get; set; } = "";
@@ -80,7 +85,7 @@ public sealed class DescribeConfigsResponse : IResponse
 
         public string ResourceName { get; set; } = "";
 
-        public List<DescribeConfigsResourceResult> Configs { get; set; } = [];
+        public List<DescribeConfigsResourceResult> Configs { get => _configs ??= []; set => _configs = value; }
 
         public static DescribeConfigsResult Read(ref WireReader reader, short version)
         {
@@ -99,7 +104,7 @@ public sealed class DescribeConfigsResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<DescribeConfigsResourceResult>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -129,8 +134,8 @@ public sealed class DescribeConfigsResponse : IResponse
 
             writer.WriteString(ResourceName, version >= 4);
 
-            writer.WriteArrayCount(Configs.Count, version >= 4);
-            foreach (var element in Configs)
+            writer.WriteArrayCount(_configs?.Count ?? 0, version >= 4);
+            foreach (var element in CollectionsMarshal.AsSpan(_configs))
             {
                 element.Write(writer, version);
             }
@@ -145,6 +150,8 @@ public sealed class DescribeConfigsResponse : IResponse
 
     public sealed class DescribeConfigsResourceResult
     {
+        private List<DescribeConfigsSynonym>? _synonyms;
+
         public string Name { get; set; } = "";
 
         public string? Value { get; set; } = "";
@@ -157,7 +164,7 @@ public sealed class DescribeConfigsResponse : IResponse
 
         public bool IsSensitive { get; set; }
 
-        public List<DescribeConfigsSynonym> Synonyms { get; set; } = [];
+        public List<DescribeConfigsSynonym> Synonyms { get => _synonyms ??= []; set => _synonyms = value; }
 
         public sbyte ConfigType { get; set; }
 
@@ -192,7 +199,7 @@ public sealed class DescribeConfigsResponse : IResponse
                     {
                         reader.NotNull();
                     }
-                    else
+                    else if (count > 0)
                     {
                         var list = new List<DescribeConfigsSynonym>(Math.Min(count, 1024));
                         for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -245,8 +252,8 @@ public sealed class DescribeConfigsResponse : IResponse
 
             if (version >= 1)
             {
-                writer.WriteArrayCount(Synonyms.Count, version >= 4);
-                foreach (var element in Synonyms)
+                writer.WriteArrayCount(_synonyms?.Count ?? 0, version >= 4);
+                foreach (var element in CollectionsMarshal.AsSpan(_synonyms))
                 {
                     element.Write(writer, version);
                 }

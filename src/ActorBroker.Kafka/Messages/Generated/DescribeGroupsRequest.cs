@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,7 +14,9 @@ public sealed class DescribeGroupsRequest : IRequest
 {
     public ApiKey Api => ApiKey.DescribeGroups;
 
-    public List<string> Groups { get; set; } = [];
+    private List<string>? _groups;
+
+    public List<string> Groups { get => _groups ??= []; set => _groups = value; }
 
     public bool IncludeAuthorizedOperations { get; set; }
 
@@ -31,7 +34,7 @@ public sealed class DescribeGroupsRequest : IRequest
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<string>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -58,8 +61,8 @@ public sealed class DescribeGroupsRequest : IRequest
 
     public void Write(WireWriter writer, short version)
     {
-        writer.WriteArrayCount(Groups.Count, version >= 5);
-        foreach (var element in Groups)
+        writer.WriteArrayCount(_groups?.Count ?? 0, version >= 5);
+        foreach (var element in CollectionsMarshal.AsSpan(_groups))
         {
             writer.WriteString(element, version >= 5);
         }

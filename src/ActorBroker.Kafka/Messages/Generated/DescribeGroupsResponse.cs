@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,9 +14,11 @@ public sealed class DescribeGroupsResponse : IResponse
 {
     public ApiKey Api => ApiKey.DescribeGroups;
 
+    private List<DescribedGroup>? _groups;
+
     public int ThrottleTimeMs { get; set; }
 
-    public List<DescribedGroup> Groups { get; set; } = [];
+    public List<DescribedGroup> Groups { get => _groups ??= []; set => _groups = value; }
 
     public static DescribeGroupsResponse Read(ref WireReader reader, short version)
     {
@@ -36,7 +39,7 @@ public sealed class DescribeGroupsResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<DescribedGroup>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -63,8 +66,8 @@ public sealed class DescribeGroupsResponse : IResponse
             writer.WriteInt32(ThrottleTimeMs);
         }
 
-        writer.WriteArrayCount(Groups.Count, version >= 5);
-        foreach (var element in Groups)
+        writer.WriteArrayCount(_groups?.Count ?? 0, version >= 5);
+        foreach (var element in CollectionsMarshal.AsSpan(_groups))
         {
             element.Write(writer, version);
         }
@@ -78,6 +81,8 @@ public sealed class DescribeGroupsResponse : IResponse
 
     public sealed class DescribedGroup
     {
+        private List<DescribedGroupMember>? _members;
+
         public short ErrorCode { get; set; }
 
         public string? ErrorMessage { get; set; }
@@ -90,7 +95,7 @@ public sealed class DescribeGroupsResponse : IResponse
 
         public string ProtocolData { get; set; } = "";
 
-        public List<DescribedGroupMember> Members { get; set; } = [];
+        public List<DescribedGroupMember> Members { get => _members ??= []; set => _members = value; }
 
         public int AuthorizedOperations { get; set; } = -2147483648;
 
@@ -118,7 +123,7 @@ public sealed class DescribeGroupsResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<DescribedGroupMember>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -167,8 +172,8 @@ public sealed class DescribeGroupsResponse : IResponse
 
             writer.WriteString(ProtocolData, version >= 5);
 
-            writer.WriteArrayCount(Members.Count, version >= 5);
-            foreach (var element in Members)
+            writer.WriteArrayCount(_members?.Count ?? 0, version >= 5);
+            foreach (var element in CollectionsMarshal.AsSpan(_members))
             {
                 element.Write(writer, version);
             }

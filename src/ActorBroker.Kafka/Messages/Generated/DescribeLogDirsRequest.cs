@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -58,7 +59,7 @@ public sealed class DescribeLogDirsRequest : IRequest
         else
         {
             writer.WriteArrayCount(Topics.Count, version >= 2);
-            foreach (var element in Topics)
+            foreach (var element in CollectionsMarshal.AsSpan(Topics))
             {
                 element.Write(writer, version);
             }
@@ -73,9 +74,11 @@ public sealed class DescribeLogDirsRequest : IRequest
 
     public sealed class DescribableLogDirTopic
     {
+        private List<int>? _partitions;
+
         public string Topic { get; set; } = "";
 
-        public List<int> Partitions { get; set; } = [];
+        public List<int> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static DescribableLogDirTopic Read(ref WireReader reader, short version)
         {
@@ -88,7 +91,7 @@ public sealed class DescribeLogDirsRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<int>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -112,8 +115,8 @@ public sealed class DescribeLogDirsRequest : IRequest
         {
             writer.WriteString(Topic, version >= 2);
 
-            writer.WriteArrayCount(Partitions.Count, version >= 2);
-            foreach (var element in Partitions)
+            writer.WriteArrayCount(_partitions?.Count ?? 0, version >= 2);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
             {
                 writer.WriteInt32(element);
             }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,11 +14,13 @@ public sealed class DescribeLogDirsResponse : IResponse
 {
     public ApiKey Api => ApiKey.DescribeLogDirs;
 
+    private List<DescribeLogDirsResult>? _results;
+
     public int ThrottleTimeMs { get; set; }
 
     public short ErrorCode { get; set; }
 
-    public List<DescribeLogDirsResult> Results { get; set; } = [];
+    public List<DescribeLogDirsResult> Results { get => _results ??= []; set => _results = value; }
 
     public static DescribeLogDirsResponse Read(ref WireReader reader, short version)
     {
@@ -40,7 +43,7 @@ public sealed class DescribeLogDirsResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<DescribeLogDirsResult>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -69,8 +72,8 @@ public sealed class DescribeLogDirsResponse : IResponse
             writer.WriteInt16(ErrorCode);
         }
 
-        writer.WriteArrayCount(Results.Count, version >= 2);
-        foreach (var element in Results)
+        writer.WriteArrayCount(_results?.Count ?? 0, version >= 2);
+        foreach (var element in CollectionsMarshal.AsSpan(_results))
         {
             element.Write(writer, version);
         }
@@ -84,11 +87,13 @@ public sealed class DescribeLogDirsResponse : IResponse
 
     public sealed class DescribeLogDirsResult
     {
+        private List<DescribeLogDirsTopic>? _topics;
+
         public short ErrorCode { get; set; }
 
         public string LogDir { get; set; } = "";
 
-        public List<DescribeLogDirsTopic> Topics { get; set; } = [];
+        public List<DescribeLogDirsTopic> Topics { get => _topics ??= []; set => _topics = value; }
 
         public long TotalBytes { get; set; } = -1;
 
@@ -107,7 +112,7 @@ public sealed class DescribeLogDirsResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<DescribeLogDirsTopic>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -143,8 +148,8 @@ public sealed class DescribeLogDirsResponse : IResponse
 
             writer.WriteString(LogDir, version >= 2);
 
-            writer.WriteArrayCount(Topics.Count, version >= 2);
-            foreach (var element in Topics)
+            writer.WriteArrayCount(_topics?.Count ?? 0, version >= 2);
+            foreach (var element in CollectionsMarshal.AsSpan(_topics))
             {
                 element.Write(writer, version);
             }
@@ -169,9 +174,11 @@ public sealed class DescribeLogDirsResponse : IResponse
 
     public sealed class DescribeLogDirsTopic
     {
+        private List<DescribeLogDirsPartition>? _partitions;
+
         public string Name { get; set; } = "";
 
-        public List<DescribeLogDirsPartition> Partitions { get; set; } = [];
+        public List<DescribeLogDirsPartition> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static DescribeLogDirsTopic Read(ref WireReader reader, short version)
         {
@@ -184,7 +191,7 @@ public sealed class DescribeLogDirsResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<DescribeLogDirsPartition>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -208,8 +215,8 @@ public sealed class DescribeLogDirsResponse : IResponse
         {
             writer.WriteString(Name, version >= 2);
 
-            writer.WriteArrayCount(Partitions.Count, version >= 2);
-            foreach (var element in Partitions)
+            writer.WriteArrayCount(_partitions?.Count ?? 0, version >= 2);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
             {
                 element.Write(writer, version);
             }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,7 +14,9 @@ public sealed class DescribeProducersRequest : IRequest
 {
     public ApiKey Api => ApiKey.DescribeProducers;
 
-    public List<TopicRequest> Topics { get; set; } = [];
+    private List<TopicRequest>? _topics;
+
+    public List<TopicRequest> Topics { get => _topics ??= []; set => _topics = value; }
 
     public static DescribeProducersRequest Read(ref WireReader reader, short version)
     {
@@ -29,7 +32,7 @@ public sealed class DescribeProducersRequest : IRequest
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<TopicRequest>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -48,8 +51,8 @@ public sealed class DescribeProducersRequest : IRequest
 
     public void Write(WireWriter writer, short version)
     {
-        writer.WriteArrayCount(Topics.Count, true);
-        foreach (var element in Topics)
+        writer.WriteArrayCount(_topics?.Count ?? 0, true);
+        foreach (var element in CollectionsMarshal.AsSpan(_topics))
         {
             element.Write(writer, version);
         }
@@ -60,9 +63,11 @@ public sealed class DescribeProducersRequest : IRequest
 
     public sealed class TopicRequest
     {
+        private List<int>? _partitionIndexes;
+
         public string Name { get; set; } = "";
 
-        public List<int> PartitionIndexes { get; set; } = [];
+        public List<int> PartitionIndexes { get => _partitionIndexes ??= []; set => _partitionIndexes = value; }
 
         public static TopicRequest Read(ref WireReader reader, short version)
         {
@@ -75,7 +80,7 @@ public sealed class DescribeProducersRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<int>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -96,8 +101,8 @@ public sealed class DescribeProducersRequest : IRequest
         {
             writer.WriteString(Name, true);
 
-            writer.WriteArrayCount(PartitionIndexes.Count, true);
-            foreach (var element in PartitionIndexes)
+            writer.WriteArrayCount(_partitionIndexes?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitionIndexes))
             {
                 writer.WriteInt32(element);
             }

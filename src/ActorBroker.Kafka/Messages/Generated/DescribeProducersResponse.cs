@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,9 +14,11 @@ public sealed class DescribeProducersResponse : IResponse
 {
     public ApiKey Api => ApiKey.DescribeProducers;
 
+    private List<TopicResponse>? _topics;
+
     public int ThrottleTimeMs { get; set; }
 
-    public List<TopicResponse> Topics { get; set; } = [];
+    public List<TopicResponse> Topics { get => _topics ??= []; set => _topics = value; }
 
     public static DescribeProducersResponse Read(ref WireReader reader, short version)
     {
@@ -33,7 +36,7 @@ public sealed class DescribeProducersResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<TopicResponse>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -54,8 +57,8 @@ public sealed class DescribeProducersResponse : IResponse
     {
         writer.WriteInt32(ThrottleTimeMs);
 
-        writer.WriteArrayCount(Topics.Count, true);
-        foreach (var element in Topics)
+        writer.WriteArrayCount(_topics?.Count ?? 0, true);
+        foreach (var element in CollectionsMarshal.AsSpan(_topics))
         {
             element.Write(writer, version);
         }
@@ -66,9 +69,11 @@ public sealed class DescribeProducersResponse : IResponse
 
     public sealed class TopicResponse
     {
+        private List<PartitionResponse>? _partitions;
+
         public string Name { get; set; } = "";
 
-        public List<PartitionResponse> Partitions { get; set; } = [];
+        public List<PartitionResponse> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static TopicResponse Read(ref WireReader reader, short version)
         {
@@ -81,7 +86,7 @@ public sealed class DescribeProducersResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<PartitionResponse>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -102,8 +107,8 @@ public sealed class DescribeProducersResponse : IResponse
         {
             writer.WriteString(Name, true);
 
-            writer.WriteArrayCount(Partitions.Count, true);
-            foreach (var element in Partitions)
+            writer.WriteArrayCount(_partitions?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
             {
                 element.Write(writer, version);
             }
@@ -115,13 +120,15 @@ public sealed class DescribeProducersResponse : IResponse
 
     public sealed class PartitionResponse
     {
+        private List<ProducerState>? _activeProducers;
+
         public int PartitionIndex { get; set; }
 
         public short ErrorCode { get; set; }
 
         public string? ErrorMessage { get; set; }
 
-        public List<ProducerState> ActiveProducers { get; set; } = [];
+        public List<ProducerState> ActiveProducers { get => _activeProducers ??= []; set => _activeProducers = value; }
 
         public static PartitionResponse Read(ref WireReader reader, short version)
         {
@@ -138,7 +145,7 @@ public sealed class DescribeProducersResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<ProducerState>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -163,8 +170,8 @@ public sealed class DescribeProducersResponse : IResponse
 
             writer.WriteNullableString(ErrorMessage, true);
 
-            writer.WriteArrayCount(ActiveProducers.Count, true);
-            foreach (var element in ActiveProducers)
+            writer.WriteArrayCount(_activeProducers?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_activeProducers))
             {
                 element.Write(writer, version);
             }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,7 +14,9 @@ public sealed class DescribeQuorumRequest : IRequest
 {
     public ApiKey Api => ApiKey.DescribeQuorum;
 
-    public List<QuorumTopic> Topics { get; set; } = [];
+    private List<QuorumTopic>? _topics;
+
+    public List<QuorumTopic> Topics { get => _topics ??= []; set => _topics = value; }
 
     public static DescribeQuorumRequest Read(ref WireReader reader, short version)
     {
@@ -29,7 +32,7 @@ public sealed class DescribeQuorumRequest : IRequest
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<QuorumTopic>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -48,8 +51,8 @@ public sealed class DescribeQuorumRequest : IRequest
 
     public void Write(WireWriter writer, short version)
     {
-        writer.WriteArrayCount(Topics.Count, true);
-        foreach (var element in Topics)
+        writer.WriteArrayCount(_topics?.Count ?? 0, true);
+        foreach (var element in CollectionsMarshal.AsSpan(_topics))
         {
             element.Write(writer, version);
         }
@@ -60,9 +63,11 @@ public sealed class DescribeQuorumRequest : IRequest
 
     public sealed class QuorumTopic
     {
+        private List<QuorumPartition>? _partitions;
+
         public string TopicName { get; set; } = "";
 
-        public List<QuorumPartition> Partitions { get; set; } = [];
+        public List<QuorumPartition> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static QuorumTopic Read(ref WireReader reader, short version)
         {
@@ -75,7 +80,7 @@ public sealed class DescribeQuorumRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<QuorumPartition>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -96,8 +101,8 @@ public sealed class DescribeQuorumRequest : IRequest
         {
             writer.WriteString(TopicName, true);
 
-            writer.WriteArrayCount(Partitions.Count, true);
-            foreach (var element in Partitions)
+            writer.WriteArrayCount(_partitions?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
             {
                 element.Write(writer, version);
             }

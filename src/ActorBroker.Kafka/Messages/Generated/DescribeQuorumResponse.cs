@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,13 +14,17 @@ public sealed class DescribeQuorumResponse : IResponse
 {
     public ApiKey Api => ApiKey.DescribeQuorum;
 
+    private List<QuorumTopicResponse>? _topics;
+
+    private List<QuorumNode>? _nodes;
+
     public short ErrorCode { get; set; }
 
     public string? ErrorMessage { get; set; }
 
-    public List<QuorumTopicResponse> Topics { get; set; } = [];
+    public List<QuorumTopicResponse> Topics { get => _topics ??= []; set => _topics = value; }
 
-    public List<QuorumNode> Nodes { get; set; } = [];
+    public List<QuorumNode> Nodes { get => _nodes ??= []; set => _nodes = value; }
 
     public static DescribeQuorumResponse Read(ref WireReader reader, short version)
     {
@@ -42,7 +47,7 @@ public sealed class DescribeQuorumResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<QuorumTopicResponse>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -62,7 +67,7 @@ public sealed class DescribeQuorumResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<QuorumNode>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -96,16 +101,16 @@ public sealed class DescribeQuorumResponse : IResponse
             }
         }
 
-        writer.WriteArrayCount(Topics.Count, true);
-        foreach (var element in Topics)
+        writer.WriteArrayCount(_topics?.Count ?? 0, true);
+        foreach (var element in CollectionsMarshal.AsSpan(_topics))
         {
             element.Write(writer, version);
         }
 
         if (version >= 2)
         {
-            writer.WriteArrayCount(Nodes.Count, true);
-            foreach (var element in Nodes)
+            writer.WriteArrayCount(_nodes?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_nodes))
             {
                 element.Write(writer, version);
             }
@@ -117,9 +122,11 @@ public sealed class DescribeQuorumResponse : IResponse
 
     public sealed class QuorumTopicResponse
     {
+        private List<QuorumPartitionResponse>? _partitions;
+
         public string TopicName { get; set; } = "";
 
-        public List<QuorumPartitionResponse> Partitions { get; set; } = [];
+        public List<QuorumPartitionResponse> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static QuorumTopicResponse Read(ref WireReader reader, short version)
         {
@@ -132,7 +139,7 @@ public sealed class DescribeQuorumResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<QuorumPartitionResponse>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -153,8 +160,8 @@ public sealed class DescribeQuorumResponse : IResponse
         {
             writer.WriteString(TopicName, true);
 
-            writer.WriteArrayCount(Partitions.Count, true);
-            foreach (var element in Partitions)
+            writer.WriteArrayCount(_partitions?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
             {
                 element.Write(writer, version);
             }
@@ -166,6 +173,10 @@ public sealed class DescribeQuorumResponse : IResponse
 
     public sealed class QuorumPartitionResponse
     {
+        private List<QuorumReplicaState>? _currentVoters;
+
+        private List<QuorumReplicaState>? _observers;
+
         public int PartitionIndex { get; set; }
 
         public short ErrorCode { get; set; }
@@ -178,9 +189,9 @@ public sealed class DescribeQuorumResponse : IResponse
 
         public long HighWatermark { get; set; }
 
-        public List<QuorumReplicaState> CurrentVoters { get; set; } = [];
+        public List<QuorumReplicaState> CurrentVoters { get => _currentVoters ??= []; set => _currentVoters = value; }
 
-        public List<QuorumReplicaState> Observers { get; set; } = [];
+        public List<QuorumReplicaState> Observers { get => _observers ??= []; set => _observers = value; }
 
         public static QuorumPartitionResponse Read(ref WireReader reader, short version)
         {
@@ -206,7 +217,7 @@ public sealed class DescribeQuorumResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<QuorumReplicaState>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -224,7 +235,7 @@ public sealed class DescribeQuorumResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<QuorumReplicaState>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -265,14 +276,14 @@ public sealed class DescribeQuorumResponse : IResponse
 
             writer.WriteInt64(HighWatermark);
 
-            writer.WriteArrayCount(CurrentVoters.Count, true);
-            foreach (var element in CurrentVoters)
+            writer.WriteArrayCount(_currentVoters?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_currentVoters))
             {
                 element.Write(writer, version);
             }
 
-            writer.WriteArrayCount(Observers.Count, true);
-            foreach (var element in Observers)
+            writer.WriteArrayCount(_observers?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_observers))
             {
                 element.Write(writer, version);
             }
@@ -349,9 +360,11 @@ public sealed class DescribeQuorumResponse : IResponse
 
     public sealed class QuorumNode
     {
+        private List<QuorumListener>? _listeners;
+
         public int NodeId { get; set; }
 
-        public List<QuorumListener> Listeners { get; set; } = [];
+        public List<QuorumListener> Listeners { get => _listeners ??= []; set => _listeners = value; }
 
         public static QuorumNode Read(ref WireReader reader, short version)
         {
@@ -369,7 +382,7 @@ public sealed class DescribeQuorumResponse : IResponse
                     {
                         reader.NotNull();
                     }
-                    else
+                    else if (count > 0)
                     {
                         var list = new List<QuorumListener>(Math.Min(count, 1024));
                         for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -396,8 +409,8 @@ public sealed class DescribeQuorumResponse : IResponse
 
             if (version >= 2)
             {
-                writer.WriteArrayCount(Listeners.Count, true);
-                foreach (var element in Listeners)
+                writer.WriteArrayCount(_listeners?.Count ?? 0, true);
+                foreach (var element in CollectionsMarshal.AsSpan(_listeners))
                 {
                     element.Write(writer, version);
                 }

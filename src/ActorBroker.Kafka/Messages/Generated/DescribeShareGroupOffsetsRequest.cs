@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,7 +14,9 @@ public sealed class DescribeShareGroupOffsetsRequest : IRequest
 {
     public ApiKey Api => ApiKey.DescribeShareGroupOffsets;
 
-    public List<GroupData> Groups { get; set; } = [];
+    private List<GroupData>? _groups;
+
+    public List<GroupData> Groups { get => _groups ??= []; set => _groups = value; }
 
     public static DescribeShareGroupOffsetsRequest Read(ref WireReader reader, short version)
     {
@@ -29,7 +32,7 @@ public sealed class DescribeShareGroupOffsetsRequest : IRequest
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<GroupData>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -48,8 +51,8 @@ public sealed class DescribeShareGroupOffsetsRequest : IRequest
 
     public void Write(WireWriter writer, short version)
     {
-        writer.WriteArrayCount(Groups.Count, true);
-        foreach (var element in Groups)
+        writer.WriteArrayCount(_groups?.Count ?? 0, true);
+        foreach (var element in CollectionsMarshal.AsSpan(_groups))
         {
             element.Write(writer, version);
         }
@@ -103,7 +106,7 @@ public sealed class DescribeShareGroupOffsetsRequest : IRequest
             else
             {
                 writer.WriteArrayCount(Topics.Count, true);
-                foreach (var element in Topics)
+                foreach (var element in CollectionsMarshal.AsSpan(Topics))
                 {
                     element.Write(writer, version);
                 }
@@ -116,9 +119,11 @@ public sealed class DescribeShareGroupOffsetsRequest : IRequest
 
     public sealed class TopicData
     {
+        private List<int>? _partitions;
+
         public string TopicName { get; set; } = "";
 
-        public List<int> Partitions { get; set; } = [];
+        public List<int> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static TopicData Read(ref WireReader reader, short version)
         {
@@ -131,7 +136,7 @@ public sealed class DescribeShareGroupOffsetsRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<int>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -152,8 +157,8 @@ public sealed class DescribeShareGroupOffsetsRequest : IRequest
         {
             writer.WriteString(TopicName, true);
 
-            writer.WriteArrayCount(Partitions.Count, true);
-            foreach (var element in Partitions)
+            writer.WriteArrayCount(_partitions?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
             {
                 writer.WriteInt32(element);
             }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,9 +14,11 @@ public sealed class DescribeShareGroupOffsetsResponse : IResponse
 {
     public ApiKey Api => ApiKey.DescribeShareGroupOffsets;
 
+    private List<GroupData>? _groups;
+
     public int ThrottleTimeMs { get; set; }
 
-    public List<GroupData> Groups { get; set; } = [];
+    public List<GroupData> Groups { get => _groups ??= []; set => _groups = value; }
 
     public static DescribeShareGroupOffsetsResponse Read(ref WireReader reader, short version)
     {
@@ -33,7 +36,7 @@ public sealed class DescribeShareGroupOffsetsResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<GroupData>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -54,8 +57,8 @@ public sealed class DescribeShareGroupOffsetsResponse : IResponse
     {
         writer.WriteInt32(ThrottleTimeMs);
 
-        writer.WriteArrayCount(Groups.Count, true);
-        foreach (var element in Groups)
+        writer.WriteArrayCount(_groups?.Count ?? 0, true);
+        foreach (var element in CollectionsMarshal.AsSpan(_groups))
         {
             element.Write(writer, version);
         }
@@ -66,9 +69,11 @@ public sealed class DescribeShareGroupOffsetsResponse : IResponse
 
     public sealed class GroupData
     {
+        private List<TopicData>? _topics;
+
         public string GroupId { get; set; } = "";
 
-        public List<TopicData> Topics { get; set; } = [];
+        public List<TopicData> Topics { get => _topics ??= []; set => _topics = value; }
 
         public short ErrorCode { get; set; }
 
@@ -85,7 +90,7 @@ public sealed class DescribeShareGroupOffsetsResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<TopicData>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -110,8 +115,8 @@ public sealed class DescribeShareGroupOffsetsResponse : IResponse
         {
             writer.WriteString(GroupId, true);
 
-            writer.WriteArrayCount(Topics.Count, true);
-            foreach (var element in Topics)
+            writer.WriteArrayCount(_topics?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_topics))
             {
                 element.Write(writer, version);
             }
@@ -127,11 +132,13 @@ public sealed class DescribeShareGroupOffsetsResponse : IResponse
 
     public sealed class TopicData
     {
+        private List<PartitionData>? _partitions;
+
         public string TopicName { get; set; } = "";
 
         public Guid TopicId { get; set; }
 
-        public List<PartitionData> Partitions { get; set; } = [];
+        public List<PartitionData> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static TopicData Read(ref WireReader reader, short version)
         {
@@ -146,7 +153,7 @@ public sealed class DescribeShareGroupOffsetsResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<PartitionData>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -169,8 +176,8 @@ public sealed class DescribeShareGroupOffsetsResponse : IResponse
 
             writer.WriteUuid(TopicId);
 
-            writer.WriteArrayCount(Partitions.Count, true);
-            foreach (var element in Partitions)
+            writer.WriteArrayCount(_partitions?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
             {
                 element.Write(writer, version);
             }

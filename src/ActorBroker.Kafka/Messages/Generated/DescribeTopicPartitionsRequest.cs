@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,7 +14,9 @@ public sealed class DescribeTopicPartitionsRequest : IRequest
 {
     public ApiKey Api => ApiKey.DescribeTopicPartitions;
 
-    public List<TopicRequest> Topics { get; set; } = [];
+    private List<TopicRequest>? _topics;
+
+    public List<TopicRequest> Topics { get => _topics ??= []; set => _topics = value; }
 
     public int ResponsePartitionLimit { get; set; } = 2000;
 
@@ -33,7 +36,7 @@ public sealed class DescribeTopicPartitionsRequest : IRequest
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<TopicRequest>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -56,8 +59,8 @@ public sealed class DescribeTopicPartitionsRequest : IRequest
 
     public void Write(WireWriter writer, short version)
     {
-        writer.WriteArrayCount(Topics.Count, true);
-        foreach (var element in Topics)
+        writer.WriteArrayCount(_topics?.Count ?? 0, true);
+        foreach (var element in CollectionsMarshal.AsSpan(_topics))
         {
             element.Write(writer, version);
         }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,9 +14,11 @@ public sealed class DescribeTopicPartitionsResponse : IResponse
 {
     public ApiKey Api => ApiKey.DescribeTopicPartitions;
 
+    private List<DescribeTopicPartitionsResponseTopic>? _topics;
+
     public int ThrottleTimeMs { get; set; }
 
-    public List<DescribeTopicPartitionsResponseTopic> Topics { get; set; } = [];
+    public List<DescribeTopicPartitionsResponseTopic> Topics { get => _topics ??= []; set => _topics = value; }
 
     public Cursor? NextCursor { get; set; }
 
@@ -35,7 +38,7 @@ public sealed class DescribeTopicPartitionsResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<DescribeTopicPartitionsResponseTopic>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -58,8 +61,8 @@ public sealed class DescribeTopicPartitionsResponse : IResponse
     {
         writer.WriteInt32(ThrottleTimeMs);
 
-        writer.WriteArrayCount(Topics.Count, true);
-        foreach (var element in Topics)
+        writer.WriteArrayCount(_topics?.Count ?? 0, true);
+        foreach (var element in CollectionsMarshal.AsSpan(_topics))
         {
             element.Write(writer, version);
         }
@@ -73,6 +76,8 @@ public sealed class DescribeTopicPartitionsResponse : IResponse
 
     public sealed class DescribeTopicPartitionsResponseTopic
     {
+        private List<DescribeTopicPartitionsResponsePartition>? _partitions;
+
         public short ErrorCode { get; set; }
 
         public string? Name { get; set; } = "";
@@ -81,7 +86,7 @@ public sealed class DescribeTopicPartitionsResponse : IResponse
 
         public bool IsInternal { get; set; }
 
-        public List<DescribeTopicPartitionsResponsePartition> Partitions { get; set; } = [];
+        public List<DescribeTopicPartitionsResponsePartition> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public int TopicAuthorizedOperations { get; set; } = -2147483648;
 
@@ -102,7 +107,7 @@ public sealed class DescribeTopicPartitionsResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<DescribeTopicPartitionsResponsePartition>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -131,8 +136,8 @@ public sealed class DescribeTopicPartitionsResponse : IResponse
 
             writer.WriteBool(IsInternal);
 
-            writer.WriteArrayCount(Partitions.Count, true);
-            foreach (var element in Partitions)
+            writer.WriteArrayCount(_partitions?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
             {
                 element.Write(writer, version);
             }
@@ -146,6 +151,12 @@ public sealed class DescribeTopicPartitionsResponse : IResponse
 
     public sealed class DescribeTopicPartitionsResponsePartition
     {
+        private List<int>? _replicaNodes;
+
+        private List<int>? _isrNodes;
+
+        private List<int>? _offlineReplicas;
+
         public short ErrorCode { get; set; }
 
         public int PartitionIndex { get; set; }
@@ -154,15 +165,15 @@ public sealed class DescribeTopicPartitionsResponse : IResponse
 
         public int LeaderEpoch { get; set; } = -1;
 
-        public List<int> ReplicaNodes { get; set; } = [];
+        public List<int> ReplicaNodes { get => _replicaNodes ??= []; set => _replicaNodes = value; }
 
-        public List<int> IsrNodes { get; set; } = [];
+        public List<int> IsrNodes { get => _isrNodes ??= []; set => _isrNodes = value; }
 
         public List<int>? EligibleLeaderReplicas { get; set; }
 
         public List<int>? LastKnownElr { get; set; }
 
-        public List<int> OfflineReplicas { get; set; } = [];
+        public List<int> OfflineReplicas { get => _offlineReplicas ??= []; set => _offlineReplicas = value; }
 
         public static DescribeTopicPartitionsResponsePartition Read(ref WireReader reader, short version)
         {
@@ -181,7 +192,7 @@ public sealed class DescribeTopicPartitionsResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<int>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -199,7 +210,7 @@ public sealed class DescribeTopicPartitionsResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<int>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -253,7 +264,7 @@ public sealed class DescribeTopicPartitionsResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<int>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -280,14 +291,14 @@ public sealed class DescribeTopicPartitionsResponse : IResponse
 
             writer.WriteInt32(LeaderEpoch);
 
-            writer.WriteArrayCount(ReplicaNodes.Count, true);
-            foreach (var element in ReplicaNodes)
+            writer.WriteArrayCount(_replicaNodes?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_replicaNodes))
             {
                 writer.WriteInt32(element);
             }
 
-            writer.WriteArrayCount(IsrNodes.Count, true);
-            foreach (var element in IsrNodes)
+            writer.WriteArrayCount(_isrNodes?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_isrNodes))
             {
                 writer.WriteInt32(element);
             }
@@ -299,7 +310,7 @@ public sealed class DescribeTopicPartitionsResponse : IResponse
             else
             {
                 writer.WriteArrayCount(EligibleLeaderReplicas.Count, true);
-                foreach (var element in EligibleLeaderReplicas)
+                foreach (var element in CollectionsMarshal.AsSpan(EligibleLeaderReplicas))
                 {
                     writer.WriteInt32(element);
                 }
@@ -312,14 +323,14 @@ public sealed class DescribeTopicPartitionsResponse : IResponse
             else
             {
                 writer.WriteArrayCount(LastKnownElr.Count, true);
-                foreach (var element in LastKnownElr)
+                foreach (var element in CollectionsMarshal.AsSpan(LastKnownElr))
                 {
                     writer.WriteInt32(element);
                 }
             }
 
-            writer.WriteArrayCount(OfflineReplicas.Count, true);
-            foreach (var element in OfflineReplicas)
+            writer.WriteArrayCount(_offlineReplicas?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_offlineReplicas))
             {
                 writer.WriteInt32(element);
             }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,7 +14,9 @@ public sealed class DescribeTransactionsRequest : IRequest
 {
     public ApiKey Api => ApiKey.DescribeTransactions;
 
-    public List<string> TransactionalIds { get; set; } = [];
+    private List<string>? _transactionalIds;
+
+    public List<string> TransactionalIds { get => _transactionalIds ??= []; set => _transactionalIds = value; }
 
     public static DescribeTransactionsRequest Read(ref WireReader reader, short version)
     {
@@ -29,7 +32,7 @@ public sealed class DescribeTransactionsRequest : IRequest
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<string>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -48,8 +51,8 @@ public sealed class DescribeTransactionsRequest : IRequest
 
     public void Write(WireWriter writer, short version)
     {
-        writer.WriteArrayCount(TransactionalIds.Count, true);
-        foreach (var element in TransactionalIds)
+        writer.WriteArrayCount(_transactionalIds?.Count ?? 0, true);
+        foreach (var element in CollectionsMarshal.AsSpan(_transactionalIds))
         {
             writer.WriteString(element, true);
         }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,9 +14,11 @@ public sealed class DescribeTransactionsResponse : IResponse
 {
     public ApiKey Api => ApiKey.DescribeTransactions;
 
+    private List<TransactionStateData>? _transactionStates;
+
     public int ThrottleTimeMs { get; set; }
 
-    public List<TransactionStateData> TransactionStates { get; set; } = [];
+    public List<TransactionStateData> TransactionStates { get => _transactionStates ??= []; set => _transactionStates = value; }
 
     public static DescribeTransactionsResponse Read(ref WireReader reader, short version)
     {
@@ -33,7 +36,7 @@ public sealed class DescribeTransactionsResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<TransactionStateData>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -54,8 +57,8 @@ public sealed class DescribeTransactionsResponse : IResponse
     {
         writer.WriteInt32(ThrottleTimeMs);
 
-        writer.WriteArrayCount(TransactionStates.Count, true);
-        foreach (var element in TransactionStates)
+        writer.WriteArrayCount(_transactionStates?.Count ?? 0, true);
+        foreach (var element in CollectionsMarshal.AsSpan(_transactionStates))
         {
             element.Write(writer, version);
         }
@@ -66,6 +69,8 @@ public sealed class DescribeTransactionsResponse : IResponse
 
     public sealed class TransactionStateData
     {
+        private List<TopicData>? _topics;
+
         public short ErrorCode { get; set; }
 
         public string TransactionalId { get; set; } = "";
@@ -80,7 +85,7 @@ public sealed class DescribeTransactionsResponse : IResponse
 
         public short ProducerEpoch { get; set; }
 
-        public List<TopicData> Topics { get; set; } = [];
+        public List<TopicData> Topics { get => _topics ??= []; set => _topics = value; }
 
         public static TransactionStateData Read(ref WireReader reader, short version)
         {
@@ -105,7 +110,7 @@ public sealed class DescribeTransactionsResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<TopicData>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -138,8 +143,8 @@ public sealed class DescribeTransactionsResponse : IResponse
 
             writer.WriteInt16(ProducerEpoch);
 
-            writer.WriteArrayCount(Topics.Count, true);
-            foreach (var element in Topics)
+            writer.WriteArrayCount(_topics?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_topics))
             {
                 element.Write(writer, version);
             }
@@ -151,9 +156,11 @@ public sealed class DescribeTransactionsResponse : IResponse
 
     public sealed class TopicData
     {
+        private List<int>? _partitions;
+
         public string Topic { get; set; } = "";
 
-        public List<int> Partitions { get; set; } = [];
+        public List<int> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static TopicData Read(ref WireReader reader, short version)
         {
@@ -166,7 +173,7 @@ public sealed class DescribeTransactionsResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<int>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -187,8 +194,8 @@ public sealed class DescribeTransactionsResponse : IResponse
         {
             writer.WriteString(Topic, true);
 
-            writer.WriteArrayCount(Partitions.Count, true);
-            foreach (var element in Partitions)
+            writer.WriteArrayCount(_partitions?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
             {
                 writer.WriteInt32(element);
             }

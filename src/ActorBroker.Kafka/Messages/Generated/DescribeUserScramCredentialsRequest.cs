@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -72,7 +73,7 @@ public sealed class DescribeUserScramCredentialsRequest : IRequest
         else
         {
             writer.WriteArrayCount(Users.Count, true);
-            foreach (var element in Users)
+            foreach (var element in CollectionsMarshal.AsSpan(Users))
             {
                 element.Write(writer, version);
             }

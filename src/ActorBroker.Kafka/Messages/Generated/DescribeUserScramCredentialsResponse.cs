@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,13 +14,15 @@ public sealed class DescribeUserScramCredentialsResponse : IResponse
 {
     public ApiKey Api => ApiKey.DescribeUserScramCredentials;
 
+    private List<DescribeUserScramCredentialsResult>? _results;
+
     public int ThrottleTimeMs { get; set; }
 
     public short ErrorCode { get; set; }
 
     public string? ErrorMessage { get; set; } = "";
 
-    public List<DescribeUserScramCredentialsResult> Results { get; set; } = [];
+    public List<DescribeUserScramCredentialsResult> Results { get => _results ??= []; set => _results = value; }
 
     public static DescribeUserScramCredentialsResponse Read(ref WireReader reader, short version)
     {
@@ -41,7 +44,7 @@ public sealed class DescribeUserScramCredentialsResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<DescribeUserScramCredentialsResult>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -66,8 +69,8 @@ public sealed class DescribeUserScramCredentialsResponse : IResponse
 
         writer.WriteNullableString(ErrorMessage, true);
 
-        writer.WriteArrayCount(Results.Count, true);
-        foreach (var element in Results)
+        writer.WriteArrayCount(_results?.Count ?? 0, true);
+        foreach (var element in CollectionsMarshal.AsSpan(_results))
         {
             element.Write(writer, version);
         }
@@ -78,13 +81,15 @@ public sealed class DescribeUserScramCredentialsResponse : IResponse
 
     public sealed class DescribeUserScramCredentialsResult
     {
+        private List<CredentialInfo>? _credentialInfos;
+
         public string User { get; set; } = "";
 
         public short ErrorCode { get; set; }
 
         public string? ErrorMessage { get; set; } = "";
 
-        public List<CredentialInfo> CredentialInfos { get; set; } = [];
+        public List<CredentialInfo> CredentialInfos { get => _credentialInfos ??= []; set => _credentialInfos = value; }
 
         public static DescribeUserScramCredentialsResult Read(ref WireReader reader, short version)
         {
@@ -101,7 +106,7 @@ public sealed class DescribeUserScramCredentialsResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<CredentialInfo>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -126,8 +131,8 @@ public sealed class DescribeUserScramCredentialsResponse : IResponse
 
             writer.WriteNullableString(ErrorMessage, true);
 
-            writer.WriteArrayCount(CredentialInfos.Count, true);
-            foreach (var element in CredentialInfos)
+            writer.WriteArrayCount(_credentialInfos?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_credentialInfos))
             {
                 element.Write(writer, version);
             }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -74,7 +75,7 @@ public sealed class ElectLeadersRequest : IRequest
         else
         {
             writer.WriteArrayCount(TopicPartitions.Count, version >= 2);
-            foreach (var element in TopicPartitions)
+            foreach (var element in CollectionsMarshal.AsSpan(TopicPartitions))
             {
                 element.Write(writer, version);
             }
@@ -91,9 +92,11 @@ public sealed class ElectLeadersRequest : IRequest
 
     public sealed class TopicPartitionsData
     {
+        private List<int>? _partitions;
+
         public string Topic { get; set; } = "";
 
-        public List<int> Partitions { get; set; } = [];
+        public List<int> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static TopicPartitionsData Read(ref WireReader reader, short version)
         {
@@ -106,7 +109,7 @@ public sealed class ElectLeadersRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<int>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -130,8 +133,8 @@ public sealed class ElectLeadersRequest : IRequest
         {
             writer.WriteString(Topic, version >= 2);
 
-            writer.WriteArrayCount(Partitions.Count, version >= 2);
-            foreach (var element in Partitions)
+            writer.WriteArrayCount(_partitions?.Count ?? 0, version >= 2);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
             {
                 writer.WriteInt32(element);
             }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,11 +14,13 @@ public sealed class ElectLeadersResponse : IResponse
 {
     public ApiKey Api => ApiKey.ElectLeaders;
 
+    private List<ReplicaElectionResult>? _replicaElectionResults;
+
     public int ThrottleTimeMs { get; set; }
 
     public short ErrorCode { get; set; }
 
-    public List<ReplicaElectionResult> ReplicaElectionResults { get; set; } = [];
+    public List<ReplicaElectionResult> ReplicaElectionResults { get => _replicaElectionResults ??= []; set => _replicaElectionResults = value; }
 
     public static ElectLeadersResponse Read(ref WireReader reader, short version)
     {
@@ -40,7 +43,7 @@ public sealed class ElectLeadersResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<ReplicaElectionResult>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -69,8 +72,8 @@ public sealed class ElectLeadersResponse : IResponse
             writer.WriteInt16(ErrorCode);
         }
 
-        writer.WriteArrayCount(ReplicaElectionResults.Count, version >= 2);
-        foreach (var element in ReplicaElectionResults)
+        writer.WriteArrayCount(_replicaElectionResults?.Count ?? 0, version >= 2);
+        foreach (var element in CollectionsMarshal.AsSpan(_replicaElectionResults))
         {
             element.Write(writer, version);
         }
@@ -84,9 +87,11 @@ public sealed class ElectLeadersResponse : IResponse
 
     public sealed class ReplicaElectionResult
     {
+        private List<PartitionResultData>? _partitionResult;
+
         public string Topic { get; set; } = "";
 
-        public List<PartitionResultData> PartitionResult { get; set; } = [];
+        public List<PartitionResultData> PartitionResult { get => _partitionResult ??= []; set => _partitionResult = value; }
 
         public static ReplicaElectionResult Read(ref WireReader reader, short version)
         {
@@ -99,7 +104,7 @@ public sealed class ElectLeadersResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<PartitionResultData>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -123,8 +128,8 @@ public sealed class ElectLeadersResponse : IResponse
         {
             writer.WriteString(Topic, version >= 2);
 
-            writer.WriteArrayCount(PartitionResult.Count, version >= 2);
-            foreach (var element in PartitionResult)
+            writer.WriteArrayCount(_partitionResult?.Count ?? 0, version >= 2);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitionResult))
             {
                 element.Write(writer, version);
             }

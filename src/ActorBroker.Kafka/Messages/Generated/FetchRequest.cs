@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -12,6 +13,10 @@ namespace ActorBroker.Kafka.Messages;
 public sealed class FetchRequest : IRequest
 {
     public ApiKey Api => ApiKey.Fetch;
+
+    private List<FetchTopic>? _topics;
+
+    private List<ForgottenTopic>? _forgottenTopicsData;
 
     public string? ClusterId { get; set; }
 
@@ -31,9 +36,9 @@ public sealed class FetchRequest : IRequest
 
     public int SessionEpoch { get; set; } = -1;
 
-    public List<FetchTopic> Topics { get; set; } = [];
+    public List<FetchTopic> Topics { get => _topics ??= []; set => _topics = value; }
 
-    public List<ForgottenTopic> ForgottenTopicsData { get; set; } = [];
+    public List<ForgottenTopic> ForgottenTopicsData { get => _forgottenTopicsData ??= []; set => _forgottenTopicsData = value; }
 
     public string RackId { get; set; } = "";
 
@@ -82,7 +87,7 @@ public sealed class FetchRequest : IRequest
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<FetchTopic>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -102,7 +107,7 @@ public sealed class FetchRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<ForgottenTopic>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -182,16 +187,16 @@ public sealed class FetchRequest : IRequest
             writer.WriteInt32(SessionEpoch);
         }
 
-        writer.WriteArrayCount(Topics.Count, version >= 12);
-        foreach (var element in Topics)
+        writer.WriteArrayCount(_topics?.Count ?? 0, version >= 12);
+        foreach (var element in CollectionsMarshal.AsSpan(_topics))
         {
             element.Write(writer, version);
         }
 
         if (version >= 7)
         {
-            writer.WriteArrayCount(ForgottenTopicsData.Count, version >= 12);
-            foreach (var element in ForgottenTopicsData)
+            writer.WriteArrayCount(_forgottenTopicsData?.Count ?? 0, version >= 12);
+            foreach (var element in CollectionsMarshal.AsSpan(_forgottenTopicsData))
             {
                 element.Write(writer, version);
             }
@@ -305,11 +310,13 @@ public sealed class FetchRequest : IRequest
 
     public sealed class FetchTopic
     {
+        private List<FetchPartition>? _partitions;
+
         public string Topic { get; set; } = "";
 
         public Guid TopicId { get; set; }
 
-        public List<FetchPartition> Partitions { get; set; } = [];
+        public List<FetchPartition> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static FetchTopic Read(ref WireReader reader, short version)
         {
@@ -330,7 +337,7 @@ public sealed class FetchRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<FetchPartition>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -362,8 +369,8 @@ public sealed class FetchRequest : IRequest
                 writer.WriteUuid(TopicId);
             }
 
-            writer.WriteArrayCount(Partitions.Count, version >= 12);
-            foreach (var element in Partitions)
+            writer.WriteArrayCount(_partitions?.Count ?? 0, version >= 12);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
             {
                 element.Write(writer, version);
             }
@@ -486,11 +493,13 @@ public sealed class FetchRequest : IRequest
 
     public sealed class ForgottenTopic
     {
+        private List<int>? _partitions;
+
         public string Topic { get; set; } = "";
 
         public Guid TopicId { get; set; }
 
-        public List<int> Partitions { get; set; } = [];
+        public List<int> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static ForgottenTopic Read(ref WireReader reader, short version)
         {
@@ -513,7 +522,7 @@ public sealed class FetchRequest : IRequest
                     {
                         reader.NotNull();
                     }
-                    else
+                    else if (count > 0)
                     {
                         var list = new List<int>(Math.Min(count, 1024));
                         for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -548,8 +557,8 @@ public sealed class FetchRequest : IRequest
 
             if (version >= 7)
             {
-                writer.WriteArrayCount(Partitions.Count, version >= 12);
-                foreach (var element in Partitions)
+                writer.WriteArrayCount(_partitions?.Count ?? 0, version >= 12);
+                foreach (var element in CollectionsMarshal.AsSpan(_partitions))
                 {
                     writer.WriteInt32(element);
                 }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,15 +14,19 @@ public sealed class FetchResponse : IResponse
 {
     public ApiKey Api => ApiKey.Fetch;
 
+    private List<FetchableTopicResponse>? _responses;
+
+    private List<NodeEndpoint>? _nodeEndpoints;
+
     public int ThrottleTimeMs { get; set; }
 
     public short ErrorCode { get; set; }
 
     public int SessionId { get; set; }
 
-    public List<FetchableTopicResponse> Responses { get; set; } = [];
+    public List<FetchableTopicResponse> Responses { get => _responses ??= []; set => _responses = value; }
 
-    public List<NodeEndpoint> NodeEndpoints { get; set; } = [];
+    public List<NodeEndpoint> NodeEndpoints { get => _nodeEndpoints ??= []; set => _nodeEndpoints = value; }
 
     public static FetchResponse Read(ref WireReader reader, short version)
     {
@@ -52,7 +57,7 @@ public sealed class FetchResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<FetchableTopicResponse>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -80,7 +85,7 @@ public sealed class FetchResponse : IResponse
                             {
                                 reader.NotNull();
                             }
-                            else
+                            else if (count > 0)
                             {
                                 var list = new List<NodeEndpoint>(Math.Min(count, 1024));
                                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -120,8 +125,8 @@ public sealed class FetchResponse : IResponse
             writer.WriteInt32(SessionId);
         }
 
-        writer.WriteArrayCount(Responses.Count, version >= 12);
-        foreach (var element in Responses)
+        writer.WriteArrayCount(_responses?.Count ?? 0, version >= 12);
+        foreach (var element in CollectionsMarshal.AsSpan(_responses))
         {
             element.Write(writer, version);
         }
@@ -129,18 +134,18 @@ public sealed class FetchResponse : IResponse
         if (version >= 12)
         {
             var tags = 0u;
-            if (version >= 16 && NodeEndpoints.Count > 0)
+            if (version >= 16 && _nodeEndpoints?.Count > 0)
             {
                 tags++;
             }
 
             writer.WriteUnsignedVarInt(tags);
-            if (version >= 16 && NodeEndpoints.Count > 0)
+            if (version >= 16 && _nodeEndpoints?.Count > 0)
             {
                 writer.WriteTag(0, (Message: this, Version: version), static (inner, state) =>
                 {
-                    inner.WriteArrayCount(state.Message.NodeEndpoints.Count, true);
-                    foreach (var element in state.Message.NodeEndpoints)
+                    inner.WriteArrayCount(state.Message._nodeEndpoints?.Count ?? 0, true);
+                    foreach (var element in CollectionsMarshal.AsSpan(state.Message._nodeEndpoints))
                     {
                         element.Write(inner, state.Version);
                     }
@@ -153,11 +158,13 @@ public sealed class FetchResponse : IResponse
 
     public sealed class FetchableTopicResponse
     {
+        private List<PartitionData>? _partitions;
+
         public string Topic { get; set; } = "";
 
         public Guid TopicId { get; set; }
 
-        public List<PartitionData> Partitions { get; set; } = [];
+        public List<PartitionData> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static FetchableTopicResponse Read(ref WireReader reader, short version)
         {
@@ -178,7 +185,7 @@ public sealed class FetchResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<PartitionData>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -210,8 +217,8 @@ public sealed class FetchResponse : IResponse
                 writer.WriteUuid(TopicId);
             }
 
-            writer.WriteArrayCount(Partitions.Count, version >= 12);
-            foreach (var element in Partitions)
+            writer.WriteArrayCount(_partitions?.Count ?? 0, version >= 12);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
             {
                 element.Write(writer, version);
             }
@@ -357,7 +364,7 @@ public sealed class FetchResponse : IResponse
                 else
                 {
                     writer.WriteArrayCount(AbortedTransactions.Count, version >= 12);
-                    foreach (var element in AbortedTransactions)
+                    foreach (var element in CollectionsMarshal.AsSpan(AbortedTransactions))
                     {
                         element.Write(writer, version);
                     }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,11 +14,13 @@ public sealed class FindCoordinatorRequest : IRequest
 {
     public ApiKey Api => ApiKey.FindCoordinator;
 
+    private List<string>? _coordinatorKeys;
+
     public string Key { get; set; } = "";
 
     public sbyte KeyType { get; set; }
 
-    public List<string> CoordinatorKeys { get; set; } = [];
+    public List<string> CoordinatorKeys { get => _coordinatorKeys ??= []; set => _coordinatorKeys = value; }
 
     public static FindCoordinatorRequest Read(ref WireReader reader, short version)
     {
@@ -45,7 +48,7 @@ public sealed class FindCoordinatorRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<string>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -80,8 +83,8 @@ public sealed class FindCoordinatorRequest : IRequest
 
         if (version >= 4)
         {
-            writer.WriteArrayCount(CoordinatorKeys.Count, version >= 3);
-            foreach (var element in CoordinatorKeys)
+            writer.WriteArrayCount(_coordinatorKeys?.Count ?? 0, version >= 3);
+            foreach (var element in CollectionsMarshal.AsSpan(_coordinatorKeys))
             {
                 writer.WriteString(element, version >= 3);
             }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -12,6 +13,8 @@ namespace ActorBroker.Kafka.Messages;
 public sealed class FindCoordinatorResponse : IResponse
 {
     public ApiKey Api => ApiKey.FindCoordinator;
+
+    private List<Coordinator>? _coordinators;
 
     public int ThrottleTimeMs { get; set; }
 
@@ -25,7 +28,7 @@ public sealed class FindCoordinatorResponse : IResponse
 
     public int Port { get; set; }
 
-    public List<Coordinator> Coordinators { get; set; } = [];
+    public List<Coordinator> Coordinators { get => _coordinators ??= []; set => _coordinators = value; }
 
     public static FindCoordinatorResponse Read(ref WireReader reader, short version)
     {
@@ -73,7 +76,7 @@ public sealed class FindCoordinatorResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<Coordinator>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -135,8 +138,8 @@ public sealed class FindCoordinatorResponse : IResponse
 
         if (version >= 4)
         {
-            writer.WriteArrayCount(Coordinators.Count, version >= 3);
-            foreach (var element in Coordinators)
+            writer.WriteArrayCount(_coordinators?.Count ?? 0, version >= 3);
+            foreach (var element in CollectionsMarshal.AsSpan(_coordinators))
             {
                 element.Write(writer, version);
             }

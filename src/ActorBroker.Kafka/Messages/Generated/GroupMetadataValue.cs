@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -11,6 +12,8 @@ namespace ActorBroker.Kafka.Messages;
 /// <summary>GroupMetadataValue, versions 0 to 4.</summary>
 public sealed class GroupMetadataValue
 {
+    private List<MemberMetadata>? _members;
+
     public string ProtocolType { get; set; } = "";
 
     public int Generation { get; set; }
@@ -21,7 +24,7 @@ public sealed class GroupMetadataValue
 
     public long CurrentStateTimestamp { get; set; } = -1;
 
-    public List<MemberMetadata> Members { get; set; } = [];
+    public List<MemberMetadata> Members { get => _members ??= []; set => _members = value; }
 
     public static GroupMetadataValue Read(ref WireReader reader, short version)
     {
@@ -50,7 +53,7 @@ public sealed class GroupMetadataValue
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<MemberMetadata>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -85,8 +88,8 @@ public sealed class GroupMetadataValue
             writer.WriteInt64(CurrentStateTimestamp);
         }
 
-        writer.WriteArrayCount(Members.Count, version >= 4);
-        foreach (var element in Members)
+        writer.WriteArrayCount(_members?.Count ?? 0, version >= 4);
+        foreach (var element in CollectionsMarshal.AsSpan(_members))
         {
             element.Write(writer, version);
         }

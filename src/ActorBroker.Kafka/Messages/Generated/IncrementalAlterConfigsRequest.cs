@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,7 +14,9 @@ public sealed class IncrementalAlterConfigsRequest : IRequest
 {
     public ApiKey Api => ApiKey.IncrementalAlterConfigs;
 
-    public List<AlterConfigsResource> Resources { get; set; } = [];
+    private List<AlterConfigsResource>? _resources;
+
+    public List<AlterConfigsResource> Resources { get => _resources ??= []; set => _resources = value; }
 
     public bool ValidateOnly { get; set; }
 
@@ -31,7 +34,7 @@ public sealed class IncrementalAlterConfigsRequest : IRequest
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<AlterConfigsResource>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -55,8 +58,8 @@ public sealed class IncrementalAlterConfigsRequest : IRequest
 
     public void Write(WireWriter writer, short version)
     {
-        writer.WriteArrayCount(Resources.Count, version >= 1);
-        foreach (var element in Resources)
+        writer.WriteArrayCount(_resources?.Count ?? 0, version >= 1);
+        foreach (var element in CollectionsMarshal.AsSpan(_resources))
         {
             element.Write(writer, version);
         }
@@ -72,11 +75,13 @@ public sealed class IncrementalAlterConfigsRequest : IRequest
 
     public sealed class AlterConfigsResource
     {
+        private List<AlterableConfig>? _configs;
+
         public sbyte ResourceType { get; set; }
 
         public string ResourceName { get; set; } = "";
 
-        public List<AlterableConfig> Configs { get; set; } = [];
+        public List<AlterableConfig> Configs { get => _configs ??= []; set => _configs = value; }
 
         public static AlterConfigsResource Read(ref WireReader reader, short version)
         {
@@ -91,7 +96,7 @@ public sealed class IncrementalAlterConfigsRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<AlterableConfig>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -117,8 +122,8 @@ public sealed class IncrementalAlterConfigsRequest : IRequest
 
             writer.WriteString(ResourceName, version >= 1);
 
-            writer.WriteArrayCount(Configs.Count, version >= 1);
-            foreach (var element in Configs)
+            writer.WriteArrayCount(_configs?.Count ?? 0, version >= 1);
+            foreach (var element in CollectionsMarshal.AsSpan(_configs))
             {
                 element.Write(writer, version);
             }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,9 +14,11 @@ public sealed class IncrementalAlterConfigsResponse : IResponse
 {
     public ApiKey Api => ApiKey.IncrementalAlterConfigs;
 
+    private List<AlterConfigsResourceResponse>? _responses;
+
     public int ThrottleTimeMs { get; set; }
 
-    public List<AlterConfigsResourceResponse> Responses { get; set; } = [];
+    public List<AlterConfigsResourceResponse> Responses { get => _responses ??= []; set => _responses = value; }
 
     public static IncrementalAlterConfigsResponse Read(ref WireReader reader, short version)
     {
@@ -33,7 +36,7 @@ public sealed class IncrementalAlterConfigsResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<AlterConfigsResourceResponse>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -57,8 +60,8 @@ public sealed class IncrementalAlterConfigsResponse : IResponse
     {
         writer.WriteInt32(ThrottleTimeMs);
 
-        writer.WriteArrayCount(Responses.Count, version >= 1);
-        foreach (var element in Responses)
+        writer.WriteArrayCount(_responses?.Count ?? 0, version >= 1);
+        foreach (var element in CollectionsMarshal.AsSpan(_responses))
         {
             element.Write(writer, version);
         }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -12,6 +13,8 @@ namespace ActorBroker.Kafka.Messages;
 public sealed class JoinGroupRequest : IRequest
 {
     public ApiKey Api => ApiKey.JoinGroup;
+
+    private List<JoinGroupRequestProtocol>? _protocols;
 
     public string GroupId { get; set; } = "";
 
@@ -25,7 +28,7 @@ public sealed class JoinGroupRequest : IRequest
 
     public string ProtocolType { get; set; } = "";
 
-    public List<JoinGroupRequestProtocol> Protocols { get; set; } = [];
+    public List<JoinGroupRequestProtocol> Protocols { get => _protocols ??= []; set => _protocols = value; }
 
     public string? Reason { get; set; }
 
@@ -61,7 +64,7 @@ public sealed class JoinGroupRequest : IRequest
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<JoinGroupRequestProtocol>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -113,8 +116,8 @@ public sealed class JoinGroupRequest : IRequest
 
         writer.WriteString(ProtocolType, version >= 6);
 
-        writer.WriteArrayCount(Protocols.Count, version >= 6);
-        foreach (var element in Protocols)
+        writer.WriteArrayCount(_protocols?.Count ?? 0, version >= 6);
+        foreach (var element in CollectionsMarshal.AsSpan(_protocols))
         {
             element.Write(writer, version);
         }

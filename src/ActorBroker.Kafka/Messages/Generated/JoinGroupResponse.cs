@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -12,6 +13,8 @@ namespace ActorBroker.Kafka.Messages;
 public sealed class JoinGroupResponse : IResponse
 {
     public ApiKey Api => ApiKey.JoinGroup;
+
+    private List<JoinGroupResponseMember>? _members;
 
     public int ThrottleTimeMs { get; set; }
 
@@ -29,7 +32,7 @@ public sealed class JoinGroupResponse : IResponse
 
     public string MemberId { get; set; } = "";
 
-    public List<JoinGroupResponseMember> Members { get; set; } = [];
+    public List<JoinGroupResponseMember> Members { get => _members ??= []; set => _members = value; }
 
     public static JoinGroupResponse Read(ref WireReader reader, short version)
     {
@@ -70,7 +73,7 @@ public sealed class JoinGroupResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<JoinGroupResponseMember>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -131,8 +134,8 @@ public sealed class JoinGroupResponse : IResponse
 
         writer.WriteString(MemberId, version >= 6);
 
-        writer.WriteArrayCount(Members.Count, version >= 6);
-        foreach (var element in Members)
+        writer.WriteArrayCount(_members?.Count ?? 0, version >= 6);
+        foreach (var element in CollectionsMarshal.AsSpan(_members))
         {
             element.Write(writer, version);
         }

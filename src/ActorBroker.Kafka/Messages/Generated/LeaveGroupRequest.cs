@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,11 +14,13 @@ public sealed class LeaveGroupRequest : IRequest
 {
     public ApiKey Api => ApiKey.LeaveGroup;
 
+    private List<MemberIdentity>? _members;
+
     public string GroupId { get; set; } = "";
 
     public string MemberId { get; set; } = "";
 
-    public List<MemberIdentity> Members { get; set; } = [];
+    public List<MemberIdentity> Members { get => _members ??= []; set => _members = value; }
 
     public static LeaveGroupRequest Read(ref WireReader reader, short version)
     {
@@ -42,7 +45,7 @@ public sealed class LeaveGroupRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<MemberIdentity>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -74,8 +77,8 @@ public sealed class LeaveGroupRequest : IRequest
 
         if (version >= 3)
         {
-            writer.WriteArrayCount(Members.Count, version >= 4);
-            foreach (var element in Members)
+            writer.WriteArrayCount(_members?.Count ?? 0, version >= 4);
+            foreach (var element in CollectionsMarshal.AsSpan(_members))
             {
                 element.Write(writer, version);
             }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,11 +14,13 @@ public sealed class LeaveGroupResponse : IResponse
 {
     public ApiKey Api => ApiKey.LeaveGroup;
 
+    private List<MemberResponse>? _members;
+
     public int ThrottleTimeMs { get; set; }
 
     public short ErrorCode { get; set; }
 
-    public List<MemberResponse> Members { get; set; } = [];
+    public List<MemberResponse> Members { get => _members ??= []; set => _members = value; }
 
     public static LeaveGroupResponse Read(ref WireReader reader, short version)
     {
@@ -42,7 +45,7 @@ public sealed class LeaveGroupResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<MemberResponse>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -74,8 +77,8 @@ public sealed class LeaveGroupResponse : IResponse
 
         if (version >= 3)
         {
-            writer.WriteArrayCount(Members.Count, version >= 4);
-            foreach (var element in Members)
+            writer.WriteArrayCount(_members?.Count ?? 0, version >= 4);
+            foreach (var element in CollectionsMarshal.AsSpan(_members))
             {
                 element.Write(writer, version);
             }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,9 +14,13 @@ public sealed class ListGroupsRequest : IRequest
 {
     public ApiKey Api => ApiKey.ListGroups;
 
-    public List<string> StatesFilter { get; set; } = [];
+    private List<string>? _statesFilter;
 
-    public List<string> TypesFilter { get; set; } = [];
+    private List<string>? _typesFilter;
+
+    public List<string> StatesFilter { get => _statesFilter ??= []; set => _statesFilter = value; }
+
+    public List<string> TypesFilter { get => _typesFilter ??= []; set => _typesFilter = value; }
 
     public static ListGroupsRequest Read(ref WireReader reader, short version)
     {
@@ -33,7 +38,7 @@ public sealed class ListGroupsRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<string>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -54,7 +59,7 @@ public sealed class ListGroupsRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<string>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -79,8 +84,8 @@ public sealed class ListGroupsRequest : IRequest
     {
         if (version >= 4)
         {
-            writer.WriteArrayCount(StatesFilter.Count, version >= 3);
-            foreach (var element in StatesFilter)
+            writer.WriteArrayCount(_statesFilter?.Count ?? 0, version >= 3);
+            foreach (var element in CollectionsMarshal.AsSpan(_statesFilter))
             {
                 writer.WriteString(element, version >= 3);
             }
@@ -88,8 +93,8 @@ public sealed class ListGroupsRequest : IRequest
 
         if (version >= 5)
         {
-            writer.WriteArrayCount(TypesFilter.Count, version >= 3);
-            foreach (var element in TypesFilter)
+            writer.WriteArrayCount(_typesFilter?.Count ?? 0, version >= 3);
+            foreach (var element in CollectionsMarshal.AsSpan(_typesFilter))
             {
                 writer.WriteString(element, version >= 3);
             }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,11 +14,13 @@ public sealed class ListGroupsResponse : IResponse
 {
     public ApiKey Api => ApiKey.ListGroups;
 
+    private List<ListedGroup>? _groups;
+
     public int ThrottleTimeMs { get; set; }
 
     public short ErrorCode { get; set; }
 
-    public List<ListedGroup> Groups { get; set; } = [];
+    public List<ListedGroup> Groups { get => _groups ??= []; set => _groups = value; }
 
     public static ListGroupsResponse Read(ref WireReader reader, short version)
     {
@@ -40,7 +43,7 @@ public sealed class ListGroupsResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<ListedGroup>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -69,8 +72,8 @@ public sealed class ListGroupsResponse : IResponse
 
         writer.WriteInt16(ErrorCode);
 
-        writer.WriteArrayCount(Groups.Count, version >= 3);
-        foreach (var element in Groups)
+        writer.WriteArrayCount(_groups?.Count ?? 0, version >= 3);
+        foreach (var element in CollectionsMarshal.AsSpan(_groups))
         {
             element.Write(writer, version);
         }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,11 +14,13 @@ public sealed class ListOffsetsRequest : IRequest
 {
     public ApiKey Api => ApiKey.ListOffsets;
 
+    private List<ListOffsetsTopic>? _topics;
+
     public int ReplicaId { get; set; }
 
     public sbyte IsolationLevel { get; set; }
 
-    public List<ListOffsetsTopic> Topics { get; set; } = [];
+    public List<ListOffsetsTopic> Topics { get => _topics ??= []; set => _topics = value; }
 
     public int TimeoutMs { get; set; }
 
@@ -44,7 +47,7 @@ public sealed class ListOffsetsRequest : IRequest
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<ListOffsetsTopic>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -93,8 +96,8 @@ public sealed class ListOffsetsRequest : IRequest
             writer.WriteInt8(IsolationLevel);
         }
 
-        writer.WriteArrayCount(Topics.Count, version >= 6);
-        foreach (var element in Topics)
+        writer.WriteArrayCount(_topics?.Count ?? 0, version >= 6);
+        foreach (var element in CollectionsMarshal.AsSpan(_topics))
         {
             element.Write(writer, version);
         }
@@ -127,9 +130,11 @@ public sealed class ListOffsetsRequest : IRequest
 
     public sealed class ListOffsetsTopic
     {
+        private List<ListOffsetsPartition>? _partitions;
+
         public string Name { get; set; } = "";
 
-        public List<ListOffsetsPartition> Partitions { get; set; } = [];
+        public List<ListOffsetsPartition> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static ListOffsetsTopic Read(ref WireReader reader, short version)
         {
@@ -142,7 +147,7 @@ public sealed class ListOffsetsRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<ListOffsetsPartition>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -166,8 +171,8 @@ public sealed class ListOffsetsRequest : IRequest
         {
             writer.WriteString(Name, version >= 6);
 
-            writer.WriteArrayCount(Partitions.Count, version >= 6);
-            foreach (var element in Partitions)
+            writer.WriteArrayCount(_partitions?.Count ?? 0, version >= 6);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
             {
                 element.Write(writer, version);
             }

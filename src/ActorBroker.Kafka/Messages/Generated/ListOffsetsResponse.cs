@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,9 +14,11 @@ public sealed class ListOffsetsResponse : IResponse
 {
     public ApiKey Api => ApiKey.ListOffsets;
 
+    private List<ListOffsetsTopicResponse>? _topics;
+
     public int ThrottleTimeMs { get; set; }
 
-    public List<ListOffsetsTopicResponse> Topics { get; set; } = [];
+    public List<ListOffsetsTopicResponse> Topics { get => _topics ??= []; set => _topics = value; }
 
     public static ListOffsetsResponse Read(ref WireReader reader, short version)
     {
@@ -36,7 +39,7 @@ public sealed class ListOffsetsResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<ListOffsetsTopicResponse>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -63,8 +66,8 @@ public sealed class ListOffsetsResponse : IResponse
             writer.WriteInt32(ThrottleTimeMs);
         }
 
-        writer.WriteArrayCount(Topics.Count, version >= 6);
-        foreach (var element in Topics)
+        writer.WriteArrayCount(_topics?.Count ?? 0, version >= 6);
+        foreach (var element in CollectionsMarshal.AsSpan(_topics))
         {
             element.Write(writer, version);
         }
@@ -78,9 +81,11 @@ public sealed class ListOffsetsResponse : IResponse
 
     public sealed class ListOffsetsTopicResponse
     {
+        private List<ListOffsetsPartitionResponse>? _partitions;
+
         public string Name { get; set; } = "";
 
-        public List<ListOffsetsPartitionResponse> Partitions { get; set; } = [];
+        public List<ListOffsetsPartitionResponse> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static ListOffsetsTopicResponse Read(ref WireReader reader, short version)
         {
@@ -93,7 +98,7 @@ public sealed class ListOffsetsResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<ListOffsetsPartitionResponse>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -117,8 +122,8 @@ public sealed class ListOffsetsResponse : IResponse
         {
             writer.WriteString(Name, version >= 6);
 
-            writer.WriteArrayCount(Partitions.Count, version >= 6);
-            foreach (var element in Partitions)
+            writer.WriteArrayCount(_partitions?.Count ?? 0, version >= 6);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
             {
                 element.Write(writer, version);
             }
@@ -133,11 +138,13 @@ public sealed class ListOffsetsResponse : IResponse
 
     public sealed class ListOffsetsPartitionResponse
     {
+        private List<long>? _oldStyleOffsets;
+
         public int PartitionIndex { get; set; }
 
         public short ErrorCode { get; set; }
 
-        public List<long> OldStyleOffsets { get; set; } = [];
+        public List<long> OldStyleOffsets { get => _oldStyleOffsets ??= []; set => _oldStyleOffsets = value; }
 
         public long Timestamp { get; set; } = -1;
 
@@ -160,7 +167,7 @@ public sealed class ListOffsetsResponse : IResponse
                     {
                         reader.NotNull();
                     }
-                    else
+                    else if (count > 0)
                     {
                         var list = new List<long>(Math.Min(count, 1024));
                         for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -204,8 +211,8 @@ public sealed class ListOffsetsResponse : IResponse
 
             if (version <= 0)
             {
-                writer.WriteArrayCount(OldStyleOffsets.Count, version >= 6);
-                foreach (var element in OldStyleOffsets)
+                writer.WriteArrayCount(_oldStyleOffsets?.Count ?? 0, version >= 6);
+                foreach (var element in CollectionsMarshal.AsSpan(_oldStyleOffsets))
                 {
                     writer.WriteInt64(element);
                 }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -61,7 +62,7 @@ public sealed class ListPartitionReassignmentsRequest : IRequest
         else
         {
             writer.WriteArrayCount(Topics.Count, true);
-            foreach (var element in Topics)
+            foreach (var element in CollectionsMarshal.AsSpan(Topics))
             {
                 element.Write(writer, version);
             }
@@ -73,9 +74,11 @@ public sealed class ListPartitionReassignmentsRequest : IRequest
 
     public sealed class ListPartitionReassignmentsTopics
     {
+        private List<int>? _partitionIndexes;
+
         public string Name { get; set; } = "";
 
-        public List<int> PartitionIndexes { get; set; } = [];
+        public List<int> PartitionIndexes { get => _partitionIndexes ??= []; set => _partitionIndexes = value; }
 
         public static ListPartitionReassignmentsTopics Read(ref WireReader reader, short version)
         {
@@ -88,7 +91,7 @@ public sealed class ListPartitionReassignmentsRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<int>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -109,8 +112,8 @@ public sealed class ListPartitionReassignmentsRequest : IRequest
         {
             writer.WriteString(Name, true);
 
-            writer.WriteArrayCount(PartitionIndexes.Count, true);
-            foreach (var element in PartitionIndexes)
+            writer.WriteArrayCount(_partitionIndexes?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitionIndexes))
             {
                 writer.WriteInt32(element);
             }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,13 +14,15 @@ public sealed class ListPartitionReassignmentsResponse : IResponse
 {
     public ApiKey Api => ApiKey.ListPartitionReassignments;
 
+    private List<OngoingTopicReassignment>? _topics;
+
     public int ThrottleTimeMs { get; set; }
 
     public short ErrorCode { get; set; }
 
     public string? ErrorMessage { get; set; } = "";
 
-    public List<OngoingTopicReassignment> Topics { get; set; } = [];
+    public List<OngoingTopicReassignment> Topics { get => _topics ??= []; set => _topics = value; }
 
     public static ListPartitionReassignmentsResponse Read(ref WireReader reader, short version)
     {
@@ -41,7 +44,7 @@ public sealed class ListPartitionReassignmentsResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<OngoingTopicReassignment>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -66,8 +69,8 @@ public sealed class ListPartitionReassignmentsResponse : IResponse
 
         writer.WriteNullableString(ErrorMessage, true);
 
-        writer.WriteArrayCount(Topics.Count, true);
-        foreach (var element in Topics)
+        writer.WriteArrayCount(_topics?.Count ?? 0, true);
+        foreach (var element in CollectionsMarshal.AsSpan(_topics))
         {
             element.Write(writer, version);
         }
@@ -78,9 +81,11 @@ public sealed class ListPartitionReassignmentsResponse : IResponse
 
     public sealed class OngoingTopicReassignment
     {
+        private List<OngoingPartitionReassignment>? _partitions;
+
         public string Name { get; set; } = "";
 
-        public List<OngoingPartitionReassignment> Partitions { get; set; } = [];
+        public List<OngoingPartitionReassignment> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static OngoingTopicReassignment Read(ref WireReader reader, short version)
         {
@@ -93,7 +98,7 @@ public sealed class ListPartitionReassignmentsResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<OngoingPartitionReassignment>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -114,8 +119,8 @@ public sealed class ListPartitionReassignmentsResponse : IResponse
         {
             writer.WriteString(Name, true);
 
-            writer.WriteArrayCount(Partitions.Count, true);
-            foreach (var element in Partitions)
+            writer.WriteArrayCount(_partitions?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
             {
                 element.Write(writer, version);
             }
@@ -127,13 +132,19 @@ public sealed class ListPartitionReassignmentsResponse : IResponse
 
     public sealed class OngoingPartitionReassignment
     {
+        private List<int>? _replicas;
+
+        private List<int>? _addingReplicas;
+
+        private List<int>? _removingReplicas;
+
         public int PartitionIndex { get; set; }
 
-        public List<int> Replicas { get; set; } = [];
+        public List<int> Replicas { get => _replicas ??= []; set => _replicas = value; }
 
-        public List<int> AddingReplicas { get; set; } = [];
+        public List<int> AddingReplicas { get => _addingReplicas ??= []; set => _addingReplicas = value; }
 
-        public List<int> RemovingReplicas { get; set; } = [];
+        public List<int> RemovingReplicas { get => _removingReplicas ??= []; set => _removingReplicas = value; }
 
         public static OngoingPartitionReassignment Read(ref WireReader reader, short version)
         {
@@ -146,7 +157,7 @@ public sealed class ListPartitionReassignmentsResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<int>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -164,7 +175,7 @@ public sealed class ListPartitionReassignmentsResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<int>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -182,7 +193,7 @@ public sealed class ListPartitionReassignmentsResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<int>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -203,20 +214,20 @@ public sealed class ListPartitionReassignmentsResponse : IResponse
         {
             writer.WriteInt32(PartitionIndex);
 
-            writer.WriteArrayCount(Replicas.Count, true);
-            foreach (var element in Replicas)
+            writer.WriteArrayCount(_replicas?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_replicas))
             {
                 writer.WriteInt32(element);
             }
 
-            writer.WriteArrayCount(AddingReplicas.Count, true);
-            foreach (var element in AddingReplicas)
+            writer.WriteArrayCount(_addingReplicas?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_addingReplicas))
             {
                 writer.WriteInt32(element);
             }
 
-            writer.WriteArrayCount(RemovingReplicas.Count, true);
-            foreach (var element in RemovingReplicas)
+            writer.WriteArrayCount(_removingReplicas?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_removingReplicas))
             {
                 writer.WriteInt32(element);
             }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,9 +14,13 @@ public sealed class ListTransactionsRequest : IRequest
 {
     public ApiKey Api => ApiKey.ListTransactions;
 
-    public List<string> StateFilters { get; set; } = [];
+    private List<string>? _stateFilters;
 
-    public List<long> ProducerIdFilters { get; set; } = [];
+    private List<long>? _producerIdFilters;
+
+    public List<string> StateFilters { get => _stateFilters ??= []; set => _stateFilters = value; }
+
+    public List<long> ProducerIdFilters { get => _producerIdFilters ??= []; set => _producerIdFilters = value; }
 
     public long DurationFilter { get; set; } = -1;
 
@@ -33,7 +38,7 @@ public sealed class ListTransactionsRequest : IRequest
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<string>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -51,7 +56,7 @@ public sealed class ListTransactionsRequest : IRequest
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<long>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -75,14 +80,14 @@ public sealed class ListTransactionsRequest : IRequest
 
     public void Write(WireWriter writer, short version)
     {
-        writer.WriteArrayCount(StateFilters.Count, true);
-        foreach (var element in StateFilters)
+        writer.WriteArrayCount(_stateFilters?.Count ?? 0, true);
+        foreach (var element in CollectionsMarshal.AsSpan(_stateFilters))
         {
             writer.WriteString(element, true);
         }
 
-        writer.WriteArrayCount(ProducerIdFilters.Count, true);
-        foreach (var element in ProducerIdFilters)
+        writer.WriteArrayCount(_producerIdFilters?.Count ?? 0, true);
+        foreach (var element in CollectionsMarshal.AsSpan(_producerIdFilters))
         {
             writer.WriteInt64(element);
         }

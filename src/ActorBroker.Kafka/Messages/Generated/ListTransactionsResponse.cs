@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,13 +14,17 @@ public sealed class ListTransactionsResponse : IResponse
 {
     public ApiKey Api => ApiKey.ListTransactions;
 
+    private List<string>? _unknownStateFilters;
+
+    private List<TransactionStateData>? _transactionStates;
+
     public int ThrottleTimeMs { get; set; }
 
     public short ErrorCode { get; set; }
 
-    public List<string> UnknownStateFilters { get; set; } = [];
+    public List<string> UnknownStateFilters { get => _unknownStateFilters ??= []; set => _unknownStateFilters = value; }
 
-    public List<TransactionStateData> TransactionStates { get; set; } = [];
+    public List<TransactionStateData> TransactionStates { get => _transactionStates ??= []; set => _transactionStates = value; }
 
     public static ListTransactionsResponse Read(ref WireReader reader, short version)
     {
@@ -39,7 +44,7 @@ public sealed class ListTransactionsResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<string>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -57,7 +62,7 @@ public sealed class ListTransactionsResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<TransactionStateData>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -80,14 +85,14 @@ public sealed class ListTransactionsResponse : IResponse
 
         writer.WriteInt16(ErrorCode);
 
-        writer.WriteArrayCount(UnknownStateFilters.Count, true);
-        foreach (var element in UnknownStateFilters)
+        writer.WriteArrayCount(_unknownStateFilters?.Count ?? 0, true);
+        foreach (var element in CollectionsMarshal.AsSpan(_unknownStateFilters))
         {
             writer.WriteString(element, true);
         }
 
-        writer.WriteArrayCount(TransactionStates.Count, true);
-        foreach (var element in TransactionStates)
+        writer.WriteArrayCount(_transactionStates?.Count ?? 0, true);
+        foreach (var element in CollectionsMarshal.AsSpan(_transactionStates))
         {
             element.Write(writer, version);
         }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -83,7 +84,7 @@ public sealed class MetadataRequest : IRequest
         else
         {
             writer.WriteArrayCount(Topics.Count, version >= 9);
-            foreach (var element in Topics)
+            foreach (var element in CollectionsMarshal.AsSpan(Topics))
             {
                 element.Write(writer, version);
             }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,15 +14,19 @@ public sealed class MetadataResponse : IResponse
 {
     public ApiKey Api => ApiKey.Metadata;
 
+    private List<MetadataResponseBroker>? _brokers;
+
+    private List<MetadataResponseTopic>? _topics;
+
     public int ThrottleTimeMs { get; set; }
 
-    public List<MetadataResponseBroker> Brokers { get; set; } = [];
+    public List<MetadataResponseBroker> Brokers { get => _brokers ??= []; set => _brokers = value; }
 
     public string? ClusterId { get; set; }
 
     public int ControllerId { get; set; } = -1;
 
-    public List<MetadataResponseTopic> Topics { get; set; } = [];
+    public List<MetadataResponseTopic> Topics { get => _topics ??= []; set => _topics = value; }
 
     public int ClusterAuthorizedOperations { get; set; } = -2147483648;
 
@@ -46,7 +51,7 @@ public sealed class MetadataResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<MetadataResponseBroker>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -74,7 +79,7 @@ public sealed class MetadataResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<MetadataResponseTopic>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -111,8 +116,8 @@ public sealed class MetadataResponse : IResponse
             writer.WriteInt32(ThrottleTimeMs);
         }
 
-        writer.WriteArrayCount(Brokers.Count, version >= 9);
-        foreach (var element in Brokers)
+        writer.WriteArrayCount(_brokers?.Count ?? 0, version >= 9);
+        foreach (var element in CollectionsMarshal.AsSpan(_brokers))
         {
             element.Write(writer, version);
         }
@@ -134,8 +139,8 @@ public sealed class MetadataResponse : IResponse
             writer.WriteInt32(ControllerId);
         }
 
-        writer.WriteArrayCount(Topics.Count, version >= 9);
-        foreach (var element in Topics)
+        writer.WriteArrayCount(_topics?.Count ?? 0, version >= 9);
+        foreach (var element in CollectionsMarshal.AsSpan(_topics))
         {
             element.Write(writer, version);
         }
@@ -219,6 +224,8 @@ public sealed class MetadataResponse : IResponse
 
     public sealed class MetadataResponseTopic
     {
+        private List<MetadataResponsePartition>? _partitions;
+
         public short ErrorCode { get; set; }
 
         public string? Name { get; set; } = "";
@@ -227,7 +234,7 @@ public sealed class MetadataResponse : IResponse
 
         public bool IsInternal { get; set; }
 
-        public List<MetadataResponsePartition> Partitions { get; set; } = [];
+        public List<MetadataResponsePartition> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public int TopicAuthorizedOperations { get; set; } = -2147483648;
 
@@ -254,7 +261,7 @@ public sealed class MetadataResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<MetadataResponsePartition>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -302,8 +309,8 @@ public sealed class MetadataResponse : IResponse
                 writer.WriteBool(IsInternal);
             }
 
-            writer.WriteArrayCount(Partitions.Count, version >= 9);
-            foreach (var element in Partitions)
+            writer.WriteArrayCount(_partitions?.Count ?? 0, version >= 9);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
             {
                 element.Write(writer, version);
             }
@@ -323,6 +330,12 @@ public sealed class MetadataResponse : IResponse
 
     public sealed class MetadataResponsePartition
     {
+        private List<int>? _replicaNodes;
+
+        private List<int>? _isrNodes;
+
+        private List<int>? _offlineReplicas;
+
         public short ErrorCode { get; set; }
 
         public int PartitionIndex { get; set; }
@@ -331,11 +344,11 @@ public sealed class MetadataResponse : IResponse
 
         public int LeaderEpoch { get; set; } = -1;
 
-        public List<int> ReplicaNodes { get; set; } = [];
+        public List<int> ReplicaNodes { get => _replicaNodes ??= []; set => _replicaNodes = value; }
 
-        public List<int> IsrNodes { get; set; } = [];
+        public List<int> IsrNodes { get => _isrNodes ??= []; set => _isrNodes = value; }
 
-        public List<int> OfflineReplicas { get; set; } = [];
+        public List<int> OfflineReplicas { get => _offlineReplicas ??= []; set => _offlineReplicas = value; }
 
         public static MetadataResponsePartition Read(ref WireReader reader, short version)
         {
@@ -357,7 +370,7 @@ public sealed class MetadataResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<int>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -375,7 +388,7 @@ public sealed class MetadataResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<int>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -395,7 +408,7 @@ public sealed class MetadataResponse : IResponse
                     {
                         reader.NotNull();
                     }
-                    else
+                    else if (count > 0)
                     {
                         var list = new List<int>(Math.Min(count, 1024));
                         for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -429,22 +442,22 @@ public sealed class MetadataResponse : IResponse
                 writer.WriteInt32(LeaderEpoch);
             }
 
-            writer.WriteArrayCount(ReplicaNodes.Count, version >= 9);
-            foreach (var element in ReplicaNodes)
+            writer.WriteArrayCount(_replicaNodes?.Count ?? 0, version >= 9);
+            foreach (var element in CollectionsMarshal.AsSpan(_replicaNodes))
             {
                 writer.WriteInt32(element);
             }
 
-            writer.WriteArrayCount(IsrNodes.Count, version >= 9);
-            foreach (var element in IsrNodes)
+            writer.WriteArrayCount(_isrNodes?.Count ?? 0, version >= 9);
+            foreach (var element in CollectionsMarshal.AsSpan(_isrNodes))
             {
                 writer.WriteInt32(element);
             }
 
             if (version >= 5)
             {
-                writer.WriteArrayCount(OfflineReplicas.Count, version >= 9);
-                foreach (var element in OfflineReplicas)
+                writer.WriteArrayCount(_offlineReplicas?.Count ?? 0, version >= 9);
+                foreach (var element in CollectionsMarshal.AsSpan(_offlineReplicas))
                 {
                     writer.WriteInt32(element);
                 }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -12,6 +13,8 @@ namespace ActorBroker.Kafka.Messages;
 public sealed class OffsetCommitRequest : IRequest
 {
     public ApiKey Api => ApiKey.OffsetCommit;
+
+    private List<OffsetCommitRequestTopic>? _topics;
 
     public string GroupId { get; set; } = "";
 
@@ -23,7 +26,7 @@ public sealed class OffsetCommitRequest : IRequest
 
     public long RetentionTimeMs { get; set; } = -1;
 
-    public List<OffsetCommitRequestTopic> Topics { get; set; } = [];
+    public List<OffsetCommitRequestTopic> Topics { get => _topics ??= []; set => _topics = value; }
 
     public static OffsetCommitRequest Read(ref WireReader reader, short version)
     {
@@ -61,7 +64,7 @@ public sealed class OffsetCommitRequest : IRequest
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<OffsetCommitRequestTopic>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -112,8 +115,8 @@ public sealed class OffsetCommitRequest : IRequest
             writer.WriteInt64(RetentionTimeMs);
         }
 
-        writer.WriteArrayCount(Topics.Count, version >= 8);
-        foreach (var element in Topics)
+        writer.WriteArrayCount(_topics?.Count ?? 0, version >= 8);
+        foreach (var element in CollectionsMarshal.AsSpan(_topics))
         {
             element.Write(writer, version);
         }
@@ -127,11 +130,13 @@ public sealed class OffsetCommitRequest : IRequest
 
     public sealed class OffsetCommitRequestTopic
     {
+        private List<OffsetCommitRequestPartition>? _partitions;
+
         public string Name { get; set; } = "";
 
         public Guid TopicId { get; set; }
 
-        public List<OffsetCommitRequestPartition> Partitions { get; set; } = [];
+        public List<OffsetCommitRequestPartition> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static OffsetCommitRequestTopic Read(ref WireReader reader, short version)
         {
@@ -152,7 +157,7 @@ public sealed class OffsetCommitRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<OffsetCommitRequestPartition>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -184,8 +189,8 @@ public sealed class OffsetCommitRequest : IRequest
                 writer.WriteUuid(TopicId);
             }
 
-            writer.WriteArrayCount(Partitions.Count, version >= 8);
-            foreach (var element in Partitions)
+            writer.WriteArrayCount(_partitions?.Count ?? 0, version >= 8);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
             {
                 element.Write(writer, version);
             }

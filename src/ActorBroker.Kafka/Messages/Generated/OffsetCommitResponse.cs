@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,9 +14,11 @@ public sealed class OffsetCommitResponse : IResponse
 {
     public ApiKey Api => ApiKey.OffsetCommit;
 
+    private List<OffsetCommitResponseTopic>? _topics;
+
     public int ThrottleTimeMs { get; set; }
 
-    public List<OffsetCommitResponseTopic> Topics { get; set; } = [];
+    public List<OffsetCommitResponseTopic> Topics { get => _topics ??= []; set => _topics = value; }
 
     public static OffsetCommitResponse Read(ref WireReader reader, short version)
     {
@@ -36,7 +39,7 @@ public sealed class OffsetCommitResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<OffsetCommitResponseTopic>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -63,8 +66,8 @@ public sealed class OffsetCommitResponse : IResponse
             writer.WriteInt32(ThrottleTimeMs);
         }
 
-        writer.WriteArrayCount(Topics.Count, version >= 8);
-        foreach (var element in Topics)
+        writer.WriteArrayCount(_topics?.Count ?? 0, version >= 8);
+        foreach (var element in CollectionsMarshal.AsSpan(_topics))
         {
             element.Write(writer, version);
         }
@@ -78,11 +81,13 @@ public sealed class OffsetCommitResponse : IResponse
 
     public sealed class OffsetCommitResponseTopic
     {
+        private List<OffsetCommitResponsePartition>? _partitions;
+
         public string Name { get; set; } = "";
 
         public Guid TopicId { get; set; }
 
-        public List<OffsetCommitResponsePartition> Partitions { get; set; } = [];
+        public List<OffsetCommitResponsePartition> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static OffsetCommitResponseTopic Read(ref WireReader reader, short version)
         {
@@ -103,7 +108,7 @@ public sealed class OffsetCommitResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<OffsetCommitResponsePartition>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -135,8 +140,8 @@ public sealed class OffsetCommitResponse : IResponse
                 writer.WriteUuid(TopicId);
             }
 
-            writer.WriteArrayCount(Partitions.Count, version >= 8);
-            foreach (var element in Partitions)
+            writer.WriteArrayCount(_partitions?.Count ?? 0, version >= 8);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
             {
                 element.Write(writer, version);
             }

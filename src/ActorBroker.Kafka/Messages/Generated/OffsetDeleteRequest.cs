@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,9 +14,11 @@ public sealed class OffsetDeleteRequest : IRequest
 {
     public ApiKey Api => ApiKey.OffsetDelete;
 
+    private List<OffsetDeleteRequestTopic>? _topics;
+
     public string GroupId { get; set; } = "";
 
-    public List<OffsetDeleteRequestTopic> Topics { get; set; } = [];
+    public List<OffsetDeleteRequestTopic> Topics { get => _topics ??= []; set => _topics = value; }
 
     public static OffsetDeleteRequest Read(ref WireReader reader, short version)
     {
@@ -33,7 +36,7 @@ public sealed class OffsetDeleteRequest : IRequest
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<OffsetDeleteRequestTopic>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -52,8 +55,8 @@ public sealed class OffsetDeleteRequest : IRequest
     {
         writer.WriteString(GroupId, false);
 
-        writer.WriteArrayCount(Topics.Count, false);
-        foreach (var element in Topics)
+        writer.WriteArrayCount(_topics?.Count ?? 0, false);
+        foreach (var element in CollectionsMarshal.AsSpan(_topics))
         {
             element.Write(writer, version);
         }
@@ -62,9 +65,11 @@ public sealed class OffsetDeleteRequest : IRequest
 
     public sealed class OffsetDeleteRequestTopic
     {
+        private List<OffsetDeleteRequestPartition>? _partitions;
+
         public string Name { get; set; } = "";
 
-        public List<OffsetDeleteRequestPartition> Partitions { get; set; } = [];
+        public List<OffsetDeleteRequestPartition> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static OffsetDeleteRequestTopic Read(ref WireReader reader, short version)
         {
@@ -77,7 +82,7 @@ public sealed class OffsetDeleteRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<OffsetDeleteRequestPartition>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -96,8 +101,8 @@ public sealed class OffsetDeleteRequest : IRequest
         {
             writer.WriteString(Name, false);
 
-            writer.WriteArrayCount(Partitions.Count, false);
-            foreach (var element in Partitions)
+            writer.WriteArrayCount(_partitions?.Count ?? 0, false);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
             {
                 element.Write(writer, version);
             }

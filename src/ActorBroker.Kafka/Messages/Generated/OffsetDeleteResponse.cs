@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,11 +14,13 @@ public sealed class OffsetDeleteResponse : IResponse
 {
     public ApiKey Api => ApiKey.OffsetDelete;
 
+    private List<OffsetDeleteResponseTopic>? _topics;
+
     public short ErrorCode { get; set; }
 
     public int ThrottleTimeMs { get; set; }
 
-    public List<OffsetDeleteResponseTopic> Topics { get; set; } = [];
+    public List<OffsetDeleteResponseTopic> Topics { get => _topics ??= []; set => _topics = value; }
 
     public static OffsetDeleteResponse Read(ref WireReader reader, short version)
     {
@@ -37,7 +40,7 @@ public sealed class OffsetDeleteResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<OffsetDeleteResponseTopic>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -58,8 +61,8 @@ public sealed class OffsetDeleteResponse : IResponse
 
         writer.WriteInt32(ThrottleTimeMs);
 
-        writer.WriteArrayCount(Topics.Count, false);
-        foreach (var element in Topics)
+        writer.WriteArrayCount(_topics?.Count ?? 0, false);
+        foreach (var element in CollectionsMarshal.AsSpan(_topics))
         {
             element.Write(writer, version);
         }
@@ -68,9 +71,11 @@ public sealed class OffsetDeleteResponse : IResponse
 
     public sealed class OffsetDeleteResponseTopic
     {
+        private List<OffsetDeleteResponsePartition>? _partitions;
+
         public string Name { get; set; } = "";
 
-        public List<OffsetDeleteResponsePartition> Partitions { get; set; } = [];
+        public List<OffsetDeleteResponsePartition> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static OffsetDeleteResponseTopic Read(ref WireReader reader, short version)
         {
@@ -83,7 +88,7 @@ public sealed class OffsetDeleteResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<OffsetDeleteResponsePartition>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -102,8 +107,8 @@ public sealed class OffsetDeleteResponse : IResponse
         {
             writer.WriteString(Name, false);
 
-            writer.WriteArrayCount(Partitions.Count, false);
-            foreach (var element in Partitions)
+            writer.WriteArrayCount(_partitions?.Count ?? 0, false);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
             {
                 element.Write(writer, version);
             }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,11 +14,13 @@ public sealed class OffsetFetchRequest : IRequest
 {
     public ApiKey Api => ApiKey.OffsetFetch;
 
+    private List<OffsetFetchRequestGroup>? _groups;
+
     public string GroupId { get; set; } = "";
 
     public List<OffsetFetchRequestTopic>? Topics { get; set; } = [];
 
-    public List<OffsetFetchRequestGroup> Groups { get; set; } = [];
+    public List<OffsetFetchRequestGroup> Groups { get => _groups ??= []; set => _groups = value; }
 
     public bool RequireStable { get; set; }
 
@@ -67,7 +70,7 @@ public sealed class OffsetFetchRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<OffsetFetchRequestGroup>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -109,7 +112,7 @@ public sealed class OffsetFetchRequest : IRequest
             else
             {
                 writer.WriteArrayCount(Topics.Count, version >= 6);
-                foreach (var element in Topics)
+                foreach (var element in CollectionsMarshal.AsSpan(Topics))
                 {
                     element.Write(writer, version);
                 }
@@ -118,8 +121,8 @@ public sealed class OffsetFetchRequest : IRequest
 
         if (version >= 8)
         {
-            writer.WriteArrayCount(Groups.Count, version >= 6);
-            foreach (var element in Groups)
+            writer.WriteArrayCount(_groups?.Count ?? 0, version >= 6);
+            foreach (var element in CollectionsMarshal.AsSpan(_groups))
             {
                 element.Write(writer, version);
             }
@@ -139,9 +142,11 @@ public sealed class OffsetFetchRequest : IRequest
 
     public sealed class OffsetFetchRequestTopic
     {
+        private List<int>? _partitionIndexes;
+
         public string Name { get; set; } = "";
 
-        public List<int> PartitionIndexes { get; set; } = [];
+        public List<int> PartitionIndexes { get => _partitionIndexes ??= []; set => _partitionIndexes = value; }
 
         public static OffsetFetchRequestTopic Read(ref WireReader reader, short version)
         {
@@ -159,7 +164,7 @@ public sealed class OffsetFetchRequest : IRequest
                     {
                         reader.NotNull();
                     }
-                    else
+                    else if (count > 0)
                     {
                         var list = new List<int>(Math.Min(count, 1024));
                         for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -189,8 +194,8 @@ public sealed class OffsetFetchRequest : IRequest
 
             if (version <= 7)
             {
-                writer.WriteArrayCount(PartitionIndexes.Count, version >= 6);
-                foreach (var element in PartitionIndexes)
+                writer.WriteArrayCount(_partitionIndexes?.Count ?? 0, version >= 6);
+                foreach (var element in CollectionsMarshal.AsSpan(_partitionIndexes))
                 {
                     writer.WriteInt32(element);
                 }
@@ -298,7 +303,7 @@ public sealed class OffsetFetchRequest : IRequest
                 else
                 {
                     writer.WriteArrayCount(Topics.Count, version >= 6);
-                    foreach (var element in Topics)
+                    foreach (var element in CollectionsMarshal.AsSpan(Topics))
                     {
                         element.Write(writer, version);
                     }
@@ -315,11 +320,13 @@ public sealed class OffsetFetchRequest : IRequest
 
     public sealed class OffsetFetchRequestTopics
     {
+        private List<int>? _partitionIndexes;
+
         public string Name { get; set; } = "";
 
         public Guid TopicId { get; set; }
 
-        public List<int> PartitionIndexes { get; set; } = [];
+        public List<int> PartitionIndexes { get => _partitionIndexes ??= []; set => _partitionIndexes = value; }
 
         public static OffsetFetchRequestTopics Read(ref WireReader reader, short version)
         {
@@ -342,7 +349,7 @@ public sealed class OffsetFetchRequest : IRequest
                     {
                         reader.NotNull();
                     }
-                    else
+                    else if (count > 0)
                     {
                         var list = new List<int>(Math.Min(count, 1024));
                         for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -377,8 +384,8 @@ public sealed class OffsetFetchRequest : IRequest
 
             if (version >= 8)
             {
-                writer.WriteArrayCount(PartitionIndexes.Count, version >= 6);
-                foreach (var element in PartitionIndexes)
+                writer.WriteArrayCount(_partitionIndexes?.Count ?? 0, version >= 6);
+                foreach (var element in CollectionsMarshal.AsSpan(_partitionIndexes))
                 {
                     writer.WriteInt32(element);
                 }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,13 +14,17 @@ public sealed class OffsetFetchResponse : IResponse
 {
     public ApiKey Api => ApiKey.OffsetFetch;
 
+    private List<OffsetFetchResponseTopic>? _topics;
+
+    private List<OffsetFetchResponseGroup>? _groups;
+
     public int ThrottleTimeMs { get; set; }
 
-    public List<OffsetFetchResponseTopic> Topics { get; set; } = [];
+    public List<OffsetFetchResponseTopic> Topics { get => _topics ??= []; set => _topics = value; }
 
     public short ErrorCode { get; set; }
 
-    public List<OffsetFetchResponseGroup> Groups { get; set; } = [];
+    public List<OffsetFetchResponseGroup> Groups { get => _groups ??= []; set => _groups = value; }
 
     public static OffsetFetchResponse Read(ref WireReader reader, short version)
     {
@@ -42,7 +47,7 @@ public sealed class OffsetFetchResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<OffsetFetchResponseTopic>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -68,7 +73,7 @@ public sealed class OffsetFetchResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<OffsetFetchResponseGroup>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -98,8 +103,8 @@ public sealed class OffsetFetchResponse : IResponse
 
         if (version <= 7)
         {
-            writer.WriteArrayCount(Topics.Count, version >= 6);
-            foreach (var element in Topics)
+            writer.WriteArrayCount(_topics?.Count ?? 0, version >= 6);
+            foreach (var element in CollectionsMarshal.AsSpan(_topics))
             {
                 element.Write(writer, version);
             }
@@ -112,8 +117,8 @@ public sealed class OffsetFetchResponse : IResponse
 
         if (version >= 8)
         {
-            writer.WriteArrayCount(Groups.Count, version >= 6);
-            foreach (var element in Groups)
+            writer.WriteArrayCount(_groups?.Count ?? 0, version >= 6);
+            foreach (var element in CollectionsMarshal.AsSpan(_groups))
             {
                 element.Write(writer, version);
             }
@@ -128,9 +133,11 @@ public sealed class OffsetFetchResponse : IResponse
 
     public sealed class OffsetFetchResponseTopic
     {
+        private List<OffsetFetchResponsePartition>? _partitions;
+
         public string Name { get; set; } = "";
 
-        public List<OffsetFetchResponsePartition> Partitions { get; set; } = [];
+        public List<OffsetFetchResponsePartition> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static OffsetFetchResponseTopic Read(ref WireReader reader, short version)
         {
@@ -148,7 +155,7 @@ public sealed class OffsetFetchResponse : IResponse
                     {
                         reader.NotNull();
                     }
-                    else
+                    else if (count > 0)
                     {
                         var list = new List<OffsetFetchResponsePartition>(Math.Min(count, 1024));
                         for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -178,8 +185,8 @@ public sealed class OffsetFetchResponse : IResponse
 
             if (version <= 7)
             {
-                writer.WriteArrayCount(Partitions.Count, version >= 6);
-                foreach (var element in Partitions)
+                writer.WriteArrayCount(_partitions?.Count ?? 0, version >= 6);
+                foreach (var element in CollectionsMarshal.AsSpan(_partitions))
                 {
                     element.Write(writer, version);
                 }
@@ -285,9 +292,11 @@ public sealed class OffsetFetchResponse : IResponse
 
     public sealed class OffsetFetchResponseGroup
     {
+        private List<OffsetFetchResponseTopics>? _topics;
+
         public string GroupId { get; set; } = "";
 
-        public List<OffsetFetchResponseTopics> Topics { get; set; } = [];
+        public List<OffsetFetchResponseTopics> Topics { get => _topics ??= []; set => _topics = value; }
 
         public short ErrorCode { get; set; }
 
@@ -307,7 +316,7 @@ public sealed class OffsetFetchResponse : IResponse
                     {
                         reader.NotNull();
                     }
-                    else
+                    else if (count > 0)
                     {
                         var list = new List<OffsetFetchResponseTopics>(Math.Min(count, 1024));
                         for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -342,8 +351,8 @@ public sealed class OffsetFetchResponse : IResponse
 
             if (version >= 8)
             {
-                writer.WriteArrayCount(Topics.Count, version >= 6);
-                foreach (var element in Topics)
+                writer.WriteArrayCount(_topics?.Count ?? 0, version >= 6);
+                foreach (var element in CollectionsMarshal.AsSpan(_topics))
                 {
                     element.Write(writer, version);
                 }
@@ -364,11 +373,13 @@ public sealed class OffsetFetchResponse : IResponse
 
     public sealed class OffsetFetchResponseTopics
     {
+        private List<OffsetFetchResponsePartitions>? _partitions;
+
         public string Name { get; set; } = "";
 
         public Guid TopicId { get; set; }
 
-        public List<OffsetFetchResponsePartitions> Partitions { get; set; } = [];
+        public List<OffsetFetchResponsePartitions> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static OffsetFetchResponseTopics Read(ref WireReader reader, short version)
         {
@@ -391,7 +402,7 @@ public sealed class OffsetFetchResponse : IResponse
                     {
                         reader.NotNull();
                     }
-                    else
+                    else if (count > 0)
                     {
                         var list = new List<OffsetFetchResponsePartitions>(Math.Min(count, 1024));
                         for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -426,8 +437,8 @@ public sealed class OffsetFetchResponse : IResponse
 
             if (version >= 8)
             {
-                writer.WriteArrayCount(Partitions.Count, version >= 6);
-                foreach (var element in Partitions)
+                writer.WriteArrayCount(_partitions?.Count ?? 0, version >= 6);
+                foreach (var element in CollectionsMarshal.AsSpan(_partitions))
                 {
                     element.Write(writer, version);
                 }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,9 +14,11 @@ public sealed class OffsetForLeaderEpochRequest : IRequest
 {
     public ApiKey Api => ApiKey.OffsetForLeaderEpoch;
 
+    private List<OffsetForLeaderTopic>? _topics;
+
     public int ReplicaId { get; set; } = -2;
 
-    public List<OffsetForLeaderTopic> Topics { get; set; } = [];
+    public List<OffsetForLeaderTopic> Topics { get => _topics ??= []; set => _topics = value; }
 
     public static OffsetForLeaderEpochRequest Read(ref WireReader reader, short version)
     {
@@ -36,7 +39,7 @@ public sealed class OffsetForLeaderEpochRequest : IRequest
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<OffsetForLeaderTopic>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -63,8 +66,8 @@ public sealed class OffsetForLeaderEpochRequest : IRequest
             writer.WriteInt32(ReplicaId);
         }
 
-        writer.WriteArrayCount(Topics.Count, version >= 4);
-        foreach (var element in Topics)
+        writer.WriteArrayCount(_topics?.Count ?? 0, version >= 4);
+        foreach (var element in CollectionsMarshal.AsSpan(_topics))
         {
             element.Write(writer, version);
         }
@@ -78,9 +81,11 @@ public sealed class OffsetForLeaderEpochRequest : IRequest
 
     public sealed class OffsetForLeaderTopic
     {
+        private List<OffsetForLeaderPartition>? _partitions;
+
         public string Topic { get; set; } = "";
 
-        public List<OffsetForLeaderPartition> Partitions { get; set; } = [];
+        public List<OffsetForLeaderPartition> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static OffsetForLeaderTopic Read(ref WireReader reader, short version)
         {
@@ -93,7 +98,7 @@ public sealed class OffsetForLeaderEpochRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<OffsetForLeaderPartition>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -117,8 +122,8 @@ public sealed class OffsetForLeaderEpochRequest : IRequest
         {
             writer.WriteString(Topic, version >= 4);
 
-            writer.WriteArrayCount(Partitions.Count, version >= 4);
-            foreach (var element in Partitions)
+            writer.WriteArrayCount(_partitions?.Count ?? 0, version >= 4);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
             {
                 element.Write(writer, version);
             }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,9 +14,11 @@ public sealed class OffsetForLeaderEpochResponse : IResponse
 {
     public ApiKey Api => ApiKey.OffsetForLeaderEpoch;
 
+    private List<OffsetForLeaderTopicResult>? _topics;
+
     public int ThrottleTimeMs { get; set; }
 
-    public List<OffsetForLeaderTopicResult> Topics { get; set; } = [];
+    public List<OffsetForLeaderTopicResult> Topics { get => _topics ??= []; set => _topics = value; }
 
     public static OffsetForLeaderEpochResponse Read(ref WireReader reader, short version)
     {
@@ -36,7 +39,7 @@ public sealed class OffsetForLeaderEpochResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<OffsetForLeaderTopicResult>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -63,8 +66,8 @@ public sealed class OffsetForLeaderEpochResponse : IResponse
             writer.WriteInt32(ThrottleTimeMs);
         }
 
-        writer.WriteArrayCount(Topics.Count, version >= 4);
-        foreach (var element in Topics)
+        writer.WriteArrayCount(_topics?.Count ?? 0, version >= 4);
+        foreach (var element in CollectionsMarshal.AsSpan(_topics))
         {
             element.Write(writer, version);
         }
@@ -78,9 +81,11 @@ public sealed class OffsetForLeaderEpochResponse : IResponse
 
     public sealed class OffsetForLeaderTopicResult
     {
+        private List<EpochEndOffset>? _partitions;
+
         public string Topic { get; set; } = "";
 
-        public List<EpochEndOffset> Partitions { get; set; } = [];
+        public List<EpochEndOffset> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static OffsetForLeaderTopicResult Read(ref WireReader reader, short version)
         {
@@ -93,7 +98,7 @@ public sealed class OffsetForLeaderEpochResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<EpochEndOffset>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -117,8 +122,8 @@ public sealed class OffsetForLeaderEpochResponse : IResponse
         {
             writer.WriteString(Topic, version >= 4);
 
-            writer.WriteArrayCount(Partitions.Count, version >= 4);
-            foreach (var element in Partitions)
+            writer.WriteArrayCount(_partitions?.Count ?? 0, version >= 4);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
             {
                 element.Write(writer, version);
             }

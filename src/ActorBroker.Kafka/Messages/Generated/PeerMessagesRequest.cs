@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,9 +14,13 @@ public sealed class PeerMessagesRequest : IRequest
 {
     public ApiKey Api => ApiKey.PeerMessages;
 
-    public List<PeerMessage> Messages { get; set; } = [];
+    private List<PeerMessage>? _messages;
 
-    public List<PartitionMail> Mails { get; set; } = [];
+    private List<PartitionMail>? _mails;
+
+    public List<PeerMessage> Messages { get => _messages ??= []; set => _messages = value; }
+
+    public List<PartitionMail> Mails { get => _mails ??= []; set => _mails = value; }
 
     public long SenderNumber { get; set; }
 
@@ -37,7 +42,7 @@ public sealed class PeerMessagesRequest : IRequest
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<PeerMessage>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -57,7 +62,7 @@ public sealed class PeerMessagesRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<PartitionMail>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -92,16 +97,16 @@ public sealed class PeerMessagesRequest : IRequest
 
     public void Write(WireWriter writer, short version)
     {
-        writer.WriteArrayCount(Messages.Count, true);
-        foreach (var element in Messages)
+        writer.WriteArrayCount(_messages?.Count ?? 0, true);
+        foreach (var element in CollectionsMarshal.AsSpan(_messages))
         {
             element.Write(writer, version);
         }
 
         if (version >= 1)
         {
-            writer.WriteArrayCount(Mails.Count, true);
-            foreach (var element in Mails)
+            writer.WriteArrayCount(_mails?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_mails))
             {
                 element.Write(writer, version);
             }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;

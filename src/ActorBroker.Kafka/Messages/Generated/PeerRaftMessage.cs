@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -11,6 +12,10 @@ namespace ActorBroker.Kafka.Messages;
 /// <summary>PeerRaftMessage, versions 0 to 0.</summary>
 public sealed class PeerRaftMessage
 {
+    private List<MembershipAt>? _memberships;
+
+    private List<long>? _controls;
+
     public Guid GroupId { get; set; }
 
     public int FromNode { get; set; }
@@ -23,7 +28,7 @@ public sealed class PeerRaftMessage
 
     public int Epoch { get; set; }
 
-    public List<MembershipAt> Memberships { get; set; } = [];
+    public List<MembershipAt> Memberships { get => _memberships ??= []; set => _memberships = value; }
 
     public VoteRequestData? VoteRequest { get; set; }
 
@@ -39,7 +44,7 @@ public sealed class PeerRaftMessage
 
     public long ControlsBefore { get; set; }
 
-    public List<long> Controls { get; set; } = [];
+    public List<long> Controls { get => _controls ??= []; set => _controls = value; }
 
     public static PeerRaftMessage Read(ref WireReader reader, short version)
     {
@@ -67,7 +72,7 @@ public sealed class PeerRaftMessage
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<MembershipAt>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -121,7 +126,7 @@ public sealed class PeerRaftMessage
                         {
                             reader.NotNull();
                         }
-                        else
+                        else if (count > 0)
                         {
                             var list = new List<long>(Math.Min(count, 1024));
                             for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -157,8 +162,8 @@ public sealed class PeerRaftMessage
 
         writer.WriteInt32(Epoch);
 
-        writer.WriteArrayCount(Memberships.Count, true);
-        foreach (var element in Memberships)
+        writer.WriteArrayCount(_memberships?.Count ?? 0, true);
+        foreach (var element in CollectionsMarshal.AsSpan(_memberships))
         {
             element.Write(writer, version);
         }
@@ -199,7 +204,7 @@ public sealed class PeerRaftMessage
             tags++;
         }
 
-        if (Controls.Count > 0)
+        if (_controls?.Count > 0)
         {
             tags++;
         }
@@ -261,12 +266,12 @@ public sealed class PeerRaftMessage
             });
         }
 
-        if (Controls.Count > 0)
+        if (_controls?.Count > 0)
         {
             writer.WriteTag(7, (Message: this, Version: version), static (inner, state) =>
             {
-                inner.WriteArrayCount(state.Message.Controls.Count, true);
-                foreach (var element in state.Message.Controls)
+                inner.WriteArrayCount(state.Message._controls?.Count ?? 0, true);
+                foreach (var element in CollectionsMarshal.AsSpan(state.Message._controls))
                 {
                     inner.WriteInt64(element);
                 }
@@ -278,13 +283,17 @@ public sealed class PeerRaftMessage
 
     public sealed class MembershipAt
     {
+        private List<Replica>? _voters;
+
+        private List<Learner>? _learners;
+
         public long Offset { get; set; }
 
         public int Epoch { get; set; }
 
-        public List<Replica> Voters { get; set; } = [];
+        public List<Replica> Voters { get => _voters ??= []; set => _voters = value; }
 
-        public List<Learner> Learners { get; set; } = [];
+        public List<Learner> Learners { get => _learners ??= []; set => _learners = value; }
 
         public static MembershipAt Read(ref WireReader reader, short version)
         {
@@ -299,7 +308,7 @@ public sealed class PeerRaftMessage
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<Replica>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -317,7 +326,7 @@ public sealed class PeerRaftMessage
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<Learner>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -340,14 +349,14 @@ public sealed class PeerRaftMessage
 
             writer.WriteInt32(Epoch);
 
-            writer.WriteArrayCount(Voters.Count, true);
-            foreach (var element in Voters)
+            writer.WriteArrayCount(_voters?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_voters))
             {
                 element.Write(writer, version);
             }
 
-            writer.WriteArrayCount(Learners.Count, true);
-            foreach (var element in Learners)
+            writer.WriteArrayCount(_learners?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_learners))
             {
                 element.Write(writer, version);
             }
@@ -588,9 +597,11 @@ public sealed class PeerRaftMessage
 
     public sealed class InstallRequestData
     {
+        private List<EpochStart>? _epochs;
+
         public long StartOffset { get; set; }
 
-        public List<EpochStart> Epochs { get; set; } = [];
+        public List<EpochStart> Epochs { get => _epochs ??= []; set => _epochs = value; }
 
         public long SentAt { get; set; }
 
@@ -607,7 +618,7 @@ public sealed class PeerRaftMessage
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<EpochStart>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -632,8 +643,8 @@ public sealed class PeerRaftMessage
         {
             writer.WriteInt64(StartOffset);
 
-            writer.WriteArrayCount(Epochs.Count, true);
-            foreach (var element in Epochs)
+            writer.WriteArrayCount(_epochs?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_epochs))
             {
                 element.Write(writer, version);
             }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,13 +14,15 @@ public sealed class ProduceRequest : IRequest
 {
     public ApiKey Api => ApiKey.Produce;
 
+    private List<TopicProduceData>? _topicData;
+
     public string? TransactionalId { get; set; }
 
     public short Acks { get; set; }
 
     public int TimeoutMs { get; set; }
 
-    public List<TopicProduceData> TopicData { get; set; } = [];
+    public List<TopicProduceData> TopicData { get => _topicData ??= []; set => _topicData = value; }
 
     public static ProduceRequest Read(ref WireReader reader, short version)
     {
@@ -44,7 +47,7 @@ public sealed class ProduceRequest : IRequest
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<TopicProduceData>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -82,8 +85,8 @@ public sealed class ProduceRequest : IRequest
 
         writer.WriteInt32(TimeoutMs);
 
-        writer.WriteArrayCount(TopicData.Count, version >= 9);
-        foreach (var element in TopicData)
+        writer.WriteArrayCount(_topicData?.Count ?? 0, version >= 9);
+        foreach (var element in CollectionsMarshal.AsSpan(_topicData))
         {
             element.Write(writer, version);
         }
@@ -97,9 +100,11 @@ public sealed class ProduceRequest : IRequest
 
     public sealed class TopicProduceData
     {
+        private List<PartitionProduceData>? _partitionData;
+
         public string Name { get; set; } = "";
 
-        public List<PartitionProduceData> PartitionData { get; set; } = [];
+        public List<PartitionProduceData> PartitionData { get => _partitionData ??= []; set => _partitionData = value; }
 
         public static TopicProduceData Read(ref WireReader reader, short version)
         {
@@ -112,7 +117,7 @@ public sealed class ProduceRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<PartitionProduceData>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -136,8 +141,8 @@ public sealed class ProduceRequest : IRequest
         {
             writer.WriteString(Name, version >= 9);
 
-            writer.WriteArrayCount(PartitionData.Count, version >= 9);
-            foreach (var element in PartitionData)
+            writer.WriteArrayCount(_partitionData?.Count ?? 0, version >= 9);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitionData))
             {
                 element.Write(writer, version);
             }

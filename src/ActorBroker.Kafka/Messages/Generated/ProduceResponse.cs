@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,11 +14,15 @@ public sealed class ProduceResponse : IResponse
 {
     public ApiKey Api => ApiKey.Produce;
 
-    public List<TopicProduceResponse> Responses { get; set; } = [];
+    private List<TopicProduceResponse>? _responses;
+
+    private List<NodeEndpoint>? _nodeEndpoints;
+
+    public List<TopicProduceResponse> Responses { get => _responses ??= []; set => _responses = value; }
 
     public int ThrottleTimeMs { get; set; }
 
-    public List<NodeEndpoint> NodeEndpoints { get; set; } = [];
+    public List<NodeEndpoint> NodeEndpoints { get => _nodeEndpoints ??= []; set => _nodeEndpoints = value; }
 
     public static ProduceResponse Read(ref WireReader reader, short version)
     {
@@ -33,7 +38,7 @@ public sealed class ProduceResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<TopicProduceResponse>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -66,7 +71,7 @@ public sealed class ProduceResponse : IResponse
                             {
                                 reader.NotNull();
                             }
-                            else
+                            else if (count > 0)
                             {
                                 var list = new List<NodeEndpoint>(Math.Min(count, 1024));
                                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -91,8 +96,8 @@ public sealed class ProduceResponse : IResponse
 
     public void Write(WireWriter writer, short version)
     {
-        writer.WriteArrayCount(Responses.Count, version >= 9);
-        foreach (var element in Responses)
+        writer.WriteArrayCount(_responses?.Count ?? 0, version >= 9);
+        foreach (var element in CollectionsMarshal.AsSpan(_responses))
         {
             element.Write(writer, version);
         }
@@ -105,18 +110,18 @@ public sealed class ProduceResponse : IResponse
         if (version >= 9)
         {
             var tags = 0u;
-            if (version >= 10 && NodeEndpoints.Count > 0)
+            if (version >= 10 && _nodeEndpoints?.Count > 0)
             {
                 tags++;
             }
 
             writer.WriteUnsignedVarInt(tags);
-            if (version >= 10 && NodeEndpoints.Count > 0)
+            if (version >= 10 && _nodeEndpoints?.Count > 0)
             {
                 writer.WriteTag(0, (Message: this, Version: version), static (inner, state) =>
                 {
-                    inner.WriteArrayCount(state.Message.NodeEndpoints.Count, true);
-                    foreach (var element in state.Message.NodeEndpoints)
+                    inner.WriteArrayCount(state.Message._nodeEndpoints?.Count ?? 0, true);
+                    foreach (var element in CollectionsMarshal.AsSpan(state.Message._nodeEndpoints))
                     {
                         element.Write(inner, state.Version);
                     }
@@ -129,9 +134,11 @@ public sealed class ProduceResponse : IResponse
 
     public sealed class TopicProduceResponse
     {
+        private List<PartitionProduceResponse>? _partitionResponses;
+
         public string Name { get; set; } = "";
 
-        public List<PartitionProduceResponse> PartitionResponses { get; set; } = [];
+        public List<PartitionProduceResponse> PartitionResponses { get => _partitionResponses ??= []; set => _partitionResponses = value; }
 
         public static TopicProduceResponse Read(ref WireReader reader, short version)
         {
@@ -144,7 +151,7 @@ public sealed class ProduceResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<PartitionProduceResponse>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -168,8 +175,8 @@ public sealed class ProduceResponse : IResponse
         {
             writer.WriteString(Name, version >= 9);
 
-            writer.WriteArrayCount(PartitionResponses.Count, version >= 9);
-            foreach (var element in PartitionResponses)
+            writer.WriteArrayCount(_partitionResponses?.Count ?? 0, version >= 9);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitionResponses))
             {
                 element.Write(writer, version);
             }
@@ -184,6 +191,8 @@ public sealed class ProduceResponse : IResponse
 
     public sealed class PartitionProduceResponse
     {
+        private List<BatchIndexAndErrorMessage>? _recordErrors;
+
         public int Index { get; set; }
 
         public short ErrorCode { get; set; }
@@ -194,7 +203,7 @@ public sealed class ProduceResponse : IResponse
 
         public long LogStartOffset { get; set; } = -1;
 
-        public List<BatchIndexAndErrorMessage> RecordErrors { get; set; } = [];
+        public List<BatchIndexAndErrorMessage> RecordErrors { get => _recordErrors ??= []; set => _recordErrors = value; }
 
         public string? ErrorMessage { get; set; }
 
@@ -227,7 +236,7 @@ public sealed class ProduceResponse : IResponse
                     {
                         reader.NotNull();
                     }
-                    else
+                    else if (count > 0)
                     {
                         var list = new List<BatchIndexAndErrorMessage>(Math.Min(count, 1024));
                         for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -288,8 +297,8 @@ public sealed class ProduceResponse : IResponse
 
             if (version >= 8)
             {
-                writer.WriteArrayCount(RecordErrors.Count, version >= 9);
-                foreach (var element in RecordErrors)
+                writer.WriteArrayCount(_recordErrors?.Count ?? 0, version >= 9);
+                foreach (var element in CollectionsMarshal.AsSpan(_recordErrors))
                 {
                     element.Write(writer, version);
                 }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,9 +14,11 @@ public sealed class SaslHandshakeResponse : IResponse
 {
     public ApiKey Api => ApiKey.SaslHandshake;
 
+    private List<string>? _mechanisms;
+
     public short ErrorCode { get; set; }
 
-    public List<string> Mechanisms { get; set; } = [];
+    public List<string> Mechanisms { get => _mechanisms ??= []; set => _mechanisms = value; }
 
     public static SaslHandshakeResponse Read(ref WireReader reader, short version)
     {
@@ -33,7 +36,7 @@ public sealed class SaslHandshakeResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<string>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -52,8 +55,8 @@ public sealed class SaslHandshakeResponse : IResponse
     {
         writer.WriteInt16(ErrorCode);
 
-        writer.WriteArrayCount(Mechanisms.Count, false);
-        foreach (var element in Mechanisms)
+        writer.WriteArrayCount(_mechanisms?.Count ?? 0, false);
+        foreach (var element in CollectionsMarshal.AsSpan(_mechanisms))
         {
             writer.WriteString(element, false);
         }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,6 +14,8 @@ public sealed class ShareAcknowledgeRequest : IRequest
 {
     public ApiKey Api => ApiKey.ShareAcknowledge;
 
+    private List<AcknowledgeTopic>? _topics;
+
     public string? GroupId { get; set; }
 
     public string? MemberId { get; set; } = "";
@@ -21,7 +24,7 @@ public sealed class ShareAcknowledgeRequest : IRequest
 
     public bool IsRenewAck { get; set; }
 
-    public List<AcknowledgeTopic> Topics { get; set; } = [];
+    public List<AcknowledgeTopic> Topics { get => _topics ??= []; set => _topics = value; }
 
     public static ShareAcknowledgeRequest Read(ref WireReader reader, short version)
     {
@@ -48,7 +51,7 @@ public sealed class ShareAcknowledgeRequest : IRequest
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<AcknowledgeTopic>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -78,8 +81,8 @@ public sealed class ShareAcknowledgeRequest : IRequest
             writer.WriteBool(IsRenewAck);
         }
 
-        writer.WriteArrayCount(Topics.Count, true);
-        foreach (var element in Topics)
+        writer.WriteArrayCount(_topics?.Count ?? 0, true);
+        foreach (var element in CollectionsMarshal.AsSpan(_topics))
         {
             element.Write(writer, version);
         }
@@ -90,9 +93,11 @@ public sealed class ShareAcknowledgeRequest : IRequest
 
     public sealed class AcknowledgeTopic
     {
+        private List<AcknowledgePartition>? _partitions;
+
         public Guid TopicId { get; set; }
 
-        public List<AcknowledgePartition> Partitions { get; set; } = [];
+        public List<AcknowledgePartition> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static AcknowledgeTopic Read(ref WireReader reader, short version)
         {
@@ -105,7 +110,7 @@ public sealed class ShareAcknowledgeRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<AcknowledgePartition>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -126,8 +131,8 @@ public sealed class ShareAcknowledgeRequest : IRequest
         {
             writer.WriteUuid(TopicId);
 
-            writer.WriteArrayCount(Partitions.Count, true);
-            foreach (var element in Partitions)
+            writer.WriteArrayCount(_partitions?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
             {
                 element.Write(writer, version);
             }
@@ -139,9 +144,11 @@ public sealed class ShareAcknowledgeRequest : IRequest
 
     public sealed class AcknowledgePartition
     {
+        private List<AcknowledgementBatch>? _acknowledgementBatches;
+
         public int PartitionIndex { get; set; }
 
-        public List<AcknowledgementBatch> AcknowledgementBatches { get; set; } = [];
+        public List<AcknowledgementBatch> AcknowledgementBatches { get => _acknowledgementBatches ??= []; set => _acknowledgementBatches = value; }
 
         public static AcknowledgePartition Read(ref WireReader reader, short version)
         {
@@ -154,7 +161,7 @@ public sealed class ShareAcknowledgeRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<AcknowledgementBatch>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -175,8 +182,8 @@ public sealed class ShareAcknowledgeRequest : IRequest
         {
             writer.WriteInt32(PartitionIndex);
 
-            writer.WriteArrayCount(AcknowledgementBatches.Count, true);
-            foreach (var element in AcknowledgementBatches)
+            writer.WriteArrayCount(_acknowledgementBatches?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_acknowledgementBatches))
             {
                 element.Write(writer, version);
             }
@@ -188,11 +195,13 @@ public sealed class ShareAcknowledgeRequest : IRequest
 
     public sealed class AcknowledgementBatch
     {
+        private List<sbyte>? _acknowledgeTypes;
+
         public long FirstOffset { get; set; }
 
         public long LastOffset { get; set; }
 
-        public List<sbyte> AcknowledgeTypes { get; set; } = [];
+        public List<sbyte> AcknowledgeTypes { get => _acknowledgeTypes ??= []; set => _acknowledgeTypes = value; }
 
         public static AcknowledgementBatch Read(ref WireReader reader, short version)
         {
@@ -207,7 +216,7 @@ public sealed class ShareAcknowledgeRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<sbyte>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -230,8 +239,8 @@ public sealed class ShareAcknowledgeRequest : IRequest
 
             writer.WriteInt64(LastOffset);
 
-            writer.WriteArrayCount(AcknowledgeTypes.Count, true);
-            foreach (var element in AcknowledgeTypes)
+            writer.WriteArrayCount(_acknowledgeTypes?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_acknowledgeTypes))
             {
                 writer.WriteInt8(element);
             }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,6 +14,10 @@ public sealed class ShareAcknowledgeResponse : IResponse
 {
     public ApiKey Api => ApiKey.ShareAcknowledge;
 
+    private List<ShareAcknowledgeTopicResponse>? _responses;
+
+    private List<NodeEndpoint>? _nodeEndpoints;
+
     public int ThrottleTimeMs { get; set; }
 
     public short ErrorCode { get; set; }
@@ -21,9 +26,9 @@ public sealed class ShareAcknowledgeResponse : IResponse
 
     public int AcquisitionLockTimeoutMs { get; set; }
 
-    public List<ShareAcknowledgeTopicResponse> Responses { get; set; } = [];
+    public List<ShareAcknowledgeTopicResponse> Responses { get => _responses ??= []; set => _responses = value; }
 
-    public List<NodeEndpoint> NodeEndpoints { get; set; } = [];
+    public List<NodeEndpoint> NodeEndpoints { get => _nodeEndpoints ??= []; set => _nodeEndpoints = value; }
 
     public static ShareAcknowledgeResponse Read(ref WireReader reader, short version)
     {
@@ -50,7 +55,7 @@ public sealed class ShareAcknowledgeResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<ShareAcknowledgeTopicResponse>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -68,7 +73,7 @@ public sealed class ShareAcknowledgeResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<NodeEndpoint>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -98,14 +103,14 @@ public sealed class ShareAcknowledgeResponse : IResponse
             writer.WriteInt32(AcquisitionLockTimeoutMs);
         }
 
-        writer.WriteArrayCount(Responses.Count, true);
-        foreach (var element in Responses)
+        writer.WriteArrayCount(_responses?.Count ?? 0, true);
+        foreach (var element in CollectionsMarshal.AsSpan(_responses))
         {
             element.Write(writer, version);
         }
 
-        writer.WriteArrayCount(NodeEndpoints.Count, true);
-        foreach (var element in NodeEndpoints)
+        writer.WriteArrayCount(_nodeEndpoints?.Count ?? 0, true);
+        foreach (var element in CollectionsMarshal.AsSpan(_nodeEndpoints))
         {
             element.Write(writer, version);
         }
@@ -116,9 +121,11 @@ public sealed class ShareAcknowledgeResponse : IResponse
 
     public sealed class ShareAcknowledgeTopicResponse
     {
+        private List<PartitionData>? _partitions;
+
         public Guid TopicId { get; set; }
 
-        public List<PartitionData> Partitions { get; set; } = [];
+        public List<PartitionData> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static ShareAcknowledgeTopicResponse Read(ref WireReader reader, short version)
         {
@@ -131,7 +138,7 @@ public sealed class ShareAcknowledgeResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<PartitionData>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -152,8 +159,8 @@ public sealed class ShareAcknowledgeResponse : IResponse
         {
             writer.WriteUuid(TopicId);
 
-            writer.WriteArrayCount(Partitions.Count, true);
-            foreach (var element in Partitions)
+            writer.WriteArrayCount(_partitions?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
             {
                 element.Write(writer, version);
             }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -12,6 +13,10 @@ namespace ActorBroker.Kafka.Messages;
 public sealed class ShareFetchRequest : IRequest
 {
     public ApiKey Api => ApiKey.ShareFetch;
+
+    private List<FetchTopic>? _topics;
+
+    private List<ForgottenTopic>? _forgottenTopicsData;
 
     public string? GroupId { get; set; }
 
@@ -33,9 +38,9 @@ public sealed class ShareFetchRequest : IRequest
 
     public bool IsRenewAck { get; set; }
 
-    public List<FetchTopic> Topics { get; set; } = [];
+    public List<FetchTopic> Topics { get => _topics ??= []; set => _topics = value; }
 
-    public List<ForgottenTopic> ForgottenTopicsData { get; set; } = [];
+    public List<ForgottenTopic> ForgottenTopicsData { get => _forgottenTopicsData ??= []; set => _forgottenTopicsData = value; }
 
     public static ShareFetchRequest Read(ref WireReader reader, short version)
     {
@@ -77,7 +82,7 @@ public sealed class ShareFetchRequest : IRequest
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<FetchTopic>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -95,7 +100,7 @@ public sealed class ShareFetchRequest : IRequest
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<ForgottenTopic>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -140,14 +145,14 @@ public sealed class ShareFetchRequest : IRequest
             writer.WriteBool(IsRenewAck);
         }
 
-        writer.WriteArrayCount(Topics.Count, true);
-        foreach (var element in Topics)
+        writer.WriteArrayCount(_topics?.Count ?? 0, true);
+        foreach (var element in CollectionsMarshal.AsSpan(_topics))
         {
             element.Write(writer, version);
         }
 
-        writer.WriteArrayCount(ForgottenTopicsData.Count, true);
-        foreach (var element in ForgottenTopicsData)
+        writer.WriteArrayCount(_forgottenTopicsData?.Count ?? 0, true);
+        foreach (var element in CollectionsMarshal.AsSpan(_forgottenTopicsData))
         {
             element.Write(writer, version);
         }
@@ -158,9 +163,11 @@ public sealed class ShareFetchRequest : IRequest
 
     public sealed class FetchTopic
     {
+        private List<FetchPartition>? _partitions;
+
         public Guid TopicId { get; set; }
 
-        public List<FetchPartition> Partitions { get; set; } = [];
+        public List<FetchPartition> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static FetchTopic Read(ref WireReader reader, short version)
         {
@@ -173,7 +180,7 @@ public sealed class ShareFetchRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<FetchPartition>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -194,8 +201,8 @@ public sealed class ShareFetchRequest : IRequest
         {
             writer.WriteUuid(TopicId);
 
-            writer.WriteArrayCount(Partitions.Count, true);
-            foreach (var element in Partitions)
+            writer.WriteArrayCount(_partitions?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
             {
                 element.Write(writer, version);
             }
@@ -207,9 +214,11 @@ public sealed class ShareFetchRequest : IRequest
 
     public sealed class FetchPartition
     {
+        private List<AcknowledgementBatch>? _acknowledgementBatches;
+
         public int PartitionIndex { get; set; }
 
-        public List<AcknowledgementBatch> AcknowledgementBatches { get; set; } = [];
+        public List<AcknowledgementBatch> AcknowledgementBatches { get => _acknowledgementBatches ??= []; set => _acknowledgementBatches = value; }
 
         public static FetchPartition Read(ref WireReader reader, short version)
         {
@@ -222,7 +231,7 @@ public sealed class ShareFetchRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<AcknowledgementBatch>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -243,8 +252,8 @@ public sealed class ShareFetchRequest : IRequest
         {
             writer.WriteInt32(PartitionIndex);
 
-            writer.WriteArrayCount(AcknowledgementBatches.Count, true);
-            foreach (var element in AcknowledgementBatches)
+            writer.WriteArrayCount(_acknowledgementBatches?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_acknowledgementBatches))
             {
                 element.Write(writer, version);
             }
@@ -256,11 +265,13 @@ public sealed class ShareFetchRequest : IRequest
 
     public sealed class AcknowledgementBatch
     {
+        private List<sbyte>? _acknowledgeTypes;
+
         public long FirstOffset { get; set; }
 
         public long LastOffset { get; set; }
 
-        public List<sbyte> AcknowledgeTypes { get; set; } = [];
+        public List<sbyte> AcknowledgeTypes { get => _acknowledgeTypes ??= []; set => _acknowledgeTypes = value; }
 
         public static AcknowledgementBatch Read(ref WireReader reader, short version)
         {
@@ -275,7 +286,7 @@ public sealed class ShareFetchRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<sbyte>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -298,8 +309,8 @@ public sealed class ShareFetchRequest : IRequest
 
             writer.WriteInt64(LastOffset);
 
-            writer.WriteArrayCount(AcknowledgeTypes.Count, true);
-            foreach (var element in AcknowledgeTypes)
+            writer.WriteArrayCount(_acknowledgeTypes?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_acknowledgeTypes))
             {
                 writer.WriteInt8(element);
             }
@@ -311,9 +322,11 @@ public sealed class ShareFetchRequest : IRequest
 
     public sealed class ForgottenTopic
     {
+        private List<int>? _partitions;
+
         public Guid TopicId { get; set; }
 
-        public List<int> Partitions { get; set; } = [];
+        public List<int> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static ForgottenTopic Read(ref WireReader reader, short version)
         {
@@ -326,7 +339,7 @@ public sealed class ShareFetchRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<int>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -347,8 +360,8 @@ public sealed class ShareFetchRequest : IRequest
         {
             writer.WriteUuid(TopicId);
 
-            writer.WriteArrayCount(Partitions.Count, true);
-            foreach (var element in Partitions)
+            writer.WriteArrayCount(_partitions?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
             {
                 writer.WriteInt32(element);
             }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,6 +14,10 @@ public sealed class ShareFetchResponse : IResponse
 {
     public ApiKey Api => ApiKey.ShareFetch;
 
+    private List<ShareFetchableTopicResponse>? _responses;
+
+    private List<NodeEndpoint>? _nodeEndpoints;
+
     public int ThrottleTimeMs { get; set; }
 
     public short ErrorCode { get; set; }
@@ -21,9 +26,9 @@ public sealed class ShareFetchResponse : IResponse
 
     public int AcquisitionLockTimeoutMs { get; set; }
 
-    public List<ShareFetchableTopicResponse> Responses { get; set; } = [];
+    public List<ShareFetchableTopicResponse> Responses { get => _responses ??= []; set => _responses = value; }
 
-    public List<NodeEndpoint> NodeEndpoints { get; set; } = [];
+    public List<NodeEndpoint> NodeEndpoints { get => _nodeEndpoints ??= []; set => _nodeEndpoints = value; }
 
     public static ShareFetchResponse Read(ref WireReader reader, short version)
     {
@@ -47,7 +52,7 @@ public sealed class ShareFetchResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<ShareFetchableTopicResponse>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -65,7 +70,7 @@ public sealed class ShareFetchResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<NodeEndpoint>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -92,14 +97,14 @@ public sealed class ShareFetchResponse : IResponse
 
         writer.WriteInt32(AcquisitionLockTimeoutMs);
 
-        writer.WriteArrayCount(Responses.Count, true);
-        foreach (var element in Responses)
+        writer.WriteArrayCount(_responses?.Count ?? 0, true);
+        foreach (var element in CollectionsMarshal.AsSpan(_responses))
         {
             element.Write(writer, version);
         }
 
-        writer.WriteArrayCount(NodeEndpoints.Count, true);
-        foreach (var element in NodeEndpoints)
+        writer.WriteArrayCount(_nodeEndpoints?.Count ?? 0, true);
+        foreach (var element in CollectionsMarshal.AsSpan(_nodeEndpoints))
         {
             element.Write(writer, version);
         }
@@ -110,9 +115,11 @@ public sealed class ShareFetchResponse : IResponse
 
     public sealed class ShareFetchableTopicResponse
     {
+        private List<PartitionData>? _partitions;
+
         public Guid TopicId { get; set; }
 
-        public List<PartitionData> Partitions { get; set; } = [];
+        public List<PartitionData> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static ShareFetchableTopicResponse Read(ref WireReader reader, short version)
         {
@@ -125,7 +132,7 @@ public sealed class ShareFetchResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<PartitionData>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -146,8 +153,8 @@ public sealed class ShareFetchResponse : IResponse
         {
             writer.WriteUuid(TopicId);
 
-            writer.WriteArrayCount(Partitions.Count, true);
-            foreach (var element in Partitions)
+            writer.WriteArrayCount(_partitions?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
             {
                 element.Write(writer, version);
             }
@@ -159,6 +166,8 @@ public sealed class ShareFetchResponse : IResponse
 
     public sealed class PartitionData
     {
+        private List<AcquiredRecordsData>? _acquiredRecords;
+
         public int PartitionIndex { get; set; }
 
         public short ErrorCode { get; set; }
@@ -173,7 +182,7 @@ public sealed class ShareFetchResponse : IResponse
 
         public ReadOnlyMemory<byte> Records { get; set; }
 
-        public List<AcquiredRecordsData> AcquiredRecords { get; set; } = [];
+        public List<AcquiredRecordsData> AcquiredRecords { get => _acquiredRecords ??= []; set => _acquiredRecords = value; }
 
         public static PartitionData Read(ref WireReader reader, short version)
         {
@@ -198,7 +207,7 @@ public sealed class ShareFetchResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<AcquiredRecordsData>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -231,8 +240,8 @@ public sealed class ShareFetchResponse : IResponse
 
             writer.WriteBytes(Records, true);
 
-            writer.WriteArrayCount(AcquiredRecords.Count, true);
-            foreach (var element in AcquiredRecords)
+            writer.WriteArrayCount(_acquiredRecords?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_acquiredRecords))
             {
                 element.Write(writer, version);
             }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,7 +14,9 @@ public sealed class ShareGroupDescribeRequest : IRequest
 {
     public ApiKey Api => ApiKey.ShareGroupDescribe;
 
-    public List<string> GroupIds { get; set; } = [];
+    private List<string>? _groupIds;
+
+    public List<string> GroupIds { get => _groupIds ??= []; set => _groupIds = value; }
 
     public bool IncludeAuthorizedOperations { get; set; }
 
@@ -31,7 +34,7 @@ public sealed class ShareGroupDescribeRequest : IRequest
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<string>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -52,8 +55,8 @@ public sealed class ShareGroupDescribeRequest : IRequest
 
     public void Write(WireWriter writer, short version)
     {
-        writer.WriteArrayCount(GroupIds.Count, true);
-        foreach (var element in GroupIds)
+        writer.WriteArrayCount(_groupIds?.Count ?? 0, true);
+        foreach (var element in CollectionsMarshal.AsSpan(_groupIds))
         {
             writer.WriteString(element, true);
         }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,9 +14,11 @@ public sealed class ShareGroupDescribeResponse : IResponse
 {
     public ApiKey Api => ApiKey.ShareGroupDescribe;
 
+    private List<DescribedGroup>? _groups;
+
     public int ThrottleTimeMs { get; set; }
 
-    public List<DescribedGroup> Groups { get; set; } = [];
+    public List<DescribedGroup> Groups { get => _groups ??= []; set => _groups = value; }
 
     public static ShareGroupDescribeResponse Read(ref WireReader reader, short version)
     {
@@ -33,7 +36,7 @@ public sealed class ShareGroupDescribeResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<DescribedGroup>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -54,8 +57,8 @@ public sealed class ShareGroupDescribeResponse : IResponse
     {
         writer.WriteInt32(ThrottleTimeMs);
 
-        writer.WriteArrayCount(Groups.Count, true);
-        foreach (var element in Groups)
+        writer.WriteArrayCount(_groups?.Count ?? 0, true);
+        foreach (var element in CollectionsMarshal.AsSpan(_groups))
         {
             element.Write(writer, version);
         }
@@ -66,6 +69,8 @@ public sealed class ShareGroupDescribeResponse : IResponse
 
     public sealed class DescribedGroup
     {
+        private List<Member>? _members;
+
         public short ErrorCode { get; set; }
 
         public string? ErrorMessage { get; set; }
@@ -80,7 +85,7 @@ public sealed class ShareGroupDescribeResponse : IResponse
 
         public string AssignorName { get; set; } = "";
 
-        public List<Member> Members { get; set; } = [];
+        public List<Member> Members { get => _members ??= []; set => _members = value; }
 
         public int AuthorizedOperations { get; set; } = -2147483648;
 
@@ -107,7 +112,7 @@ public sealed class ShareGroupDescribeResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<Member>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -142,8 +147,8 @@ public sealed class ShareGroupDescribeResponse : IResponse
 
             writer.WriteString(AssignorName, true);
 
-            writer.WriteArrayCount(Members.Count, true);
-            foreach (var element in Members)
+            writer.WriteArrayCount(_members?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_members))
             {
                 element.Write(writer, version);
             }
@@ -157,6 +162,8 @@ public sealed class ShareGroupDescribeResponse : IResponse
 
     public sealed class Member
     {
+        private List<string>? _subscribedTopicNames;
+
         public string MemberId { get; set; } = "";
 
         public string? RackId { get; set; }
@@ -167,7 +174,7 @@ public sealed class ShareGroupDescribeResponse : IResponse
 
         public string ClientHost { get; set; } = "";
 
-        public List<string> SubscribedTopicNames { get; set; } = [];
+        public List<string> SubscribedTopicNames { get => _subscribedTopicNames ??= []; set => _subscribedTopicNames = value; }
 
         public AssignmentData Assignment { get; set; } = new();
 
@@ -190,7 +197,7 @@ public sealed class ShareGroupDescribeResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<string>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -221,8 +228,8 @@ public sealed class ShareGroupDescribeResponse : IResponse
 
             writer.WriteString(ClientHost, true);
 
-            writer.WriteArrayCount(SubscribedTopicNames.Count, true);
-            foreach (var element in SubscribedTopicNames)
+            writer.WriteArrayCount(_subscribedTopicNames?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_subscribedTopicNames))
             {
                 writer.WriteString(element, true);
             }
@@ -236,7 +243,9 @@ public sealed class ShareGroupDescribeResponse : IResponse
 
     public sealed class AssignmentData
     {
-        public List<TopicPartitionsData> TopicPartitions { get; set; } = [];
+        private List<TopicPartitionsData>? _topicPartitions;
+
+        public List<TopicPartitionsData> TopicPartitions { get => _topicPartitions ??= []; set => _topicPartitions = value; }
 
         public static AssignmentData Read(ref WireReader reader, short version)
         {
@@ -247,7 +256,7 @@ public sealed class ShareGroupDescribeResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<TopicPartitionsData>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -266,8 +275,8 @@ public sealed class ShareGroupDescribeResponse : IResponse
 
         public void Write(WireWriter writer, short version)
         {
-            writer.WriteArrayCount(TopicPartitions.Count, true);
-            foreach (var element in TopicPartitions)
+            writer.WriteArrayCount(_topicPartitions?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_topicPartitions))
             {
                 element.Write(writer, version);
             }
@@ -279,11 +288,13 @@ public sealed class ShareGroupDescribeResponse : IResponse
 
     public sealed class TopicPartitionsData
     {
+        private List<int>? _partitions;
+
         public Guid TopicId { get; set; }
 
         public string TopicName { get; set; } = "";
 
-        public List<int> Partitions { get; set; } = [];
+        public List<int> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static TopicPartitionsData Read(ref WireReader reader, short version)
         {
@@ -298,7 +309,7 @@ public sealed class ShareGroupDescribeResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<int>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -321,8 +332,8 @@ public sealed class ShareGroupDescribeResponse : IResponse
 
             writer.WriteString(TopicName, true);
 
-            writer.WriteArrayCount(Partitions.Count, true);
-            foreach (var element in Partitions)
+            writer.WriteArrayCount(_partitions?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
             {
                 writer.WriteInt32(element);
             }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -79,7 +80,7 @@ public sealed class ShareGroupHeartbeatRequest : IRequest
         else
         {
             writer.WriteArrayCount(SubscribedTopicNames.Count, true);
-            foreach (var element in SubscribedTopicNames)
+            foreach (var element in CollectionsMarshal.AsSpan(SubscribedTopicNames))
             {
                 writer.WriteString(element, true);
             }

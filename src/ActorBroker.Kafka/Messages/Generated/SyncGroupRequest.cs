@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -12,6 +13,8 @@ namespace ActorBroker.Kafka.Messages;
 public sealed class SyncGroupRequest : IRequest
 {
     public ApiKey Api => ApiKey.SyncGroup;
+
+    private List<SyncGroupRequestAssignment>? _assignments;
 
     public string GroupId { get; set; } = "";
 
@@ -25,7 +28,7 @@ public sealed class SyncGroupRequest : IRequest
 
     public string? ProtocolName { get; set; }
 
-    public List<SyncGroupRequestAssignment> Assignments { get; set; } = [];
+    public List<SyncGroupRequestAssignment> Assignments { get => _assignments ??= []; set => _assignments = value; }
 
     public static SyncGroupRequest Read(ref WireReader reader, short version)
     {
@@ -62,7 +65,7 @@ public sealed class SyncGroupRequest : IRequest
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<SyncGroupRequestAssignment>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -126,8 +129,8 @@ public sealed class SyncGroupRequest : IRequest
             }
         }
 
-        writer.WriteArrayCount(Assignments.Count, version >= 4);
-        foreach (var element in Assignments)
+        writer.WriteArrayCount(_assignments?.Count ?? 0, version >= 4);
+        foreach (var element in CollectionsMarshal.AsSpan(_assignments))
         {
             element.Write(writer, version);
         }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -123,7 +124,7 @@ public sealed class TransactionLogValue
         else
         {
             writer.WriteArrayCount(TransactionPartitions.Count, version >= 1);
-            foreach (var element in TransactionPartitions)
+            foreach (var element in CollectionsMarshal.AsSpan(TransactionPartitions))
             {
                 element.Write(writer, version);
             }
@@ -195,9 +196,11 @@ public sealed class TransactionLogValue
 
     public sealed class PartitionsSchema
     {
+        private List<int>? _partitionIds;
+
         public string Topic { get; set; } = "";
 
-        public List<int> PartitionIds { get; set; } = [];
+        public List<int> PartitionIds { get => _partitionIds ??= []; set => _partitionIds = value; }
 
         public static PartitionsSchema Read(ref WireReader reader, short version)
         {
@@ -210,7 +213,7 @@ public sealed class TransactionLogValue
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<int>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -234,8 +237,8 @@ public sealed class TransactionLogValue
         {
             writer.WriteString(Topic, version >= 1);
 
-            writer.WriteArrayCount(PartitionIds.Count, version >= 1);
-            foreach (var element in PartitionIds)
+            writer.WriteArrayCount(_partitionIds?.Count ?? 0, version >= 1);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitionIds))
             {
                 writer.WriteInt32(element);
             }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -12,6 +13,8 @@ namespace ActorBroker.Kafka.Messages;
 public sealed class TxnOffsetCommitRequest : IRequest
 {
     public ApiKey Api => ApiKey.TxnOffsetCommit;
+
+    private List<TxnOffsetCommitRequestTopic>? _topics;
 
     public string TransactionalId { get; set; } = "";
 
@@ -27,7 +30,7 @@ public sealed class TxnOffsetCommitRequest : IRequest
 
     public string? GroupInstanceId { get; set; }
 
-    public List<TxnOffsetCommitRequestTopic> Topics { get; set; } = [];
+    public List<TxnOffsetCommitRequestTopic> Topics { get => _topics ??= []; set => _topics = value; }
 
     public static TxnOffsetCommitRequest Read(ref WireReader reader, short version)
     {
@@ -66,7 +69,7 @@ public sealed class TxnOffsetCommitRequest : IRequest
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<TxnOffsetCommitRequestTopic>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -118,8 +121,8 @@ public sealed class TxnOffsetCommitRequest : IRequest
             }
         }
 
-        writer.WriteArrayCount(Topics.Count, version >= 3);
-        foreach (var element in Topics)
+        writer.WriteArrayCount(_topics?.Count ?? 0, version >= 3);
+        foreach (var element in CollectionsMarshal.AsSpan(_topics))
         {
             element.Write(writer, version);
         }
@@ -133,9 +136,11 @@ public sealed class TxnOffsetCommitRequest : IRequest
 
     public sealed class TxnOffsetCommitRequestTopic
     {
+        private List<TxnOffsetCommitRequestPartition>? _partitions;
+
         public string Name { get; set; } = "";
 
-        public List<TxnOffsetCommitRequestPartition> Partitions { get; set; } = [];
+        public List<TxnOffsetCommitRequestPartition> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static TxnOffsetCommitRequestTopic Read(ref WireReader reader, short version)
         {
@@ -148,7 +153,7 @@ public sealed class TxnOffsetCommitRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<TxnOffsetCommitRequestPartition>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -172,8 +177,8 @@ public sealed class TxnOffsetCommitRequest : IRequest
         {
             writer.WriteString(Name, version >= 3);
 
-            writer.WriteArrayCount(Partitions.Count, version >= 3);
-            foreach (var element in Partitions)
+            writer.WriteArrayCount(_partitions?.Count ?? 0, version >= 3);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
             {
                 element.Write(writer, version);
             }

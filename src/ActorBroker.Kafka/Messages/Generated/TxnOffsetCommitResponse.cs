@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,9 +14,11 @@ public sealed class TxnOffsetCommitResponse : IResponse
 {
     public ApiKey Api => ApiKey.TxnOffsetCommit;
 
+    private List<TxnOffsetCommitResponseTopic>? _topics;
+
     public int ThrottleTimeMs { get; set; }
 
-    public List<TxnOffsetCommitResponseTopic> Topics { get; set; } = [];
+    public List<TxnOffsetCommitResponseTopic> Topics { get => _topics ??= []; set => _topics = value; }
 
     public static TxnOffsetCommitResponse Read(ref WireReader reader, short version)
     {
@@ -33,7 +36,7 @@ public sealed class TxnOffsetCommitResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<TxnOffsetCommitResponseTopic>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -57,8 +60,8 @@ public sealed class TxnOffsetCommitResponse : IResponse
     {
         writer.WriteInt32(ThrottleTimeMs);
 
-        writer.WriteArrayCount(Topics.Count, version >= 3);
-        foreach (var element in Topics)
+        writer.WriteArrayCount(_topics?.Count ?? 0, version >= 3);
+        foreach (var element in CollectionsMarshal.AsSpan(_topics))
         {
             element.Write(writer, version);
         }
@@ -72,9 +75,11 @@ public sealed class TxnOffsetCommitResponse : IResponse
 
     public sealed class TxnOffsetCommitResponseTopic
     {
+        private List<TxnOffsetCommitResponsePartition>? _partitions;
+
         public string Name { get; set; } = "";
 
-        public List<TxnOffsetCommitResponsePartition> Partitions { get; set; } = [];
+        public List<TxnOffsetCommitResponsePartition> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static TxnOffsetCommitResponseTopic Read(ref WireReader reader, short version)
         {
@@ -87,7 +92,7 @@ public sealed class TxnOffsetCommitResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<TxnOffsetCommitResponsePartition>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -111,8 +116,8 @@ public sealed class TxnOffsetCommitResponse : IResponse
         {
             writer.WriteString(Name, version >= 3);
 
-            writer.WriteArrayCount(Partitions.Count, version >= 3);
-            foreach (var element in Partitions)
+            writer.WriteArrayCount(_partitions?.Count ?? 0, version >= 3);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
             {
                 element.Write(writer, version);
             }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,9 +14,11 @@ public sealed class UpdateFeaturesRequest : IRequest
 {
     public ApiKey Api => ApiKey.UpdateFeatures;
 
+    private List<FeatureUpdateKey>? _featureUpdates;
+
     public int TimeoutMs { get; set; } = 60000;
 
-    public List<FeatureUpdateKey> FeatureUpdates { get; set; } = [];
+    public List<FeatureUpdateKey> FeatureUpdates { get => _featureUpdates ??= []; set => _featureUpdates = value; }
 
     public bool ValidateOnly { get; set; }
 
@@ -35,7 +38,7 @@ public sealed class UpdateFeaturesRequest : IRequest
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<FeatureUpdateKey>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -61,8 +64,8 @@ public sealed class UpdateFeaturesRequest : IRequest
     {
         writer.WriteInt32(TimeoutMs);
 
-        writer.WriteArrayCount(FeatureUpdates.Count, true);
-        foreach (var element in FeatureUpdates)
+        writer.WriteArrayCount(_featureUpdates?.Count ?? 0, true);
+        foreach (var element in CollectionsMarshal.AsSpan(_featureUpdates))
         {
             element.Write(writer, version);
         }

@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,13 +14,15 @@ public sealed class UpdateFeaturesResponse : IResponse
 {
     public ApiKey Api => ApiKey.UpdateFeatures;
 
+    private List<UpdatableFeatureResult>? _results;
+
     public int ThrottleTimeMs { get; set; }
 
     public short ErrorCode { get; set; }
 
     public string? ErrorMessage { get; set; } = "";
 
-    public List<UpdatableFeatureResult> Results { get; set; } = [];
+    public List<UpdatableFeatureResult> Results { get => _results ??= []; set => _results = value; }
 
     public static UpdateFeaturesResponse Read(ref WireReader reader, short version)
     {
@@ -43,7 +46,7 @@ public sealed class UpdateFeaturesResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<UpdatableFeatureResult>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -71,8 +74,8 @@ public sealed class UpdateFeaturesResponse : IResponse
 
         if (version <= 1)
         {
-            writer.WriteArrayCount(Results.Count, true);
-            foreach (var element in Results)
+            writer.WriteArrayCount(_results?.Count ?? 0, true);
+            foreach (var element in CollectionsMarshal.AsSpan(_results))
             {
                 element.Write(writer, version);
             }

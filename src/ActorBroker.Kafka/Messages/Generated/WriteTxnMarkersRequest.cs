@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,7 +14,9 @@ public sealed class WriteTxnMarkersRequest : IRequest
 {
     public ApiKey Api => ApiKey.WriteTxnMarkers;
 
-    public List<WritableTxnMarker> Markers { get; set; } = [];
+    private List<WritableTxnMarker>? _markers;
+
+    public List<WritableTxnMarker> Markers { get => _markers ??= []; set => _markers = value; }
 
     public static WriteTxnMarkersRequest Read(ref WireReader reader, short version)
     {
@@ -29,7 +32,7 @@ public sealed class WriteTxnMarkersRequest : IRequest
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<WritableTxnMarker>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -51,8 +54,8 @@ public sealed class WriteTxnMarkersRequest : IRequest
 
     public void Write(WireWriter writer, short version)
     {
-        writer.WriteArrayCount(Markers.Count, version >= 1);
-        foreach (var element in Markers)
+        writer.WriteArrayCount(_markers?.Count ?? 0, version >= 1);
+        foreach (var element in CollectionsMarshal.AsSpan(_markers))
         {
             element.Write(writer, version);
         }
@@ -66,13 +69,15 @@ public sealed class WriteTxnMarkersRequest : IRequest
 
     public sealed class WritableTxnMarker
     {
+        private List<WritableTxnMarkerTopic>? _topics;
+
         public long ProducerId { get; set; }
 
         public short ProducerEpoch { get; set; }
 
         public bool TransactionResult { get; set; }
 
-        public List<WritableTxnMarkerTopic> Topics { get; set; } = [];
+        public List<WritableTxnMarkerTopic> Topics { get => _topics ??= []; set => _topics = value; }
 
         public int CoordinatorEpoch { get; set; }
 
@@ -91,7 +96,7 @@ public sealed class WriteTxnMarkersRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<WritableTxnMarkerTopic>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -121,8 +126,8 @@ public sealed class WriteTxnMarkersRequest : IRequest
 
             writer.WriteBool(TransactionResult);
 
-            writer.WriteArrayCount(Topics.Count, version >= 1);
-            foreach (var element in Topics)
+            writer.WriteArrayCount(_topics?.Count ?? 0, version >= 1);
+            foreach (var element in CollectionsMarshal.AsSpan(_topics))
             {
                 element.Write(writer, version);
             }
@@ -139,9 +144,11 @@ public sealed class WriteTxnMarkersRequest : IRequest
 
     public sealed class WritableTxnMarkerTopic
     {
+        private List<int>? _partitionIndexes;
+
         public string Name { get; set; } = "";
 
-        public List<int> PartitionIndexes { get; set; } = [];
+        public List<int> PartitionIndexes { get => _partitionIndexes ??= []; set => _partitionIndexes = value; }
 
         public static WritableTxnMarkerTopic Read(ref WireReader reader, short version)
         {
@@ -154,7 +161,7 @@ public sealed class WriteTxnMarkersRequest : IRequest
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<int>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -178,8 +185,8 @@ public sealed class WriteTxnMarkersRequest : IRequest
         {
             writer.WriteString(Name, version >= 1);
 
-            writer.WriteArrayCount(PartitionIndexes.Count, version >= 1);
-            foreach (var element in PartitionIndexes)
+            writer.WriteArrayCount(_partitionIndexes?.Count ?? 0, version >= 1);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitionIndexes))
             {
                 writer.WriteInt32(element);
             }

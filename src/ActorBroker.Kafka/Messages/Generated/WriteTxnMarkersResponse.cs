@@ -4,6 +4,7 @@
 #nullable enable
 using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
@@ -13,7 +14,9 @@ public sealed class WriteTxnMarkersResponse : IResponse
 {
     public ApiKey Api => ApiKey.WriteTxnMarkers;
 
-    public List<WritableTxnMarkerResult> Markers { get; set; } = [];
+    private List<WritableTxnMarkerResult>? _markers;
+
+    public List<WritableTxnMarkerResult> Markers { get => _markers ??= []; set => _markers = value; }
 
     public static WriteTxnMarkersResponse Read(ref WireReader reader, short version)
     {
@@ -29,7 +32,7 @@ public sealed class WriteTxnMarkersResponse : IResponse
             {
                 reader.NotNull();
             }
-            else
+            else if (count > 0)
             {
                 var list = new List<WritableTxnMarkerResult>(Math.Min(count, 1024));
                 for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -51,8 +54,8 @@ public sealed class WriteTxnMarkersResponse : IResponse
 
     public void Write(WireWriter writer, short version)
     {
-        writer.WriteArrayCount(Markers.Count, version >= 1);
-        foreach (var element in Markers)
+        writer.WriteArrayCount(_markers?.Count ?? 0, version >= 1);
+        foreach (var element in CollectionsMarshal.AsSpan(_markers))
         {
             element.Write(writer, version);
         }
@@ -66,9 +69,11 @@ public sealed class WriteTxnMarkersResponse : IResponse
 
     public sealed class WritableTxnMarkerResult
     {
+        private List<WritableTxnMarkerTopicResult>? _topics;
+
         public long ProducerId { get; set; }
 
-        public List<WritableTxnMarkerTopicResult> Topics { get; set; } = [];
+        public List<WritableTxnMarkerTopicResult> Topics { get => _topics ??= []; set => _topics = value; }
 
         public static WritableTxnMarkerResult Read(ref WireReader reader, short version)
         {
@@ -81,7 +86,7 @@ public sealed class WriteTxnMarkersResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<WritableTxnMarkerTopicResult>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -105,8 +110,8 @@ public sealed class WriteTxnMarkersResponse : IResponse
         {
             writer.WriteInt64(ProducerId);
 
-            writer.WriteArrayCount(Topics.Count, version >= 1);
-            foreach (var element in Topics)
+            writer.WriteArrayCount(_topics?.Count ?? 0, version >= 1);
+            foreach (var element in CollectionsMarshal.AsSpan(_topics))
             {
                 element.Write(writer, version);
             }
@@ -121,9 +126,11 @@ public sealed class WriteTxnMarkersResponse : IResponse
 
     public sealed class WritableTxnMarkerTopicResult
     {
+        private List<WritableTxnMarkerPartitionResult>? _partitions;
+
         public string Name { get; set; } = "";
 
-        public List<WritableTxnMarkerPartitionResult> Partitions { get; set; } = [];
+        public List<WritableTxnMarkerPartitionResult> Partitions { get => _partitions ??= []; set => _partitions = value; }
 
         public static WritableTxnMarkerTopicResult Read(ref WireReader reader, short version)
         {
@@ -136,7 +143,7 @@ public sealed class WriteTxnMarkersResponse : IResponse
                 {
                     reader.NotNull();
                 }
-                else
+                else if (count > 0)
                 {
                     var list = new List<WritableTxnMarkerPartitionResult>(Math.Min(count, 1024));
                     for (var n = 0; n < count && reader.Error == WireError.None; n++)
@@ -160,8 +167,8 @@ public sealed class WriteTxnMarkersResponse : IResponse
         {
             writer.WriteString(Name, version >= 1);
 
-            writer.WriteArrayCount(Partitions.Count, version >= 1);
-            foreach (var element in Partitions)
+            writer.WriteArrayCount(_partitions?.Count ?? 0, version >= 1);
+            foreach (var element in CollectionsMarshal.AsSpan(_partitions))
             {
                 element.Write(writer, version);
             }
