@@ -79,9 +79,12 @@ internal sealed class MembershipHistory
     }
 
     /// <summary>What the entries from an offset on, before another, brought.</summary>
-    public ImmutableArray<MembershipAt> Between(long from, long end) =>
-        InForce.Offset < from ? [] : [.. _entries.Where(entry => entry.Offset >= from && entry.Offset < end)];
+    public ImmutableArray<MembershipAt> Between(long from, long end) => InForce.Offset < from ? [] : Find(from, end);
 
     /// <summary>What was in force for the record before an offset.</summary>
     public MembershipAt Before(long offset) => _entries.FindLast(entry => entry.Offset < offset) ?? _entries[0];
+
+    /// <summary>A method of its own, so that an append without memberships allocates no closure.</summary>
+    private ImmutableArray<MembershipAt> Find(long from, long end) =>
+        [.. _entries.Where(entry => entry.Offset >= from && entry.Offset < end)];
 }

@@ -13,6 +13,27 @@ internal static class RaftCoding
     /// <param name="group">The cluster's id for the metadata's group, the topic's for a partition's.</param>
     public static void Write(WireWriter writer, Guid group, RaftMessage message)
     {
+        if (!AppendCoding.TryWrite(writer, group, message))
+        {
+            WriteAny(writer, group, message);
+        }
+    }
+
+    /// <summary>Reads a message and leaves the reader behind it.</summary>
+    /// <exception cref="SerializationException">The bytes are no message, or one that this version does not know.</exception>
+    public static (Guid Group, RaftMessage Message) Read(ref WireReader reader)
+    {
+        if (!AppendCoding.TryRead(ref reader, out var group, out var message))
+        {
+            (group, message) = ReadAny(ref reader);
+        }
+
+        return IsPossible(message) ? (group, message) : throw new SerializationException($"A Raft message contradicts itself: {message}.");
+    }
+
+    /// <summary>Writes through the generated class, which defines the format.</summary>
+    internal static void WriteAny(WireWriter writer, Guid group, RaftMessage message)
+    {
         var wire = new Wire
         {
             GroupId = group,
@@ -80,9 +101,8 @@ internal static class RaftCoding
         wire.Write(writer, Version);
     }
 
-    /// <summary>Reads a message and leaves the reader behind it.</summary>
-    /// <exception cref="SerializationException">The bytes are no message, or one that this version does not know.</exception>
-    public static (Guid Group, RaftMessage Message) Read(ref WireReader reader)
+    /// <summary>Reads through the generated class, and does not check the message's values.</summary>
+    internal static (Guid Group, RaftMessage Message) ReadAny(ref WireReader reader)
     {
         var wire = Wire.Read(ref reader, Version);
         if (reader.Error != WireError.None)
@@ -113,7 +133,7 @@ internal static class RaftCoding
             { TimeoutNow: { } m } => new TimeoutNow(from, to, epoch, m.Commit),
             _ => throw new SerializationException("A Raft message is of a kind that this version of the broker does not know."),
         };
-        return IsPossible(message) ? (wire.GroupId, message) : throw new SerializationException($"A Raft message contradicts itself: {message}.");
+        return (wire.GroupId, message);
     }
 
     /// <summary>What every sender keeps to, and a replica relies on.</summary>
@@ -121,7 +141,7 @@ internal static class RaftCoding
     {
         VoteRequest m => m.ForEpoch == (m.IsPreVote ? m.Epoch + 1L : m.Epoch),
         AppendRequest m => m.FromOffset >= 0 && m.EndOffset >= m.FromOffset && HasPossibleControls(m)
-            && (m.Memberships.IsEmpty || m.Memberships.All(entry => IsPossible(m, entry))),
+            && (m.Memberships.IsEmpty || HasPossibleMemberships(m)),
         InstallRequest m => m.StartOffset > 0 && m.Epochs.Length > 0 && m.Membership.Offset < m.StartOffset
             && m.ControlsBefore >= 0 && m.ControlsBefore < m.StartOffset,
         _ => true,
@@ -143,8 +163,8 @@ internal static class RaftCoding
         return previous < request.EndOffset && request.ControlsBefore >= 0 && request.ControlsBefore <= request.FromOffset;
     }
 
-    private static bool IsPossible(AppendRequest request, MembershipAt entry) =>
-        entry.Offset >= request.FromOffset && entry.Offset < request.EndOffset && entry.Epoch == request.EntriesEpoch;
+    private static bool HasPossibleMemberships(AppendRequest request) => request.Memberships.All(
+        entry => entry.Offset >= request.FromOffset && entry.Offset < request.EndOffset && entry.Epoch == request.EntriesEpoch);
 
     private static Wire.AppendRequestData ToWire(AppendRequest request) => new()
     {

@@ -12,13 +12,16 @@ internal static class ReplicaMailCoding
     /// <summary>A message without records takes about so much on its way.</summary>
     private const int MessageBytes = 128;
 
+    [ThreadStatic]
+    private static WireWriter? _writer;
+
     /// <summary>What the mail counts with against limits.</summary>
     public static int BytesOf(ReplicaMail mail) => MessageBytes + (mail.Records?.Length ?? 0) + (mail.Producers?.Length ?? 0);
 
     /// <returns>It holds the records' bytes where they are: their lease has to live as long.</returns>
     public static Wire Write(ReplicaMail mail)
     {
-        using var writer = new WireWriter();
+        using var writer = _writer ??= new WireWriter();
         RaftCoding.Write(writer, mail.TopicId, mail.Message);
         return new Wire
         {
