@@ -181,6 +181,10 @@ public sealed class PartitionLog : IDisposable
         }
     }
 
+    /// <summary>A copy of the staged batches, which saves reading them back after <see cref="WriteStaged"/>.</summary>
+    /// <returns>Null if there are none, or more than <paramref name="bytesMax"/> bytes.</returns>
+    public BatchLease? CopyStaged(int bytesMax) => StagedBatch.Copy(_staged, bytesMax);
+
     /// <summary><see cref="Stage"/> and <see cref="WriteStaged"/>.</summary>
     public AppendResult Append(Memory<byte> batch, LeaderEpoch epoch)
     {

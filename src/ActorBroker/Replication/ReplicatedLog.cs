@@ -11,12 +11,16 @@ namespace ActorBroker.Replication;
 /// exception, and the end of this replica until its owner makes a new one from what is durable.</remarks>
 internal sealed class ReplicatedLog
 {
+    /// <summary>Up to this size, copying proposed batches is cheaper than the system call that would read them back.</summary>
+    private const int CopiedBytesMax = 64 * ByteSizes.KiB;
+
     private readonly RaftCore _core;
     private readonly PartitionLog _log;
     private readonly IReplicatedLogHost _host;
     private readonly TimeProvider _clock;
     private Dictionary<long, BatchLease?>? _read;
     private (long Id, (long From, long EndMax, int BytesMax) Range, Offset Next) _lastRead;
+    private (long From, long End, BatchLease? Batches) _proposed;
     private ReadOnlyMemory<byte> _received;
     private bool _isPersisting;
     private bool _isFlushing;
@@ -163,7 +167,17 @@ internal sealed class ReplicatedLog
         Check.That(!_isPersisting && !_isActing);
         var result = _core.Propose(checked((int)(_log.StagedEnd.Value - _log.Offsets.End.Value)));
         Check.That(result.Outcome == ProposeOutcome.Accepted);
-        CarryOut();
+        var hasFollowers = Membership.Voters.Length + Membership.Learners.Length > 1;
+        using var batches = hasFollowers ? _log.CopyStaged(CopiedBytesMax) : null;
+        _proposed = (_log.Offsets.End.Value, _log.StagedEnd.Value, batches);
+        try
+        {
+            CarryOut();
+        }
+        finally
+        {
+            _proposed = default;
+        }
     }
 
     /// <inheritdoc cref="RaftCore.ProposeNoOp"/>
@@ -477,9 +491,15 @@ internal sealed class ReplicatedLog
         }
     }
 
-    /// <summary>Followers in sync ask for the same range before any of it is sent.</summary>
+    /// <summary>Followers in sync ask for the same range before any of it is sent: usually what was just proposed.</summary>
     private (BatchLease? Batches, Offset Next) ReadOrShare(ReadEntries read, int bytesMax)
     {
+        if (_proposed.Batches is { } proposed && (read.FromOffset, read.EndMax) == (_proposed.From, _proposed.End)
+            && proposed.Length <= bytesMax)
+        {
+            return (proposed.Share(), new Offset(_proposed.End));
+        }
+
         var range = (read.FromOffset, read.EndMax, bytesMax);
         if (range == _lastRead.Range && _read?.GetValueOrDefault(_lastRead.Id) is { } unsent)
         {

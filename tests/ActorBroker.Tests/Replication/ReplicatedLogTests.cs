@@ -21,6 +21,22 @@ public sealed class ReplicatedLogTests : IDisposable
         Assert.All(_group.Replicas, replica => Assert.Equal(1, replica.Partition.LastEpoch.Value));
     }
 
+    [Theory]
+    [InlineData(3, false)]
+    [InlineData(20_000, true)]
+    public void The_leader_reads_back_only_large_batches_for_followers_in_sync(int records, bool isReadBack)
+    {
+        _group.Elect(1);
+        _group[1].Propose(1);
+        var before = _group[1].Disk.BytesRead;
+
+        _group[1].Propose(records);
+
+        Assert.Equal(isReadBack, _group[1].Disk.BytesRead > before);
+        Assert.Equal(1 + records, _group[1].Offsets.HighWatermark);
+        Assert.All(_group.Replicas, replica => Assert.Equal(_group[1].Bytes, replica.Bytes));
+    }
+
     [Fact]
     public void Without_a_majority_nothing_is_committed_and_later_it_is_cut_off()
     {
