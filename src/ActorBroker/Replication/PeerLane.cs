@@ -16,6 +16,9 @@ internal sealed class PeerLane
     private const int RequestsAheadMax = 32;
     private const int BytesAheadMax = 4 * ByteSizes.MiB;
 
+    /// <summary>About a millisecond of a gigabit link.</summary>
+    private const int PromptBytesMax = 128 * ByteSizes.KiB;
+
     /// <summary>After so many requests, bytes or so much time without one that is answered, the next one is.</summary>
     private const int RequestsUnansweredMax = 7;
     private const int BytesUnansweredMax = 256 * ByteSizes.KiB;
@@ -78,6 +81,10 @@ internal sealed class PeerLane
     public bool MustOpen => !IsOpen && !_isOpening && !IsEmpty;
 
     private bool IsEmpty => _letters.IsEmpty && _mails.IsEmpty && _heartbeat is null;
+
+    /// <summary>The next <see cref="Send"/> has mail, and nothing in it waits behind a large transfer.</summary>
+    public bool SendsPromptly =>
+        IsOpen && !_isSending && !_mails.IsEmpty && _ahead.Count < RequestsAheadMax && _bytesAhead + _mails.Bytes <= PromptBytesMax;
 
     /// <summary>An answer is to come.</summary>
     public bool IsWaiting => _answersAhead > 0;
@@ -255,7 +262,7 @@ internal sealed class PeerLane
         var now = _clock.GetTimestamp();
         _letters.DropOld(now);
         _mails.DropOld(now);
-        var body = new PeerMessagesRequest();
+        var body = new PeerMessagesRequest { Mails = new(_mails.Count) };
         var hasHeartbeat = _heartbeat is not null && _version >= PeerHandshake.ReplicasVersion;
         if (hasHeartbeat)
         {
@@ -263,11 +270,11 @@ internal sealed class PeerLane
         }
 
         _heartbeat = null;
-        var mails = new List<ReplicaMail>();
-        var total = 0L;
+        var mails = new List<ReplicaMail>(_mails.Count);
+        var (total, letters) = (0L, 0);
         while (_letters.TryTake(total == 0 ? long.MaxValue : RequestBytesMax - total, out var letter, out var bytes))
         {
-            total += bytes;
+            (total, letters) = (total + bytes, letters + 1);
             body.Messages.Add(new PeerMessagesRequest.PeerMessage { Kind = letter.Kind, Body = letter.Body });
         }
 
@@ -285,12 +292,12 @@ internal sealed class PeerLane
             body.Mails.Add(ReplicaMailCoding.Write(mail));
         }
 
-        if (!hasHeartbeat && body.Messages.Count + mails.Count == 0)
+        if (!hasHeartbeat && letters + mails.Count == 0)
         {
             return null;
         }
 
-        body.NeedsNoAnswer = !hasHeartbeat && body.Messages.Count == 0 && !MustAsk(total);
+        body.NeedsNoAnswer = !hasHeartbeat && letters == 0 && !MustAsk(total);
         return new PeerRequest(_version, _client, body, mails, total);
     }
 

@@ -5,10 +5,12 @@ using Akka.Serialization;
 namespace ActorBroker.Replication;
 
 /// <summary>The way to one other node: whoever tells this actor an <see cref="IPeerMessage"/> tells it that node, and a <see cref="ReplicaMail"/> goes to
-/// a partition there. Messages may be lost, and are then lost for good. Those of one kind that arrive keep their order; votes and answers may overtake records.</summary>
+/// a partition there. Messages may be lost, and are then lost for good.
+/// Those of one kind that arrive keep their order, except acknowledgements of appends; votes and answers may overtake records.
+/// </summary>
 /// <remarks>Two connections to the node's Kafka listener, each opened when there is something to send: what is short never waits behind records. Its parent
 /// hears <see cref="TicketWanted"/> and answers with <see cref="PeerTicket"/>.</remarks>
-internal sealed class PeerLinkActor : ReceiveActor, IWithTimers
+internal sealed class PeerLinkActor : UntypedActor, IWithTimers
 {
     /// <summary>Failures in a row after which the parent is told.</summary>
     private const int FailuresTold = 50;
@@ -21,6 +23,10 @@ internal sealed class PeerLinkActor : ReceiveActor, IWithTimers
     private readonly SerializerWithStringManifest _serializer;
     private readonly PeerLane _short;
     private readonly PeerLane _records;
+
+    /// <summary>Those that may take either connection: one that arrives late only says less than the leader already knows. That does not
+    /// hold for a promise to quiesce, nor for a compaction offset, which can fall.</summary>
+    private readonly List<ReplicaMail> _acknowledgements = [];
     private PeerTicket? _ticket;
     private bool _isCollecting;
 
@@ -29,41 +35,56 @@ internal sealed class PeerLinkActor : ReceiveActor, IWithTimers
         (_node, _serializer) = (node, serializer);
         _short = new PeerLane(self, node, Self, clock);
         _records = new PeerLane(self, node, Self, clock);
-        Receive<ReplicaMail>(OnMail);
-        Receive<PeerHeartbeat>(heartbeat =>
-        {
-            _short.Add(heartbeat);
-            Continue(_short);
-        });
-        Receive<PeerLane.Answered>(answered =>
-        {
-            answered.Lane.OnAnswered(answered);
-            Continue(answered.Lane);
-        });
-        Receive<PeerLane.Sent>(sent =>
-        {
-            sent.Lane.OnSent(sent);
-            Continue(sent.Lane);
-        });
-        Receive<PeerTicket>(OnTicket);
-        Receive<IPeerMessage>(OnMessage);
-        Receive<PeerLane.Opened>(opened =>
-        {
-            opened.Lane.OnOpened(opened);
-            Continue(opened.Lane);
-        });
-        Receive<PeerLane.Lost>(OnLost);
-        Receive<Retry>(retry => Continue(retry.Lane));
-        Receive<Collected>(_ =>
-        {
-            _isCollecting = false;
-            Continue(_short);
-            Continue(_records);
-        });
-        Receive<SilenceTick>(_ => OnSilenceTick());
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
+
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case ReplicaMail mail:
+                OnMail(mail);
+                break;
+            case Collected:
+                OnCollected();
+                break;
+            case PeerHeartbeat heartbeat:
+                _short.Add(heartbeat);
+                Continue(_short);
+                break;
+            case PeerLane.Answered answered:
+                answered.Lane.OnAnswered(answered);
+                Continue(answered.Lane);
+                break;
+            case PeerLane.Sent sent:
+                sent.Lane.OnSent(sent);
+                Continue(sent.Lane);
+                break;
+            case PeerTicket ticket:
+                OnTicket(ticket);
+                break;
+            case IPeerMessage letter:
+                OnMessage(letter);
+                break;
+            case PeerLane.Opened opened:
+                opened.Lane.OnOpened(opened);
+                Continue(opened.Lane);
+                break;
+            case PeerLane.Lost lost:
+                OnLost(lost);
+                break;
+            case Retry retry:
+                Continue(retry.Lane);
+                break;
+            case SilenceTick:
+                OnSilenceTick();
+                break;
+            default:
+                Unhandled(message);
+                break;
+        }
+    }
 
     protected override void PostStop()
     {
@@ -80,13 +101,36 @@ internal sealed class PeerLinkActor : ReceiveActor, IWithTimers
     /// <summary>Records have a connection of their own. The question whether they have arrived stays behind them: it would have them sent again.</summary>
     private void OnMail(ReplicaMail mail)
     {
-        var lane = mail.Records is not null || (mail.Message is AppendRequest { MayOvertake: false } && _records.HasMailOf(mail.TopicId, mail.Partition)) ? _records : _short;
-        lane.Add(mail);
+        if (mail is { Message: AppendResponse { Outcome: AppendOutcome.Matched, IsQuiet: false }, CleanedTo: 0 })
+        {
+            _acknowledgements.Add(mail);
+        }
+        else
+        {
+            var followsRecords = mail.Message is AppendRequest { MayOvertake: false } && _records.HasMailOf(mail.TopicId, mail.Partition);
+            (mail.Records is not null || followsRecords ? _records : _short).Add(mail);
+        }
+
         if (!_isCollecting)
         {
             _isCollecting = true;
             Self.Tell(Collected.Instance);    // behind the messages that wait now, which then share one request
         }
+    }
+
+    /// <summary>A node leads some partitions and follows others, so its acknowledgements can share a send with its records.</summary>
+    private void OnCollected()
+    {
+        var lane = _records.SendsPromptly ? _records : _short;
+        foreach (var mail in _acknowledgements)
+        {
+            lane.Add(mail);
+        }
+
+        _acknowledgements.Clear();
+        _isCollecting = false;
+        Continue(_short);
+        Continue(_records);
     }
 
     private void OnTicket(PeerTicket ticket)

@@ -18,6 +18,10 @@ internal sealed class PeerQueue<T>(TimeProvider clock, Action<T> onDropped)
 
     public bool IsEmpty => _waiting.Count == 0;
 
+    public int Count => _waiting.Count;
+
+    public long Bytes => _bytes;
+
     public void Add(T item, int bytes)
     {
         var now = clock.GetTimestamp();

@@ -10,7 +10,7 @@ internal sealed class PeerRequest : IDisposable
     private readonly WireWriter _frame = new();
 
     /// <param name="client">What this node calls itself.</param>
-    public PeerRequest(short version, string client, PeerMessagesRequest body, IReadOnlyList<ReplicaMail> mails, long bytes)
+    public PeerRequest(short version, string client, PeerMessagesRequest body, List<ReplicaMail> mails, long bytes)
     {
         RequestEncoder.Encode(_frame, version, 0, client, body);
         (Mails, Bytes, IsAnswered) = (mails, bytes, !body.NeedsNoAnswer);
@@ -20,7 +20,7 @@ internal sealed class PeerRequest : IDisposable
     public bool IsAnswered { get; }
 
     /// <summary>Their records are gone once they are sent.</summary>
-    public IReadOnlyList<ReplicaMail> Mails { get; }
+    public List<ReplicaMail> Mails { get; }
 
     /// <summary>Of all that is in it.</summary>
     public long Bytes { get; }

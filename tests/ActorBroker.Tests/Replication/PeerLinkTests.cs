@@ -5,6 +5,7 @@ using ActorBroker.Kafka.Messages;
 using ActorBroker.Kafka.Wire;
 using ActorBroker.Log;
 using ActorBroker.Membership;
+using ActorBroker.Raft;
 using ActorBroker.Replication;
 using ActorBroker.Tests.Support;
 using Akka.Actor;
@@ -104,6 +105,29 @@ public sealed class PeerLinkTests : TestKit
     }
 
     [Fact]
+    public async Task An_acknowledgement_shares_a_request_with_records_that_leave_at_once()
+    {
+        await SendTogetherAfterAsync(LinkedNodes.Append(0, [1]), Acknowledgement(), LinkedNodes.Append(1, [2]));
+
+        await Eventually.TrueAsync(() => _network.Mails == 3);
+        Assert.Equal(2, _network.MailsOfLastRequest);
+    }
+
+    [Theory]
+    [InlineData(2000, 1)]
+    [InlineData(1, 2_000_000)]
+    public async Task An_acknowledgement_waits_neither_for_a_stalled_send_nor_for_large_records(int firstBytes, int nextBytes)
+    {
+        _network.TakesRecords = false;
+
+        await SendTogetherAfterAsync(
+            LinkedNodes.Append(0, new byte[firstBytes]), Acknowledgement(), LinkedNodes.Append(firstBytes, new byte[nextBytes]));
+
+        await Eventually.TrueAsync(() => _network.Acknowledgements == 1);
+        Assert.Equal(1, _network.MailsOfLastRequest);
+    }
+
+    [Fact]
     public async Task Records_for_a_node_that_cannot_be_reached_are_given_back()
     {
         GiveTicket(Nowhere);
@@ -180,6 +204,24 @@ public sealed class PeerLinkTests : TestKit
         }
     }
 
+    private static ReplicaMail Acknowledgement() =>
+        new(LinkedNodes.TopicId, 1, 0, new AppendResponse(new ReplicaId(1), new ReplicaId(2), 1, AppendOutcome.Matched, 0, 1, 1, 0), null);
+
+    /// <summary>The link gets the later mails while it is sending the first, so it collects them in one turn.</summary>
+    private Task SendTogetherAfterAsync(ReplicaMail first, params ReplicaMail[] later)
+    {
+        var told = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _network.WithholdsAnswers = true;    // one would send the records before the turn's end
+        _network.OnFirstMail = () =>
+        {
+            Array.ForEach(later, mail => _link.Tell(mail, ActorRefs.NoSender));
+            told.SetResult();
+        };
+        GiveTicket(Node2);
+        _link.Tell(first);
+        return told.Task.WaitAsync(TimeSpan.FromSeconds(30));
+    }
+
     private void GiveTicket(params PeerPlace[] places) => _link.Tell(new PeerTicket(2, [.. places], _network.Key.TicketFor(1)));
 
     /// <summary>Node 2 with its listener. Read by the test while the link's tasks write: what is read is replaced as a whole.</summary>
@@ -189,10 +231,13 @@ public sealed class PeerLinkTests : TestKit
         private volatile PeerKey _key = new([1, .. new byte[PeerKey.Bytes - 1]]);
         private volatile int _proofs;
         private volatile int _mails;
+        private volatile int _acknowledgements;
         private volatile long[] _heartbeats = [];
 
         /// <summary>False: what has records is being sent for ever.</summary>
         public bool TakesRecords { get; set; } = true;
+
+        public bool WithholdsAnswers { get; set; }
 
         public int[] Received => _received;
 
@@ -201,6 +246,14 @@ public sealed class PeerLinkTests : TestKit
         public int Proofs => _proofs;
 
         public int Mails => _mails;
+
+        public int Acknowledgements => _acknowledgements;
+
+        /// <summary>Set before <see cref="Mails"/> and <see cref="Acknowledgements"/> change.</summary>
+        public int MailsOfLastRequest { get; private set; }
+
+        /// <summary>Called once, in the link's turn.</summary>
+        public Action? OnFirstMail { get; set; }
 
         public long[] Heartbeats => _heartbeats;
 
@@ -226,13 +279,23 @@ public sealed class PeerLinkTests : TestKit
                     return Task.FromException(new IOException("the node has ended"));
                 }
 
+                if (_gate.Peer is not null && network.OnFirstMail is { } onFirstMail)
+                {
+                    network.OnFirstMail = null;
+                    onFirstMail();
+                }
+
                 if (!network.TakesRecords && frame.Any(segment => segment.Length >= 2000))
                 {
                     return _end.Task;
                 }
 
                 byte[] bytes = [.. frame.SelectMany(segment => segment.ToArray())];
-                _answers.Writer.TryWrite(Answer(bytes.AsMemory(FrameReader.LengthBytes)));
+                if (Answer(bytes.AsMemory(FrameReader.LengthBytes)) is { } answer)
+                {
+                    _answers.Writer.TryWrite(answer);
+                }
+
                 return Task.CompletedTask;
             }
 
@@ -245,17 +308,22 @@ public sealed class PeerLinkTests : TestKit
                 _end.TrySetException(new IOException("the connection is closed"));
             }
 
-            private byte[] Answer(ReadOnlyMemory<byte> frame)
+            private byte[]? Answer(ReadOnlyMemory<byte> frame)
             {
                 var reader = new WireReader(frame);
                 Assert.True(RequestHeader.TryRead(ref reader, out var header));
-                IResponse answer = RequestDecoder.Decode(header, ref reader) switch
+                IResponse? answer = RequestDecoder.Decode(header, ref reader) switch
                 {
                     PeerHelloRequest hello => _gate.Hear(hello, out _)!,
                     PeerProofRequest proof => LetIn(proof),
                     PeerMessagesRequest messages => Take(messages),
                     _ => throw new IOException("not a peer's request"),
                 };
+                if (answer is null)
+                {
+                    return null;
+                }
+
                 using var writer = new WireWriter();
                 ResponseEncoder.Encode(writer, header.Key, header.Version, header.CorrelationId, answer);
                 return writer.ToArray()[FrameReader.LengthBytes..];
@@ -267,13 +335,15 @@ public sealed class PeerLinkTests : TestKit
                 return _gate.LetIn(proof) ? new PeerProofResponse() : throw new IOException("refused");
             }
 
-            private PeerMessagesResponse Take(PeerMessagesRequest messages)
+            private PeerMessagesResponse? Take(PeerMessagesRequest messages)
             {
                 Assert.Equal(1, _gate.Peer);
+                network.MailsOfLastRequest = messages.Mails.Count;
                 network._mails += messages.Mails.Count;
+                network._acknowledgements += messages.Mails.Count(mail => mail.Records is null);
                 network._heartbeats = messages.SenderNumber == 0 ? network._heartbeats : [.. network._heartbeats, messages.SenderNumber];
                 network._received = [.. network._received, .. messages.Messages.Select(letter => ((LeaveProgress)_serializer.FromBinary(letter.Body.ToArray(), letter.Kind)).PartitionsAlone)];
-                return new PeerMessagesResponse();
+                return messages.NeedsNoAnswer || network.WithholdsAnswers ? null : new PeerMessagesResponse();
             }
         }
     }
