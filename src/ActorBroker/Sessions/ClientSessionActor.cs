@@ -12,7 +12,7 @@ namespace ActorBroker.Sessions;
 
 /// <summary>One Kafka connection. Produce path 1/7: decides when to read, dispatch and respond, and when the connection ends.</summary>
 /// <remarks>It stops reading while too many requests or bytes are in flight, so the client's own socket slows it down.</remarks>
-internal sealed class ClientSessionActor : ReceiveActor, IWithTimers
+internal sealed class ClientSessionActor : UntypedActor, IWithTimers
 {
     private readonly IClientConnection _connection;
     private readonly ClientLog _log;
@@ -48,16 +48,6 @@ internal sealed class ClientSessionActor : ReceiveActor, IWithTimers
         _dispatcher = new RequestDispatcher(this, table, _requests, _memory, _log);
         _deadlines = new RequestDeadlines(_requests, delay => Timers.StartSingleTimer(nameof(DeadlineTick), new DeadlineTick(), delay));
         _sender = new AnswerSender(connection, _requests, () => self.Tell(Sent.Instance, self), bytes => _memory.Limit.Give(bytes));
-        Receive<Readable>(_ => OnReadable());
-        Receive<Sent>(_ => OnSent());
-        Receive<IReply>(OnReply);
-        Receive<DeadlineTick>(_ => OnDeadlineTick());
-        Receive<RoomFree>(_ => OnRoomFree());
-        Receive<PauseOver>(_ => OnPauseOver());
-        Receive<SessionCheck>(_ => OnCheck());
-        Receive<CutConnection>(OnCut);
-        Receive<ServeClients>(_ => OnServeClients());
-        Receive<StartTakesLong>(_ => Stop());    // another node may answer at once: a client that waited here would not ask it
     }
 
     public NodeServices Node { get; }
@@ -151,12 +141,47 @@ internal sealed class ClientSessionActor : ReceiveActor, IWithTimers
     /// <inheritdoc cref="ClientLog.TellRefusal"/>
     public void TellRefusal(RequestHeader header, string why) => _log.TellRefusal(header, why);
 
-    protected override bool AroundReceive(Receive receive, object message)
+    protected override void OnReceive(object message)
     {
         var began = Quotas.BeginWork();
-        var isHandled = base.AroundReceive(receive, message);
+        switch (message)
+        {
+            case Readable:
+                OnReadable();
+                break;
+            case Sent:
+                OnSent();
+                break;
+            case IReply reply:
+                OnReply(reply);
+                break;
+            case DeadlineTick:
+                OnDeadlineTick();
+                break;
+            case RoomFree:
+                OnRoomFree();
+                break;
+            case PauseOver:
+                OnPauseOver();
+                break;
+            case SessionCheck:
+                OnCheck();
+                break;
+            case CutConnection cut:
+                OnCut(cut);
+                break;
+            case ServeClients:
+                OnServeClients();
+                break;
+            case StartTakesLong:
+                Stop();    // another node may answer at once: a client that waited here would not ask it
+                break;
+            default:
+                Unhandled(message);
+                break;
+        }
+
         Quotas.EndWork(began);
-        return isHandled;
     }
 
     protected override void PreStart()

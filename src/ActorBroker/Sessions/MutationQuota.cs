@@ -14,13 +14,10 @@ internal static class MutationQuota
 
     /// <summary>Charges the request to its client. Versions that do not know the error are only delayed.</summary>
     /// <returns>False: the request has been rejected.</returns>
-    public static bool Admit(PendingRequest request, IRequest body)
-    {
-        if (!Covers(request.Header.Key))
-        {
-            return true;
-        }
+    public static bool Admit(PendingRequest request, IRequest body) => !Covers(request.Header.Key) || Charge(request, body);
 
+    private static bool Charge(PendingRequest request, IRequest body)
+    {
         var image = request.Node.Metadata.Current;
         var (partitions, rejectedSince) = body switch
         {

@@ -49,6 +49,29 @@ public sealed class SocketConnectionTests : IDisposable
         Assert.Equal([.. segments.SelectMany(segment => segment.ToArray())], received);    // as arrays: one comparison, not nine million
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(15)]
+    public async Task A_short_send_that_meets_a_full_socket_waits_and_loses_nothing(int segments)
+    {
+        var (random, sent, sending) = (new Random(5), new List<byte>(), Task.FromResult(true));
+        while (sending.IsCompleted)
+        {
+            Assert.True(await sending);
+            var bytes = new byte[29_985];
+            random.NextBytes(bytes);
+            sent.AddRange(bytes);
+            sending = _connection.SendAsync([.. bytes.Chunk(bytes.Length / segments).Select(part => part.AsMemory())]).AsTask();
+        }
+
+        var received = new byte[sent.Count];
+        await using var stream = new NetworkStream(_client);
+        await stream.ReadExactlyAsync(received).AsTask().WaitAsync(Patience);
+
+        Assert.True(await sending.WaitAsync(Patience));
+        Assert.Equal(sent.ToArray(), received);
+    }
+
     [Fact]
     public async Task What_a_client_takes_can_be_seen_before_all_is_sent()
     {

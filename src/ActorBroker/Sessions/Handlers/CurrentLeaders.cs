@@ -31,11 +31,7 @@ internal static class CurrentLeaders
                 if (IsElsewhere(answer.ErrorCode) && Find(node, new TopicPartition(topic.Name, answer.Index)) is { } leader)
                 {
                     answer.CurrentLeader = new() { LeaderId = leader.Node.Id.Value, LeaderEpoch = leader.Epoch.Value };
-                    if (!response.NodeEndpoints.Exists(known => known.NodeId == leader.Node.Id.Value))
-                    {
-                        response.NodeEndpoints.Add(
-                            new() { NodeId = leader.Node.Id.Value, Host = leader.Node.Host, Port = leader.Node.Port, Rack = leader.Node.Rack });
-                    }
+                    AddEndpoint(response, leader.Node);
                 }
             }
         }
@@ -55,13 +51,28 @@ internal static class CurrentLeaders
                 if (IsElsewhere(answer.ErrorCode) && Find(node, new TopicPartition(topic.Topic, answer.PartitionIndex)) is { } leader)
                 {
                     answer.CurrentLeader = new() { LeaderId = leader.Node.Id.Value, LeaderEpoch = leader.Epoch.Value };
-                    if (version >= FirstFetchVersionWithEndpoints && !response.NodeEndpoints.Exists(known => known.NodeId == leader.Node.Id.Value))
+                    if (version >= FirstFetchVersionWithEndpoints)
                     {
-                        response.NodeEndpoints.Add(
-                            new() { NodeId = leader.Node.Id.Value, Host = leader.Node.Host, Port = leader.Node.Port, Rack = leader.Node.Rack });
+                        AddEndpoint(response, leader.Node);
                     }
                 }
             }
+        }
+    }
+
+    private static void AddEndpoint(ProduceResponse response, NodeImage leader)
+    {
+        if (!response.NodeEndpoints.Exists(known => known.NodeId == leader.Id.Value))
+        {
+            response.NodeEndpoints.Add(new() { NodeId = leader.Id.Value, Host = leader.Host, Port = leader.Port, Rack = leader.Rack });
+        }
+    }
+
+    private static void AddEndpoint(FetchResponse response, NodeImage leader)
+    {
+        if (!response.NodeEndpoints.Exists(known => known.NodeId == leader.Id.Value))
+        {
+            response.NodeEndpoints.Add(new() { NodeId = leader.Id.Value, Host = leader.Host, Port = leader.Port, Rack = leader.Rack });
         }
     }
 

@@ -39,7 +39,11 @@ internal sealed class RequestAccess
             return;
         }
 
-        access._lacks.ForEach(each => Tell(request, each.Lack));
+        foreach (var (need, _) in access._lacks)
+        {
+            Tell(request, need);
+        }
+
         request.Access = access;
         if (isLeft)
         {
@@ -94,7 +98,10 @@ internal sealed class RequestAccess
                 return;
             }
 
-            Array.ForEach(all, change => request.Audit(handler.Key.ToString(), change));
+            foreach (var change in all)
+            {
+                request.Audit(handler.Key.ToString(), change);
+            }
         }
 
         handler.Handle(request, body);
@@ -104,7 +111,10 @@ internal sealed class RequestAccess
     public void Complete(PendingRequest request, IResponse answer)
     {
         _rule.Hide(request.Node, request.Login.Rights, _body, answer);
-        _lacks.ForEach(each => MessageShape.Add(answer, each.Answer));
+        foreach (var (_, refusal) in _lacks)
+        {
+            MessageShape.Add(answer, refusal);
+        }
     }
 
     private static void Refuse(PendingRequest request, IRequest body, Need lack)

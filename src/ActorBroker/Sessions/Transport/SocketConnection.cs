@@ -64,24 +64,52 @@ internal sealed class SocketConnection : IClientConnection
         return ReceiveOutcome.End;
     }
 
-    public async ValueTask<bool> SendAsync(IReadOnlyList<ReadOnlyMemory<byte>> segments)
+    public ValueTask<bool> SendAsync(IReadOnlyList<ReadOnlyMemory<byte>> segments) =>
+        segments.Count == 1 ? SendOneAsync(segments[0]) : SendManyAsync(segments);
+
+    public void Dispose()
     {
-        if (segments.Count == 1)
+        _socket.Dispose();
+        _readiness?.Dispose();
+        _wait.Dispose();
+        _send.Dispose();
+    }
+
+    /// <summary>The socket nearly always has room for a short response, which then needs no asynchronous operation.</summary>
+    private ValueTask<bool> SendOneAsync(ReadOnlyMemory<byte> bytes)
+    {
+        if (bytes.Length > CopiesBytes)
         {
-            var rest = segments[0];
-            while (rest.Length > 0)
-            {
-                if (IsLost(await _send.SendAsync(_socket, rest[..Math.Min(rest.Length, BytesAtATime)]).ConfigureAwait(false)))
-                {
-                    return false;
-                }
-
-                rest = rest[Sent()..];
-            }
-
-            return true;
+            return SendRestAsync(bytes);
         }
 
+        var sent = _socket.Send(bytes.Span, SocketFlags.None, out var error);
+        Volatile.Write(ref _taken, _taken + sent);
+        if (error != SocketError.WouldBlock && IsLost(error))
+        {
+            return new(false);
+        }
+
+        return sent == bytes.Length ? new(true) : SendRestAsync(bytes[sent..]);
+    }
+
+    private async ValueTask<bool> SendRestAsync(ReadOnlyMemory<byte> rest)
+    {
+        while (rest.Length > 0)
+        {
+            if (IsLost(await _send.SendAsync(_socket, rest[..Math.Min(rest.Length, BytesAtATime)]).ConfigureAwait(false)))
+            {
+                return false;
+            }
+
+            rest = rest[Sent()..];
+        }
+
+        return true;
+    }
+
+    private async ValueTask<bool> SendManyAsync(IReadOnlyList<ReadOnlyMemory<byte>> segments)
+    {
         var copies = ArrayPool<byte>.Shared.Rent(CopiesBytes);
         try
         {
@@ -89,16 +117,22 @@ internal sealed class SocketConnection : IClientConnection
             while (next < segments.Count)
             {
                 (next, offset) = Collect(segments, next, offset, copies);
-                while (_sending.Count > 0)
+                while (_sending.Count > 1)
                 {
-                    var sending = _sending.Count == 1 ? _send.SendAsync(_socket, _sending[0].AsMemory()) : _send.SendAsync(_socket, _sending);
-                    if (IsLost(await sending.ConfigureAwait(false)))
+                    if (IsLost(await _send.SendAsync(_socket, _sending).ConfigureAwait(false)))
                     {
                         return false;
                     }
 
                     Skip(Sent());
                 }
+
+                if (_sending is [var last] && !await SendOneAsync(last).ConfigureAwait(false))
+                {
+                    return false;
+                }
+
+                _sending.Clear();
             }
 
             return true;
@@ -107,14 +141,6 @@ internal sealed class SocketConnection : IClientConnection
         {
             ArrayPool<byte>.Shared.Return(copies);
         }
-    }
-
-    public void Dispose()
-    {
-        _socket.Dispose();
-        _readiness?.Dispose();
-        _wait.Dispose();
-        _send.Dispose();
     }
 
     private bool IsLost(SocketError error)
