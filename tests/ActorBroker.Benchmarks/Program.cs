@@ -30,6 +30,8 @@ return args switch
     ["streams", .. var rest] => await StreamsBenchmark.RunAsync(rest),
     ["delays", .. var rest] => await DelayBenchmark.RunAsync(rest),
     ["floor", var port] when ushort.TryParse(port, out var number) => await FloorServer.RunAsync(number),
+    ["floor", var port, ("0" or "1" or "2") and var node] when ushort.TryParse(port, out var number) =>
+        new FloorNode(number, node[0] - '0').Run(),
     ["idle"] => await IdleBenchmark.RunAsync(),
     ["librdkafka", .. var rest] => await RdkafkaBenchmark.RunAsync(rest),
     ["parts", .. var rest] => PartsBenchmark.Run(rest),

@@ -6,12 +6,13 @@ using Microsoft.Win32.SafeHandles;
 namespace ActorBroker.Benchmarks.Floor;
 
 /// <summary>One temporary file per partition, and the requests with which <c>bench</c> creates, fills and deletes a topic.</summary>
-internal sealed class FloorTopics(int port)
+/// <param name="nodes">They listen on consecutive ports, and lead the partitions in turn.</param>
+internal sealed class FloorTopics(int firstPort, int nodes = 1)
 {
     private static readonly (ApiKey Key, short VersionMax)[] Served =
     [
         (ApiKey.Produce, 12), (ApiKey.ListOffsets, 7), (ApiKey.Metadata, 9), (ApiKey.ApiVersions, 4), (ApiKey.CreateTopics, 4),
-        (ApiKey.DeleteTopics, 5),
+        (ApiKey.DeleteTopics, 5), (ApiKey.Fetch, 12),
     ];
 
     private readonly ConcurrentDictionary<string, PartitionFile[]> _topics = new();
@@ -25,14 +26,14 @@ internal sealed class FloorTopics(int port)
         },
         MetadataRequest metadata => new MetadataResponse
         {
-            Brokers = [new() { Host = "127.0.0.1", Port = port }],
+            Brokers = [.. Enumerable.Range(0, nodes).Select(Broker)],
             ControllerId = 0,
             Topics = [.. (metadata.Topics ?? []).Select(topic => Describe(topic.Name!))],
         },
         ListOffsetsRequest { Topics: [var topic] } => StartOffsets(topic),
         CreateTopicsRequest { Topics: [var topic] } => Create(topic.Name, topic.NumPartitions),
         DeleteTopicsRequest { TopicNames: [var name] } => Delete(name),
-        _ => throw new NotSupportedException($"the floor serves only the produce loads of bench, not this {request?.GetType().Name}"),
+        _ => throw new NotSupportedException($"the floor serves only some loads of bench, not this {request?.GetType().Name}"),
     };
 
     private static ListOffsetsResponse StartOffsets(ListOffsetsRequest.ListOffsetsTopic topic)
@@ -42,14 +43,20 @@ internal sealed class FloorTopics(int port)
         return new() { Topics = [new() { Name = topic.Name, Partitions = starts }] };
     }
 
+    private MetadataResponse.MetadataResponseBroker Broker(int node) =>
+        new() { NodeId = node, Host = "127.0.0.1", Port = firstPort + node };
+
+    private MetadataResponse.MetadataResponsePartition Partition(int index) => new() { PartitionIndex = index, LeaderId = index % nodes };
+
     private ProduceResponse Append(string topic, int partition, ReadOnlyMemory<byte> records)
     {
-        _topics[topic][partition].Append(records.Span);
+        // The slower follower can get a leader's last records after another node's deletion of their topic.
+        _topics.GetValueOrDefault(topic)?[partition].Append(records.Span);
         return new() { Responses = [new() { Name = topic, PartitionResponses = [new() { Index = partition }] }] };
     }
 
     private MetadataResponse.MetadataResponseTopic Describe(string name) => _topics.TryGetValue(name, out var files)
-        ? new() { Name = name, Partitions = [.. files.Select((_, i) => new MetadataResponse.MetadataResponsePartition { PartitionIndex = i })] }
+        ? new() { Name = name, Partitions = [.. Enumerable.Range(0, files.Length).Select(Partition)] }
         : new() { Name = name, ErrorCode = (short)ErrorCode.UnknownTopicOrPartition };
 
     private CreateTopicsResponse Create(string name, int partitions)
