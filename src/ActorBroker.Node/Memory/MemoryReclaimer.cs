@@ -20,7 +20,7 @@ internal sealed class MemoryReclaimer : IDisposable
     /// <summary>A compaction stops all threads, for a time that grows with the live objects.</summary>
     private const long CompactedBytesMax = 40 * ByteSizes.MiB;
 
-    /// <summary>About 2,000 replicated requests a second. Above it, the pause delays many, and the memory is soon reused.</summary>
+    /// <summary>A few thousand replicated requests a second. Above it, the pause delays many, and the memory is soon reused.</summary>
     private const long LightLoadBytesPerSecond = 8 * ByteSizes.MiB;
 
     private readonly IProcessMemory _memory;
