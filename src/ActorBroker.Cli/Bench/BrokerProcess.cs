@@ -9,15 +9,17 @@ internal sealed class BrokerProcess
     private const int UserTimeAt = 11;           // fields of stat behind the name in brackets: proc(5) has them as 14 and 15
     private const int SystemTimeAt = 12;
     private readonly string _folder;
+    private readonly string _option;
 
-    private BrokerProcess(int id) => (Id, _folder) = (id, $"/proc/{id}");
+    private BrokerProcess(int id, string option) => (Id, _folder, _option) = (id, $"/proc/{id}", option);
 
     public int Id { get; }
 
+    /// <param name="option">Precedes the ID in errors.</param>
     /// <exception cref="CliException">It cannot be read.</exception>
-    public static BrokerProcess Open(int id)
+    public static BrokerProcess Open(int id, string option = "--pid")
     {
-        var process = new BrokerProcess(id);
+        var process = new BrokerProcess(id, option);
         process.CpuTime();
         process.ResidentBytes();
         return process;
@@ -36,7 +38,7 @@ internal sealed class BrokerProcess
     {
         const string Name = "VmRSS:";
         var line = Read("status").Split('\n').FirstOrDefault(line => line.StartsWith(Name, StringComparison.Ordinal))
-            ?? throw new CliException($"--pid {Id}: {_folder}/status reports no memory usage: has the process exited?");
+            ?? throw new CliException($"{_option} {Id}: {_folder}/status reports no memory usage: has the process exited?");
         return Number(line[Name.Length..].Replace("kB", "", StringComparison.Ordinal).Trim()) * ByteSizes.KiB;
     }
 
@@ -50,7 +52,10 @@ internal sealed class BrokerProcess
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
         {
-            throw new CliException($"--pid {Id}: {_folder}/{file} cannot be read: give the process id of the broker, which runs on this machine, with Linux, and belongs to you", cause);
+            throw new CliException(
+                $"{_option} {Id}: {_folder}/{file} cannot be read: "
+                + "give the process id of the broker, which runs on this machine, with Linux, and belongs to you",
+                cause);
         }
     }
 }

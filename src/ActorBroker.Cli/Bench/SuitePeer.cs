@@ -17,18 +17,21 @@ internal sealed record SuitePeer(string Name, BrokerAdmin Admin, IReadOnlyList<B
         var parts = text.Split('=', 2);
         if (parts is not [{ Length: > 0 } name, { Length: > 0 } rest]) throw Wrong();
         var comma = rest.LastIndexOf(',');
-        BrokerProcess[] processes = [];
+        int[] ids = [];
         if (comma >= 0 && !rest.AsSpan(comma).Contains(':'))
         {
-            processes = [.. rest[(comma + 1)..].Split('+').Select(IdOf).Distinct().Select(BrokerProcess.Open)];
+            ids = [.. rest[(comma + 1)..].Split('+').Select(IdOf).Distinct()];
             rest = rest[..comma];
         }
 
-        return new SuitePeer(name, new BrokerAdmin(options with { ContactPoints = BootstrapAddresses.Parse(rest) }), processes);
+        var addresses = BootstrapAddresses.Parse(rest, $"--peer {name}:");
+        BrokerProcess[] processes = [.. ids.Select(id => BrokerProcess.Open(id, $"--peer {name}: process"))];
+        return new SuitePeer(name, new BrokerAdmin(options with { ContactPoints = addresses }), processes);
 
         int IdOf(string digits) => int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var id) ? id : throw Wrong();
 
-        UsageException Wrong() => new($"--peer '{text}' is not NAME=HOST:PORT, or NAME=HOST:PORT,PID for a broker on this machine");
+        UsageException Wrong() =>
+            new($"--peer '{text}' is not NAME=HOST:PORT, or NAME=HOST:PORT,PID[+PID...] for a broker or cluster on this machine");
     }
 
     public void Dispose() => Admin.Dispose();

@@ -6,14 +6,19 @@ namespace ActorBroker.Cli.Input;
 internal static class BootstrapAddresses
 {
     /// <summary>Reads <c>host:port</c>, several of them separated by commas; see <see cref="BrokerAddress.Parse"/>.</summary>
+    /// <param name="option">Named in the error.</param>
     /// <exception cref="UsageException">No address, or a port that is none.</exception>
-    public static IReadOnlyList<string> Parse(string text)
+    public static IReadOnlyList<string> Parse(string text, string option = "--bootstrap")
     {
         var addresses = text.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
-            .Select(address => BrokerAddress.Parse(address)?.ToString() ?? throw Wrong(address)).ToArray();
-        return addresses.Length > 0 ? addresses : throw Wrong(text);
+            .Select(address => TryParse(address) ?? throw Wrong(option, address)).ToArray();
+        return addresses.Length > 0 ? addresses : throw Wrong(option, text);
     }
 
-    private static UsageException Wrong(string text) =>
-        new($"--bootstrap '{text}' is not HOST:PORT with a port from 1 to 65535, such as 127.0.0.1:{BrokerAddress.DefaultPort} or [::1]:{BrokerAddress.DefaultPort}");
+    /// <summary>A bare number is a port or a process ID by mistake, which the system would take for an IPv4 address.</summary>
+    private static string? TryParse(string address) => address.All(char.IsAsciiDigit) ? null : BrokerAddress.Parse(address)?.ToString();
+
+    private static UsageException Wrong(string option, string text) => new(
+        $"{option} '{text}' is not HOST:PORT with a port from 1 to 65535, "
+        + $"such as 127.0.0.1:{BrokerAddress.DefaultPort} or [::1]:{BrokerAddress.DefaultPort}");
 }

@@ -64,9 +64,20 @@ public sealed class BenchSuiteTests(BrokerFixture broker) : IClassFixture<Broker
     [InlineData("--peer a=127.0.0.1:9092,x", "is not NAME=HOST:PORT")]
     [InlineData("--peer a=127.0.0.1:1 --peer a=127.0.0.1:2", "two are called 'a'")]
     [InlineData("--peer a=127.0.0.1:1,+", "is not NAME=HOST:PORT")]
+    [InlineData("--peer a=127.0.0.1:1,18256,18257", "--peer a: '18256' is not HOST:PORT")]
+    [InlineData("--peer a=127.0.0.1:1x", "--peer a: '127.0.0.1:1x' is not HOST:PORT")]
+    [InlineData("--bootstrap 9092", "--bootstrap '9092' is not HOST:PORT")]
     [InlineData("--scale 0", "--scale 0 is not a number above 0")]
     public async Task What_cannot_be_measured_is_refused(string options, string message) =>
         Assert.Contains(message, (await RunAsync($"bench suite {options}")).FailedWith(2).Error, StringComparison.Ordinal);
+
+    [Fact]
+    public async Task A_peers_process_that_is_not_there_is_named_with_its_peer()
+    {
+        var run = await RunAsync($"bench suite --peer a={broker.Bootstrap},{int.MaxValue}");
+
+        Assert.Contains($"--peer a: process {int.MaxValue}: ", run.FailedWith(1).Error, StringComparison.Ordinal);
+    }
 
     [Fact]
     public async Task The_brokers_process_is_metered()
