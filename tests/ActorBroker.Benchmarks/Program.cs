@@ -29,9 +29,7 @@ return args switch
     ["standby", .. var rest] => await StandbyBenchmark.RunAsync(rest),
     ["streams", .. var rest] => await StreamsBenchmark.RunAsync(rest),
     ["delays", .. var rest] => await DelayBenchmark.RunAsync(rest),
-    ["floor", var port] when ushort.TryParse(port, out var number) => await FloorServer.RunAsync(number),
-    ["floor", var port, ("0" or "1" or "2") and var node] when ushort.TryParse(port, out var number) =>
-        new FloorNode(number, node[0] - '0').Run(),
+    ["floor", .. var rest] => await FloorCommand.RunAsync(rest),
     ["idle"] => await IdleBenchmark.RunAsync(),
     ["librdkafka", .. var rest] => await RdkafkaBenchmark.RunAsync(rest),
     ["parts", .. var rest] => PartsBenchmark.Run(rest),
@@ -61,5 +59,6 @@ static int Usage()
 {
     Console.Error.WriteLine(
         "usage: ActorBroker.Benchmarks native | table [--megabytes N] | table-commits PYTHON | tiering PART | share-groups | librdkafka [--nodes 1|3] [--runs N] | transactions | delays [--waiting N] [--rate N] | streams [--only copy|count|count-once|streamiz] | standby [--gigabytes N] | idle | parts [--filter GLOB] | links | slow-disk | segments [--segments N] | metadata | console [--topics N] [--groups N] [--millions N] | cluster [--partitions N] [--logs DIR] [--set path=value] | fleet [--nodes N] [--partitions N] [--megabytes N] [--seconds N] [--logs DIR] [--set path=value] | partitions [--partitions N] [--set path=value] | scale [--partitions N] [--filled N] [--logs DIR] [--set path=value] | kill [--times N] [--seed N] | abuse [--seconds-factor F] [--only KIND]");
+    Console.Error.WriteLine("       floor PORT [0|1|2] | postgres CONNECTION_STRING | migration");
     return 2;
 }

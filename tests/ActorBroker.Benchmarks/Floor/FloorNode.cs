@@ -15,8 +15,9 @@ namespace ActorBroker.Benchmarks.Floor;
 /// <param name="node">0, 1 or 2.</param>
 internal sealed class FloorNode(int firstPort, int node)
 {
-    public const int Nodes = 3;
+    public const int Ports = 2 * Nodes;
 
+    private const int Nodes = 3;
     private const int FetchWaitMs = 200;
     private const long LatestOffset = -1;
 
@@ -38,7 +39,7 @@ internal sealed class FloorNode(int firstPort, int node)
     {
         Listen(firstPort + node, client => ReadFrames(client, ServeClient));
         Listen(firstPort + Nodes + node, leader => ReadFrames(leader, ServeLeader));
-        Console.WriteLine($"ready 127.0.0.1:{firstPort + node} {Environment.ProcessId}");
+        Console.WriteLine($"ready kafka=127.0.0.1:{firstPort + node} pid={Environment.ProcessId}");
         var events = new byte[64 * Epoll.EventBytesMax];
         while (true)
         {
@@ -135,13 +136,14 @@ internal sealed class FloorNode(int firstPort, int node)
             return;
         }
 
+        var followers = request is ProduceRequest or CreateTopicsRequest or DeleteTopicsRequest ? Followers : null;
         var response = _topics.Serve(request);
-        if (request is ProduceRequest or CreateTopicsRequest or DeleteTopicsRequest)
+        if (followers is not null)
         {
             var (partition, batch) = request is ProduceRequest { TopicData: [{ PartitionData: [var data] } topic] }
                 && topic.Name == _consumer.Topic ? (data.Index, data.Records?.ToArray()) : default;
             _forwarded.Enqueue(new Forwarded(client, header, response, partition, batch));
-            foreach (var follower in Followers)
+            foreach (var follower in followers)
             {
                 follower.Output.Write(frame.Span);
                 _unsent.Add(follower);
