@@ -262,7 +262,8 @@ internal sealed class PeerLane
         var now = _clock.GetTimestamp();
         _letters.DropOld(now);
         _mails.DropOld(now);
-        var body = new PeerMessagesRequest { Mails = new(_mails.Count) };
+        var capacity = Math.Min(_mails.Count, RequestBytesMax / ByteSizes.KiB);    // a backlog takes many requests
+        var body = new PeerMessagesRequest { Mails = new(capacity) };
         var hasHeartbeat = _heartbeat is not null && _version >= PeerHandshake.ReplicasVersion;
         if (hasHeartbeat)
         {
@@ -270,7 +271,7 @@ internal sealed class PeerLane
         }
 
         _heartbeat = null;
-        var mails = new List<ReplicaMail>(_mails.Count);
+        var mails = new List<ReplicaMail>(capacity);
         var (total, letters) = (0L, 0);
         while (_letters.TryTake(total == 0 ? long.MaxValue : RequestBytesMax - total, out var letter, out var bytes))
         {
