@@ -17,7 +17,7 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
 
     /// <summary>Which events this version of the broker knows; rises when there are others, which are written only when all nodes know them. The data folder's
     /// format rises with it (Storage/DataFolder.cs): an older version could not read them.</summary>
-    public const int EventsVersion = 9;
+    public const int EventsVersion = 10;
 
     /// <summary>The first version that knows <see cref="ReplicasGivenUp"/>.</summary>
     public const int GivenUpSince = 1;

@@ -12,8 +12,9 @@ internal sealed class DataFolder : IDisposable
 
     /// <summary>Rises with each version that stores what the ones before it cannot read. That one reads all lower formats; a folder of before there were versions has no number.</summary>
     /// <remarks>2: logs may hold records that wait. 3: the metadata may hold group settings and more kinds of ACLs.
-    /// 4: the metadata has a cluster version, and hard states may hold Raft's control entries.</remarks>
-    private const int Format = 4;
+    /// 4: the metadata has a cluster version, and hard states may hold Raft's control entries.
+    /// 5: the metadata may hold events of version 10.</remarks>
+    private const int Format = 5;
 
     private readonly FileStream _lock;
     private readonly bool _deleteAtEnd;
