@@ -13,12 +13,16 @@ internal sealed class FencedObjectStore(IObjectStore inner, PrefixOwnership owne
         {
             await ownership.RequireAsync(ct).ConfigureAwait(false);
         }
+        else if (inner is FolderObjectStore)
+        {
+            // The lease does not cover a volume that is unmounted, which leaves an empty directory.
+            await ownership.RequireClaimedAsync(ct).ConfigureAwait(false);
+        }
 
         await inner.PutAsync(name, content, ct).ConfigureAwait(false);
         if (inner is FolderObjectStore)
         {
-            // If the volume was unmounted during the lease, the object is in the bare mount point.
-            await ownership.RequireClaimedAsync(ct).ConfigureAwait(false);
+            await RequireStillMountedAsync(name, ct).ConfigureAwait(false);
         }
     }
 
@@ -43,4 +47,18 @@ internal sealed class FencedObjectStore(IObjectStore inner, PrefixOwnership owne
     public Task<IReadOnlyList<string>> ListFoldersAsync(string folder, CancellationToken ct) => inner.ListFoldersAsync(folder, ct);
 
     public void Dispose() => inner.Dispose();
+
+    /// <summary>An object that was written just after the volume was unmounted must not stay hidden below the mount point.</summary>
+    private async Task RequireStillMountedAsync(string written, CancellationToken ct)
+    {
+        try
+        {
+            await ownership.RequireClaimedAsync(ct).ConfigureAwait(false);
+        }
+        catch (ObjectStoreException cause) when (cause.Error == ObjectStoreError.NoBucket)
+        {
+            await inner.DeleteAsync([written], ct).ConfigureAwait(false);
+            throw;
+        }
+    }
 }

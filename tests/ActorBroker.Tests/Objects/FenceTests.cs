@@ -111,6 +111,26 @@ public sealed class FenceTests : IDisposable
 
         Assert.Equal(ObjectStoreError.NoBucket, await ErrorOfAsync(WriteAsync(fenced, new ClusterObjects("a").Heartbeat)));
         Assert.Equal(ObjectStoreError.NoBucket, await ErrorOfAsync(WriteAsync(fenced, "y")));
+        Assert.Empty(Directory.GetFileSystemEntries(mount));
+    }
+
+    [Fact]
+    public async Task Object_is_removed_from_the_mount_point_if_the_volume_is_unmounted_just_before_the_write()
+    {
+        var (mount, checks) = (NewDataFolder(), 0);
+        var store = new FolderObjectStore(mount, isDurable: false);
+        await Ownership(store, "a", NewDataFolder()).RequireAsync(default);
+        var marker = new ClaimMarker(new DiskFiles(isDurable: false), NewDataFolder());
+        var ownership = new PrefixOwnership(store, () => new("a", 1, [1]), _clock, Lease, marker);
+        ownership.Acquired += () =>
+        {
+            Directory.Move(mount, $"{mount}-{++checks}");
+            Directory.CreateDirectory(mount);
+        };
+        using var fenced = new FencedObjectStore(store, ownership);
+
+        Assert.Equal(ObjectStoreError.NoBucket, await ErrorOfAsync(WriteAsync(fenced, "topics/t/segment")));
+        Assert.Empty(Directory.GetFileSystemEntries(mount));
     }
 
     [Fact]
