@@ -54,7 +54,7 @@ public sealed class FlushTicket
         Check.That(Interlocked.Exchange(ref _hasRun, 1) == 0);
         try
         {
-            foreach (var file in _held) file.File.Flush();
+            foreach (var file in _held) FailedFlush.FlushOrMark(_files, file.File);
             if (_folder is not null) _files.FlushFolder(_folder);
             IsDone = true;
         }

@@ -23,4 +23,7 @@ public sealed record RecoveryReport(
 {
     /// <summary>Names of segment files after the cut that were never known flushed and no longer join on; renamed, not deleted.</summary>
     public IReadOnlyList<string> SetAside { get; init; } = [];
+
+    /// <summary>A flush had failed earlier, so unflushed records may be missing although the machine has kept running.</summary>
+    public bool HadFailedFlush { get; init; }
 }

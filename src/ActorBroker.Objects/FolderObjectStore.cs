@@ -38,7 +38,7 @@ internal sealed class FolderObjectStore(string root, bool isDurable = true) : IO
             using (file)
             {
                 Copy(content, file, ct);
-                file.Flush(isDurable);
+                if (isDurable) DiskFlush.File(file);
             }
 
             File.Move(part, path, overwrite: true);

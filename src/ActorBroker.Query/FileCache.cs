@@ -1,5 +1,6 @@
 using System.Buffers;
 using ActorBroker.Connect.Catalogs;
+using ActorBroker.Log.Files;
 
 namespace ActorBroker.Query;
 
@@ -54,7 +55,7 @@ internal sealed class FileCache(string? parent, TimeProvider clock)
                     await file.WriteAsync(buffer[..count], ct);
                 }
 
-                file.Flush(flushToDisk: true);
+                DiskFlush.File(file);
             }
 
             File.Move(partial, path, overwrite: true);

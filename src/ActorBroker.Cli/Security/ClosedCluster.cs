@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Security.Cryptography;
 using ActorBroker.Kafka.Sasl;
+using ActorBroker.Log.Files;
 
 namespace ActorBroker.Cli.Security;
 
@@ -41,7 +42,7 @@ internal sealed class ClosedCluster(string folder, IReadOnlyList<string> hosts, 
 
         using var authority = PrivateAuthority.Create("ActorBroker authority", now);
         Directory.CreateDirectory(folder);
-        File.WriteAllText(AuthorityFile, authority.CertificatePem);
+        WriteFile(AuthorityFile, authority.CertificatePem);
         WriteSecret(Path.Combine(folder, "authority.key"), authority.KeyPem);
         var (kept, keptOfNodes) = (Keep(Password), Keep(_nodesPassword));
         for (var i = 0; i < hosts.Count; i++)
@@ -49,9 +50,9 @@ internal sealed class ClosedCluster(string folder, IReadOnlyList<string> hosts, 
             var place = Path.GetDirectoryName(NodeFile(i + 1))!;
             Directory.CreateDirectory(place);
             var (certificate, key) = authority.Issue(string.Create(CultureInfo.InvariantCulture, $"node-{i + 1}"), PrivateAuthority.Life, hosts[i], "localhost", "127.0.0.1", "::1");
-            File.WriteAllText(Path.Combine(place, "node.crt"), certificate);
+            WriteFile(Path.Combine(place, "node.crt"), certificate);
             WriteSecret(Path.Combine(place, "node.key"), key);
-            File.WriteAllText(Path.Combine(place, "authority.crt"), authority.CertificatePem);
+            WriteFile(Path.Combine(place, "authority.crt"), authority.CertificatePem);
             WriteSecret(NodeFile(i + 1), Settings(i, place, kept, keptOfNodes));
         }
 
@@ -123,11 +124,14 @@ internal sealed class ClosedCluster(string folder, IReadOnlyList<string> hosts, 
     private static string Quote(string text) => $"\"{text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
 
     /// <summary>Nobody else can read it, from the first byte on.</summary>
-    private static void WriteSecret(string path, string text)
+    private static void WriteSecret(string path, string text) => WriteFile(path, text, isSecret: true);
+
+    private static void WriteFile(string path, string text, bool isSecret = false)
     {
         var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows()) options.UnixCreateMode = Private;
-        using var writer = new StreamWriter(path, options);
-        writer.Write(text);
+        if (isSecret && !OperatingSystem.IsWindows()) options.UnixCreateMode = Private;
+        using var file = new FileStream(path, options);
+        file.Write(System.Text.Encoding.UTF8.GetBytes(text));
+        DiskFlush.File(file);
     }
 }

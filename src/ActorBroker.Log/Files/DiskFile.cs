@@ -11,6 +11,7 @@ internal sealed class DiskFile : ILogFile
     private readonly OpenFiles _open;
     private readonly bool _isDurable;
     private SafeFileHandle? _handle;
+    private volatile IOException? _lostWrite;
     private bool _wasUsed;
     private bool _isClosed;
 
@@ -150,21 +151,32 @@ internal sealed class DiskFile : ILogFile
         }
     }
 
+    /// <remarks>The kernel reports a lost write to one caller only. So flushes take turns, and all fail once one has.</remarks>
     public void Flush()
     {
-        while (_isDurable)
+        if (!_isDurable) return;
+        lock (Place)
         {
-            SafeFileHandle? handle = null;
-            try
+            while (_lostWrite is null)
             {
-                handle = Handle();
-                RandomAccess.FlushToDisk(handle);
-                return;
+                SafeFileHandle? handle = null;
+                try
+                {
+                    handle = Handle();
+                    DiskFlush.File(handle);
+                    if (_lostWrite is null) return;
+                }
+                catch (IOException cause) when (handle is not null)
+                {
+                    _lostWrite = cause;
+                }
+                catch (Exception cause) when (IsRefusal(cause))
+                {
+                    if (!IsResting(handle)) throw DiskFiles.Refusal("flush", Path, cause);
+                }
             }
-            catch (Exception cause) when (IsRefusal(cause))
-            {
-                if (!IsResting(handle)) throw DiskFiles.Refusal("flush", Path, cause);
-            }
+
+            throw DiskFiles.Refusal("flush", Path, _lostWrite);
         }
     }
 
@@ -172,7 +184,7 @@ internal sealed class DiskFile : ILogFile
     {
         _isClosed = true;
         _open.Remove(this);
-        Rest();
+        Interlocked.Exchange(ref _handle, null)?.Dispose();
     }
 
     /// <summary>Gives the handle back, unless the file was used since it was last asked to.</summary>
@@ -188,8 +200,12 @@ internal sealed class DiskFile : ILogFile
         return true;
     }
 
-    /// <summary>Gives the handle back.</summary>
-    public void Rest() => Interlocked.Exchange(ref _handle, null)?.Dispose();
+    /// <summary>Gives the handle back. The next flush reports an error of closing it, which its own handle would not see.</summary>
+    public void Rest()
+    {
+        using var handle = Interlocked.Exchange(ref _handle, null);
+        if (handle is not null && _isDurable && DiskFlush.FindCloseError(handle) is { } error) _lostWrite = error;
+    }
 
     private static bool IsRefusal(Exception cause) => cause is IOException or UnauthorizedAccessException or ObjectDisposedException;
 

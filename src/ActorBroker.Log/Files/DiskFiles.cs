@@ -1,5 +1,3 @@
-using System.Runtime.InteropServices;
-
 namespace ActorBroker.Log.Files;
 
 #pragma warning disable RS0030 // the implementation of ILogFiles for a real disk
@@ -8,7 +6,7 @@ namespace ActorBroker.Log.Files;
 /// <remarks>Safe from any thread: its state does not change. Messages name the file, what was tried and what the operating system said.</remarks>
 /// <param name="isDurable">False: nothing waits for the disk, since all files are deleted with this process. What is written can be read in any case.</param>
 /// <param name="openMax">Files that are open at a time; more are opened and closed as they are used.</param>
-public sealed partial class DiskFiles(bool isDurable = true, int openMax = int.MaxValue) : ILogFiles
+public sealed class DiskFiles(bool isDurable = true, int openMax = int.MaxValue) : ILogFiles
 {
     /// <summary>Ending of a file that <see cref="Replace"/> has not finished; a crash may leave one behind.</summary>
     public const string TemporarySuffix = ".tmp";
@@ -62,12 +60,10 @@ public sealed partial class DiskFiles(bool isDurable = true, int openMax = int.M
         return true;
     });
 
-    public void FlushFolder(string folder) => Attempt("flush folder", folder, folder =>
+    public void FlushFolder(string folder)
     {
-        // Windows makes directory entries durable with the file and has no call for the folder.
-        if (isDurable && !OperatingSystem.IsWindows()) SyncFolder(folder);
-        return true;
-    });
+        if (isDurable) DiskFlush.Folder(folder);
+    }
 
     public (long Total, long Usable) MeasureDisk(string folder) => Attempt("measure the disk of", folder, static folder =>
     {
@@ -118,31 +114,4 @@ public sealed partial class DiskFiles(bool isDurable = true, int openMax = int.M
         Array.Sort(names, StringComparer.Ordinal);
         return names;
     });
-
-    private static void SyncFolder(string folder)
-    {
-        const int ReadOnly = 0;
-        var handle = OpenDirectory(folder, ReadOnly);
-        if (handle < 0) throw LastError();
-        var result = Synchronize(handle);
-        var failure = result < 0 ? LastError() : null;
-        _ = CloseHandle(handle);
-        if (failure is not null) throw failure;
-    }
-
-    private static IOException LastError()
-    {
-        var code = Marshal.GetLastPInvokeError();
-        return new IOException(Marshal.GetPInvokeErrorMessage(code), code);
-    }
-
-    // File.OpenHandle refuses directories, so these three go to the C library.
-    [LibraryImport("libc", EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int OpenDirectory(string path, int flags);
-
-    [LibraryImport("libc", EntryPoint = "fsync", SetLastError = true)]
-    private static partial int Synchronize(int handle);
-
-    [LibraryImport("libc", EntryPoint = "close", SetLastError = true)]
-    private static partial int CloseHandle(int handle);
 }

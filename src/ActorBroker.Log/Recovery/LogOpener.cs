@@ -18,6 +18,7 @@ internal sealed class LogOpener
     private readonly List<string> _setAside = [];
     private FolderInventory _inventory;
     private TailScan? _scan;
+    private bool _hadFailedFlush;
 
     public LogOpener(ILogFiles files, string folder, LogSettings settings, TimeProvider clock)
     {
@@ -262,7 +263,14 @@ internal sealed class LogOpener
         if (last.SizeInBytes < _inventory.Segments[_scan.LastSegment].SizeInBytes) last.Log.SetLength(last.SizeInBytes);
 
         // What was scanned may still be in the operating system's memory only.
-        for (var i = _scan.LastSegment - _scan.SegmentsScanned + 1; i <= _scan.LastSegment; i++) _segments[i].Log.Flush();
+        _hadFailedFlush = FailedFlush.IsMarked(_files, _folder);
+        for (var i = _scan.LastSegment - _scan.SegmentsScanned + 1; i <= _scan.LastSegment; i++)
+        {
+            if (_hadFailedFlush) FailedFlush.Rewrite(_segments[i].Log);
+            FailedFlush.FlushOrMark(_files, _segments[i].Log);
+        }
+
+        if (_hadFailedFlush) FailedFlush.Clear(_files, _folder);
         _files.FlushFolder(_folder);
         _epochs.TruncateTo(Offset.Max(end, start));
         _epochs.Save();
@@ -335,7 +343,7 @@ internal sealed class LogOpener
             _scan?.SegmentsScanned ?? 0,
             _scan?.BytesScanned ?? 0,
             _rebuilt.ToArray())
-        { SetAside = _setAside.ToArray() };
+        { SetAside = _setAside.ToArray(), HadFailedFlush = _hadFailedFlush };
         return new OpenedLog(segments, new LogOffsets(start, end, end), _epochs, producers, snapshots, _checkpoints, report, hasCleanMarker);
     }
 }

@@ -52,6 +52,9 @@ internal sealed class HardStates : IDisposable
     /// <summary>What is set aside because it is damaged; null: nothing.</summary>
     public HardStatesFile? Damage { get; }
 
+    /// <summary>Called for a disk error that loses no state, and that no writer learns of.</summary>
+    public Action<LogIOException>? CompactionFailed { get; set; }
+
     public string DamagedPath => PathIn(_storage) + ".damaged";
 
     /// <summary>Reads the file. It is not changed before the first <see cref="Write"/>, unless it is damaged.</summary>
@@ -142,7 +145,7 @@ internal sealed class HardStates : IDisposable
         }
         catch (LogIOException)
         {
-            Dispose();
+            DropFailedWrite();
             throw;
         }
 
@@ -170,6 +173,21 @@ internal sealed class HardStates : IDisposable
         _file = null;
     }
 
+    /// <summary>The next process must not read a vote from the page cache that never reached the disk.</summary>
+    private void DropFailedWrite()
+    {
+        try
+        {
+            _file!.SetLength(_end);
+        }
+        catch (LogIOException cause)
+        {
+            CompactionFailed?.Invoke(cause);
+        }
+
+        Dispose();
+    }
+
     /// <summary>Writes a new file, without what is void and without partitions that are not here any more, and puts it in the old one's place.</summary>
     private void Renew()
     {
@@ -186,8 +204,9 @@ internal sealed class HardStates : IDisposable
             files.CreateFolder(_storage.MetadataFolder);
             files.Replace(path + ".new", bytes);
         }
-        catch (LogIOException) when (_file is not null)
+        catch (LogIOException cause) when (_file is not null)
         {
+            CompactionFailed?.Invoke(cause);
             _renewAt += GrowthBytesMin;    // the old one is as it was, and may have room for what is small
             return;
         }

@@ -92,12 +92,15 @@ public sealed class StateJournal : AsyncWriteJournal
         }
         catch (LogIOException cause)
         {
-            _log.Warning("Could not compact the Raft state file; no state was lost: {0}", cause.Message);
+            OnCompactionFailed(cause);
         }
 
         _states?.Dispose();
         base.PostStop();
     }
+
+    private void OnCompactionFailed(LogIOException cause) =>
+        _log.Warning("Could not compact the Raft state file; no state was lost: {0}", cause.Message);
 
     private void WriteCollected()
     {
@@ -157,6 +160,7 @@ public sealed class StateJournal : AsyncWriteJournal
     private HardStates Open()
     {
         var states = HardStates.Open(_storage);
+        states.CompactionFailed = OnCompactionFailed;
         if (states.Damage is { } damage)
         {
             _log.Error("{0}: damaged at byte {1}. Partitions whose hard state may have been there do not start, all others do", states.DamagedPath, damage.DamagedAt);

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using ActorBroker.Log.Files;
 using ActorBroker.Messages;
 
 namespace ActorBroker.Storage;
@@ -65,9 +66,10 @@ internal sealed record NodeProperties(NodeId Node, Guid? FolderId, int Format)
         {
             stream.Write(Encoding.UTF8.GetBytes(
                 string.Create(CultureInfo.InvariantCulture, $"{NodeKey}{Node}\n{FolderKey}{FolderId}\n{FormatKey}{Format}\n")));
-            stream.Flush(flushToDisk: isDurable);    // the name must not survive a crash without the content
+            if (isDurable) DiskFlush.File(stream);    // the name must not survive a crash without the content
         }
 
         File.Move(temporary, file, overwrite: true);
+        if (isDurable) DiskFlush.Folder(folder);
     }
 }

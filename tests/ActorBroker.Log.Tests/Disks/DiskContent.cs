@@ -7,6 +7,7 @@ internal sealed class DiskContent
 
     private readonly List<Change> _unflushed = [];
     private readonly List<byte> _durable = [];
+    private readonly List<Change> _dropped = [];
     private byte[] _current = [];
 
     public DiskContent()
@@ -24,6 +25,8 @@ internal sealed class DiskContent
     public void Write(ReadOnlySpan<byte> bytes, int position)
     {
         Apply(bytes, position);
+        var end = position + bytes.Length;
+        _dropped.RemoveAll(lost => lost.Position >= position && Math.Min(lost.Position + lost.Bytes!.Length, Length) <= end);
         _unflushed.Add(new Change(position, bytes.ToArray()));
     }
 
@@ -32,6 +35,9 @@ internal sealed class DiskContent
         Resize(length);
         _unflushed.Add(new Change(length, null));
     }
+
+    /// <summary>What is unflushed stays readable, but no flush stores it unless it is written again.</summary>
+    public void DropUnflushed() => _dropped.AddRange(_unflushed.Where(change => change.Bytes is not null));
 
     public void Flush()
     {
@@ -48,6 +54,14 @@ internal sealed class DiskContent
         if (_unflushed.Count > 0 && kind == CrashKind.LoseUnflushed) Restore(_durable);
         if (_unflushed.Count > 0 && kind == CrashKind.TearWrites) Tear(random);
         if (_unflushed.Count > 0 && kind == CrashKind.LoseSectors) LoseSectors(random);
+        if (kind != CrashKind.LoseNothing)
+        {
+            foreach (var lost in _dropped.Where(lost => lost.Position < Length).ToArray())
+            {
+                Write(new byte[Math.Min(lost.Bytes!.Length, Length - lost.Position)], lost.Position);
+            }
+        }
+
         Flush();
     }
 

@@ -18,10 +18,27 @@ public sealed class MemoryDisk : ILogFiles
     private int _changesLeft = int.MaxValue;
     private int _boot;
 
+    /// <summary>At least <see cref="BytesUsed"/>, which is too slow to compute for each write.</summary>
+    private long _usedMax = long.MaxValue / 2;
+
     public string? Boot => $"boot {_boot}";
 
-    /// <summary>Bytes that fit the disk; a write that would not fit writes what does and fails.</summary>
+    /// <summary>The disk's capacity. A write that would not fit writes what does, and fails with ENOSPC.</summary>
+    public long Size { get; set; } = long.MaxValue;
+
+    /// <summary>A lower limit than <see cref="Size"/> for all files together, as if another program had taken the rest.</summary>
     public long BytesMax { get; set; } = long.MaxValue;
+
+    public long BytesUsed
+    {
+        get
+        {
+            lock (_gate) return _usedMax = _names.Files.Values.Sum(file => (long)file.Length);
+        }
+    }
+
+    /// <summary>Behaves like Linux after an injected flush fault: see <see cref="DiskContent.DropUnflushed"/>.</summary>
+    public bool DropsPagesOfFailedFlush { get; set; }
 
     /// <summary>Of this file, or all in this folder, it says that they are durable, and flushes nothing: a defect that tests of a whole node have to find.</summary>
     public string? IgnoresFlushesIn { get; set; }
@@ -87,6 +104,7 @@ public sealed class MemoryDisk : ILogFiles
             _unflushedNames.Clear();
             foreach (var content in _durableNames.Files.Values.Distinct()) content.Crash(kind, random);
             _names = _durableNames.Copy();
+            _ = BytesUsed;
         }
     }
 
@@ -210,14 +228,15 @@ public sealed class MemoryDisk : ILogFiles
         }
     }
 
-    /// <summary>It has no end.</summary>
-    public (long Total, long Usable) MeasureDisk(string folder) => (long.MaxValue, long.MaxValue);
+    public (long Total, long Usable) MeasureDisk(string folder) =>
+        (Size, Math.Min(Size, BytesMax) is < long.MaxValue and var limit ? Math.Max(0, limit - BytesUsed) : long.MaxValue);
 
     public void Replace(string path, ReadOnlySpan<byte> bytes)
     {
         lock (_gate)
         {
             Call(DiskOperation.Replace, path);
+            if (Allocate(bytes.Length) < bytes.Length) throw NoSpace(path);
             var content = new DiskContent(bytes);
             ChangeNames(names => names.Files[path] = content);
             FlushNames();
@@ -285,15 +304,27 @@ public sealed class MemoryDisk : ILogFiles
         }
 
         var growth = Math.Max(0, position + bytes.Length - content.Length);
-        var free = BytesMax == long.MaxValue ? growth : BytesMax - _names.Files.Values.Sum(file => (long)file.Length);
+        var free = Allocate(growth);
         if (growth > free)
         {
             content.Write(bytes[..(int)Math.Max(0, bytes.Length - (growth - Math.Max(0, free)))], (int)position);
-            throw Refused("write", path, "no space left");
+            throw NoSpace(path);
         }
 
         content.Write(bytes, (int)position);
     }
+
+    /// <returns>How many of these bytes fit.</returns>
+    private long Allocate(long bytes)
+    {
+        var limit = Math.Min(Size, BytesMax);
+        var granted = _usedMax + bytes <= limit ? bytes : Math.Clamp(limit - BytesUsed, 0, bytes);
+        _usedMax += granted;
+        return granted;
+    }
+
+    private static LogIOException NoSpace(string path) =>
+        new($"{path}: cannot write: no space left", path, new IOException("No space left on device", hresult: 28));
 
     private sealed record Fault(DiskOperation Operation, string NameEnding, int BytesWritten)
     {
@@ -419,7 +450,16 @@ public sealed class MemoryDisk : ILogFiles
             lock (disk._gate)
             {
                 EnsureOpen();
-                disk.Call(DiskOperation.Flush, Path);
+                try
+                {
+                    disk.Call(DiskOperation.Flush, Path);
+                }
+                catch (LogIOException) when (disk.DropsPagesOfFailedFlush)
+                {
+                    content.DropUnflushed();
+                    throw;
+                }
+
                 if (disk.IgnoresFlushesIn is not { } ignored || (Path != ignored && !IsIn(Path, ignored))) content.Flush();
             }
         }

@@ -64,6 +64,7 @@ public static class BannedCalls
             "the actor that owns the state",
             new Allowance(Broker + "Limits/", "what all sessions count in; only who finds no room takes the lock"),
             new Allowance("src/ActorBroker.Log/Files/OpenFiles.cs", "the files of all partitions are counted together, and one that is opened has to wait for another one's end"),
+            new Allowance("src/ActorBroker.Log/Files/DiskFile.cs", "only one of two concurrent flushes would see an error"),
             new Allowance(Broker + "Scheduling/", "the threads of dispatchers wait for work"),
             new Allowance(Broker + "Partitions/Tiering/TierResources.cs", "limits background tasks, which wait outside the actors"),
             new Allowance(Broker + "Partitions/SmallMessageQueue.cs", "the way into an actor, where all who send to it meet"),
@@ -71,6 +72,8 @@ public static class BannedCalls
             new Allowance("src/ActorBroker.Objects/ChunkTable.cs", "all partitions read through one cache"),
             new Allowance(Cli, "single questions and counts need no actor"),
             new Allowance(Node, "waits for the signal that ends the process; the web server's threads share its connections")),
+        new("unchecked flush", @"\bFlushToDisk\(|\.Flush\(\s*[^)\s]*(flushToDisk|true|[iI]sDurable)", "DiskFlush, which sees errors",
+            new Allowance("src/ActorBroker.Log/Files/DiskFlush.cs", "Windows reports the error")),
         new("async void", @"\basync\s+void\b", "async Task, awaited or piped to an actor"),
     ];
 

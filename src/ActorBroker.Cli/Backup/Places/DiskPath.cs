@@ -1,3 +1,5 @@
+using ActorBroker.Log.Files;
+
 namespace ActorBroker.Cli.Backup;
 
 /// <summary>A part of a backup in a directory, where files are appended to and the operating system holds the lock.</summary>
@@ -13,6 +15,8 @@ internal sealed record DiskPath(string Text) : BackupPath
 
     public override bool CanAppend => true;
 
+    private string Folder => Path.GetDirectoryName(Path.GetFullPath(Text))!;
+
     public override BackupPath[] Children() => IsFolder ? [.. Directory.GetFileSystemEntries(Text)] : [];
 
     public override Stream OpenRead() =>
@@ -20,14 +24,15 @@ internal sealed record DiskPath(string Text) : BackupPath
 
     public override FileStream OpenWrite(long position)
     {
-        Directory.CreateDirectory(Path.GetDirectoryName(Text)!);
+        CreateDurably(Folder);
         var mode = position == 0 ? FileMode.Create : FileMode.Open;
         return new(Text, mode, FileAccess.Write, FileShare.Read, 0, FileOptions.Asynchronous) { Position = position };
     }
 
     public override Task CommitAsync(FileStream written)
     {
-        written.Flush(flushToDisk: true);
+        DiskFlush.File(written);
+        DiskFlush.Folder(Folder);
         return Task.CompletedTask;
     }
 
@@ -44,16 +49,18 @@ internal sealed record DiskPath(string Text) : BackupPath
         using (var file = new FileStream($"{Text}.new", options))
         {
             file.Write(content);
-            file.Flush(flushToDisk: true);
+            DiskFlush.File(file);
         }
 
         File.Move($"{Text}.new", Text, overwrite: true);
+        DiskFlush.Folder(Folder);
     }
 
     public override void Truncate(long length)
     {
-        using var handle = File.OpenHandle(Text, access: FileAccess.Write);
-        RandomAccess.SetLength(handle, length);
+        using var file = new FileStream(Text, FileMode.Open, FileAccess.Write);
+        file.SetLength(length);
+        DiskFlush.File(file);
     }
 
     public override void Delete()
@@ -73,4 +80,15 @@ internal sealed record DiskPath(string Text) : BackupPath
     public override string ToString() => Text;
 
     protected override BackupPath Child(string name) => Path.Combine(Text, name);
+
+    /// <summary>A flushed file is lost in a power failure unless the names of all its directories are flushed too.</summary>
+    private static void CreateDurably(string folder)
+    {
+        if (!Directory.Exists(folder) && Path.GetDirectoryName(folder) is { } parent)
+        {
+            CreateDurably(parent);
+            Directory.CreateDirectory(folder);
+            DiskFlush.Folder(parent);
+        }
+    }
 }

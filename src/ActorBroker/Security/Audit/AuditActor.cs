@@ -44,7 +44,7 @@ internal sealed class AuditActor : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    protected override void PostStop() => _file?.Dispose();
+    protected override void PostStop() => Close();
 
     private void Write(byte[] line, DateTimeOffset now)
     {
@@ -65,8 +65,7 @@ internal sealed class AuditActor : ReceiveActor, IWithTimers
 
     private void Begin(DateTimeOffset now)
     {
-        _file?.Dispose();
-        _file = null;
+        Close();
         _files.CreateFolder(_folder);
         var names = _files.ListFiles(_folder);
         foreach (var old in names.Take(names.Count - FilesMax + 1))
@@ -75,6 +74,21 @@ internal sealed class AuditActor : ReceiveActor, IWithTimers
         }
 
         _file = _files.Open(Path.Combine(_folder, string.Create(CultureInfo.InvariantCulture, $"{now.UtcDateTime:yyyyMMdd'T'HHmmssfff}.jsonl")));
+    }
+
+    /// <summary>Only a flush reveals that the disk has lost entries which it had accepted.</summary>
+    private void Close()
+    {
+        using var file = _file;
+        _file = null;
+        try
+        {
+            file?.Flush();
+        }
+        catch (LogIOException cause)
+        {
+            _log.Warning("The audit log lacks entries: {0}", cause.Message);
+        }
     }
 
     /// <summary>Once a minute.</summary>
