@@ -36,7 +36,11 @@ public sealed record Reassignment(IReadOnlyList<NodeId> Adding, IReadOnlyList<No
         // Who is of least use goes first, and the preferred leader last.
         List<NodeId> removing = [.. partition.Replicas.Reverse().Where(node => !placed.Contains(node))
             .OrderByDescending(node => node == partition.Move?.From).ThenByDescending(node => StatusOf(image, node)).ThenBy(node => node == partition.Leader).Take(tooMany)];
-        return (adding, removing, isAnywhere ? Math.Max(0, placed.Length - partition.Replicas.Length) : 0);
+
+        // Any node stands in for an assigned node that is decommissioned or drained. One that is only offline is waited for.
+        var unfilled = isAnywhere ? placed.Length : placed.Count(node => !partition.Replicas.Contains(node)
+            && image.Nodes.GetValueOrDefault(node) is null or { IsGivenUp: true } or { IsDrained: true });
+        return (adding, removing, Math.Clamp(placed.Length - partition.Replicas.Length - adding.Count, 0, unfilled));
     }
 
     private static NodeStatus StatusOf(ClusterImage image, NodeId node) => image.Nodes.GetValueOrDefault(node)?.Status ?? NodeStatus.Offline;

@@ -250,6 +250,29 @@ public sealed class ReplicaMoveTests
         Assert.Null(_leadership.Partition("orders", 0).Placed);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_manually_assigned_partition_gets_its_replica_back_when_a_node_joins_after_a_decommission(bool isRemoved)
+    {
+        _leadership.Have(new NodeRemoved(4), new NodeRemoved(5));
+        _leadership.HaveReplicated("orders", 1, 1, 2, 3);
+        Assert.Null(Ask("orders", 0, [1, 2, 3]));
+        _leadership.Have(new NodeStatusChanged(3, false, false, false, IsGivenUp: true));
+        QuietFor(TimeSpan.FromSeconds(3));
+        Assert.Equal("1,2", Replicas("orders", 0));
+        _leadership.Have(isRemoved ? [new NodeRemoved(3)] : []);
+
+        _leadership.Have(FakeMetadataLeader.Registered(6), FakeMetadataLeader.Registered(7));
+        QuietFor(TimeSpan.FromSeconds(5));
+        Assert.Equal("1,2,6", Replicas("orders", 0));
+        Assert.Null(Reassignment.Of(_leadership.Committed, _leadership.Partition("orders", 0)));
+
+        _leadership.Have(FakeMetadataLeader.Registered(3));
+        QuietFor(TimeSpan.FromSeconds(5));
+        Assert.Equal("1,2,3", Replicas("orders", 0));
+    }
+
     [Fact]
     public void A_move_survives_its_source_and_not_its_target()
     {
