@@ -84,8 +84,12 @@ public sealed class BrokerNode : IAsyncDisposable
     /// <summary>Ends when the node has stopped, also when it was not asked to: <see cref="WasExpelled"/>.</summary>
     public Task Ended => System.WhenTerminated;
 
-    /// <summary>Whether the cluster downed this node because it was unreachable. It rejoins when restarted.</summary>
+    /// <summary>Whether the node ended by itself and must be restarted: the cluster downed it because it was unreachable,
+    /// or one of its actors failed.</summary>
     public bool WasExpelled => Volatile.Read(ref _isStopping) == 0 && CoordinatedShutdown.Get(System).ShutdownReason is CoordinatedShutdown.ClusterDowningReason;
+
+    /// <summary>Why the node has stopped itself; null unless one of its actors has failed.</summary>
+    internal string? Failure => NodeFailure.Of(System).Reason;
 
     /// <summary>Fault injection for client tests.</summary>
     /// <exception cref="InvalidOperationException">The node has a process of its own (<see cref="BrokerNodeOptions.IsEmbedded"/>).</exception>
@@ -161,7 +165,8 @@ public sealed class BrokerNode : IAsyncDisposable
                 listeners.AddRange(SocketListener.Bind(listener, security.Certificates));
             }
 
-            system = security.CreateSystem(NodeConfig.WithPeers(config, settings.NodeId, PeersFile.Read(options.Files!, data.Path)));
+            var peers = PeersFile.Read(options.Files!, data.Path);
+            system = security.CreateSystem(NodeConfig.WithPeers(config, settings.NodeId, peers, data.Id));
             RemoteCaches.ReleaseWhenTerminated(system);
             foreach (var warning in warnings)
             {
@@ -172,9 +177,9 @@ public sealed class BrokerNode : IAsyncDisposable
             var starting = node._broker.Ask<BrokerReady>(new AwaitReady(), StartTimeout, cancellationToken);
             if (await Task.WhenAny(starting, node.Ended).ConfigureAwait(false) == node.Ended)
             {
-                if (!node.WasExpelled)
+                if (!node.WasExpelled || node.Failure is not null)
                 {
-                    throw new NodeStartException("the actor system ended before the node was ready; see the log above");
+                    throw new NodeStartException(node.Failure ?? "the actor system ended before the node was ready; see the log above");
                 }
 
                 listeners.ForEach(listener => listener.Dispose());
@@ -365,7 +370,8 @@ public sealed class BrokerNode : IAsyncDisposable
             Listeners: AddressesOf(listeners.Where(listener => listener.Name.Length > 0)) is { Length: > 0 } others ? others : null);
         listeners.ForEach(listener => listener.Listen());
         IReadOnlyList<IClientListener> served = listeners;
-        broker = system.ActorOf(Props.Create(() => new BrokerActor(settings, storage, served, address, views, surroundings)), "broker");
+        broker = system.ActorOf(
+            Props.Create(() => new BrokerActor(settings, storage, served, address, views, surroundings)), NodeFailure.RootName);
         system.ActorOf(Props.Create<KafkaAddressActor>(HostAddress.Text(address.Host, address.Port)), KafkaAddressLookup.Name);
         security.TellOfNames(listeners.Where(listener => listener.IsTls).Select(listener => listener.AdvertisedHost));
         security.TellIfOpen(settings);

@@ -6,6 +6,7 @@ using ActorBroker.Messages;
 using ActorBroker.Messages.Configuration;
 using ActorBroker.Security.Tls;
 using ActorBroker.Sessions.Transport;
+using ActorBroker.Storage;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
@@ -78,7 +79,8 @@ internal static class NodeConfig
     }
 
     /// <summary>With the nodes that this one knew last as seeds, behind the configured ones. By its role a member of the Akka cluster says which node it is.</summary>
-    public static Config WithPeers(Config config, NodeId node, IReadOnlyList<(NodeId Node, string Address)> peers)
+    /// <param name="folder">The ID of the node's data directory, which is a role too.</param>
+    public static Config WithPeers(Config config, NodeId node, IReadOnlyList<(NodeId Node, string Address)> peers, Guid folder = default)
     {
         var tcp = config.GetConfig("akka.remote.dot-netty.tcp");
         var host = tcp.GetString("public-hostname", "") is { Length: > 0 } shown ? shown : tcp.GetString("hostname", "");
@@ -98,8 +100,9 @@ internal static class NodeConfig
         var patience = seeds.Count > 0 && seeds[0] != self && !config.HasPath("akka.cluster.seed-node-timeout") ? "\nakka.cluster.seed-node-timeout = 1s" : "";
         var witness = peers.Count == 0 && Discovery.Read(config) is { NeedsWitness: true } ? "\nakka.cluster.min-nr-of-members = 2" : "";
         var whole = ConfigurationFactory.ParseString(
-            $"akka.remote.dot-netty.tcp.public-hostname = {shownHost}\n"
-            + $"akka.cluster {{ roles = [broker, {ClusterMembersActor.RolePrefix}{node}], "
+            $"akka.remote.dot-netty.tcp.public-hostname = {shownHost}\n{NodeGuardianStrategy.Setting}\n"
+            + $"akka.cluster {{ roles = [broker, {ClusterMembersActor.RolePrefix}{node}, "
+            + $"{ClusterMembersActor.FolderRolePrefix}{folder:N}], "
             + $"seed-nodes = [{string.Join(", ", seeds.Select(Quote))}] }}{patience}{witness}\n{transport}").WithFallback(config);
         return new Config(new HoconRoot(whole.Root));    // in one layer: Akka looks into each for every section that it reads
     }

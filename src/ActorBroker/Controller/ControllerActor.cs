@@ -86,6 +86,9 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
         }
     }
 
+    /// <summary>The metadata log would wait forever for a flush or a snapshot that a restarted child has lost.</summary>
+    protected override SupervisorStrategy SupervisorStrategy() => new NodeSupervisor();
+
     protected override void PreStart()
     {
         base.PreStart();
@@ -168,7 +171,7 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
         Command<ControllerDetached>(_ => _context.Links.Reattach());
         Command<RegisterNode>(request => _registration.OnRequest(request, Sender));
         Command<NodeAccepted>(accepted => _registration.OnAccepted(accepted, Sender.Path.Address));
-        Command<NodeRejected>(rejected => _registration.Fail(rejected.Reason));
+        Command<NodeRejected>(rejected => _registration.OnRejected(rejected, Context.System));
         Command<AskElsewhere>(response => _registration.OnNotLeader(response, Sender.Path.Address));
         Command<FindCluster>(probe => _isolation.OnProbe(probe, Sender, Context.System.EventStream));
         Command<ClusterFound>(found => _isolation.OnFound(found, Sender.Path.Address, Context.System));
@@ -218,6 +221,7 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
         if (_shutdown is null)
         {
             _registration.RenewIfDeparted();
+            _registration.VerifyIfInDoubt();
         }
 
         _shutdown?.Advance();

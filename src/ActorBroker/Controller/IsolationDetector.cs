@@ -32,16 +32,17 @@ internal sealed class IsolationDetector(ControllerContext context, MetadataRepli
         }
 
         _nextProbe = context.Now + ProbeInterval;
-        var members = context.Peers.Others.Select(other => other.ToString()).ToHashSet();
+        var members = context.Peers.Others.Append(context.Peers.Self).ToHashSet();
 
         // Without a leader the log does not change, and a restarted node cannot learn how much of it is committed.
         _loggedNodes ??= [.. replica.Log.ReadUncommitted().Nodes.Values];
         foreach (var node in _loggedNodes.UnionBy(replica.Image.Nodes.Values, node => node.AkkaAddress))
         {
-            if (node.Id != context.Id && !members.Contains(node.AkkaAddress) && Address.TryParse(node.AkkaAddress, out var address))
+            // This node's own former address counts too: another node may have it now. A node may have registered before TLS was enabled.
+            if (Address.TryParse(node.AkkaAddress, out var parsed) && parsed.WithProtocol(context.Peers.Self.Protocol) is var address
+                && !members.Contains(address))
             {
-                // It may have registered before TLS was enabled.
-                context.Links.At(address.WithProtocol(context.Peers.Self.Protocol)).Tell(new FindCluster(replica.ClusterId), context.Self);
+                context.Links.At(address).Tell(new FindCluster(replica.ClusterId), context.Self);
             }
         }
     }

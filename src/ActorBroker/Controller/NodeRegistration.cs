@@ -11,7 +11,10 @@ namespace ActorBroker.Controller;
 internal sealed class NodeRegistration(
     ControllerContext context, MetadataReplica replica, LeaderTracker leader, Action<ClusterImage> onComplete)
 {
+    private static readonly TimeSpan VerifyInterval = TimeSpan.FromSeconds(1);
+
     private readonly NodeAdmission _admission = new(context.Peers, () => context.Now);
+    private TimeSpan _nextVerification;
 
     public bool IsComplete { get; private set; }
 
@@ -24,12 +27,7 @@ internal sealed class NodeRegistration(
 
         if (_admission.IsDue())
         {
-            foreach (var other in context.Peers.Others)
-            {
-                context.Links.At(other).Tell(Request(), context.Self);
-            }
-
-            leader.Local?.Register(Request(), context.Self);
+            AskAll(Request());
         }
 
         if (_admission.IsReminderDue())
@@ -66,15 +64,38 @@ internal sealed class NodeRegistration(
         }
     }
 
+    /// <summary>A process that was removed or replaced during a network partition gets no more metadata, so it has to ask.
+    /// Call this on each tick until a shutdown begins.</summary>
+    public void VerifyIfInDoubt()
+    {
+        var (image, self) = (replica.Image, context.Settings.Node);
+        var seemsRegistered = image.Nodes.GetValueOrDefault(self.Id) is { } node
+            && node.FolderId == self.FolderId && node.AkkaAddress == self.AkkaAddress;
+        if (!IsComplete || (leader.IsKnown && seemsRegistered))
+        {
+            _nextVerification = context.Now + VerifyInterval;
+        }
+        else if (context.Now >= _nextVerification && image.Supports(RegisterNode.VerifiedSince))
+        {
+            _nextVerification = context.Now + VerifyInterval;
+            AskAll(Request() with { IsRunning = true });
+        }
+    }
+
     public void OnRequest(RegisterNode request, IActorRef sender)
     {
         if (leader.Local is { } local)
         {
             local.Register(request, sender);
         }
+        else if (request.IsRunning)
+        {
+            return;    // only the leader's image is certain
+        }
         else if (IsComplete && request.ClusterId != Guid.Empty && request.ClusterId != replica.ClusterId)
         {
-            sender.Tell(new NodeRejected(NodeRegistry.OtherCluster(request.ClusterId, context.Node.Published.Current)), context.Self);
+            var reason = NodeRegistry.OtherCluster(request.ClusterId, context.Node.Published.Current);
+            sender.Tell(new NodeRejected(reason, request.FolderId), context.Self);
         }
         else
         {
@@ -110,7 +131,23 @@ internal sealed class NodeRegistration(
         CompleteIfCaughtUp();
     }
 
-    public void Fail(string reason) => context.Node.Broker.Tell(new NodeRejected(reason));
+    public void OnRejected(NodeRejected rejected, ActorSystem system)
+    {
+        if ((rejected.FolderId is { } folder && folder != context.Settings.Node.FolderId) || rejected.IsRunning != IsComplete)
+        {
+            return;    // for the previous process at this address, or for a request that no longer matters
+        }
+
+        if (IsComplete)
+        {
+            context.Log.Warning("This process is no longer node {0}: {1}; restarting to register again", context.Id, rejected.Reason);
+            _ = CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.ClusterDowningReason.Instance);
+        }
+        else
+        {
+            Fail(rejected.Reason);
+        }
+    }
 
     public void CompleteIfCaughtUp()
     {
@@ -120,6 +157,18 @@ internal sealed class NodeRegistration(
             IsComplete = true;
             onComplete(image);
         }
+    }
+
+    private void Fail(string reason) => context.Node.Broker.Tell(new NodeRejected(reason));
+
+    private void AskAll(RegisterNode request)
+    {
+        foreach (var other in context.Peers.Others)
+        {
+            context.Links.At(other).Tell(request, context.Self);
+        }
+
+        leader.Local?.Register(request, context.Self);
     }
 
     private void AskLeader()

@@ -12,36 +12,35 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
 {
     private readonly HashSet<NodeId> _proposed = [];
     private readonly Dictionary<NodeId, TimeSpan> _leaving = [];
+    private readonly NodeIdConflicts _conflicts = new(leadership);
 
     /// <summary>A node that does not repeat that it leaves has thought better of it, or is gone.</summary>
     private static readonly TimeSpan LeavingForgottenAfter = TimeSpan.FromSeconds(10);
 
     public void Register(RegisterNode command, IActorRef client)
     {
-        var image = leadership.Tip.Image;
-        if (command.ClusterId != Guid.Empty && command.ClusterId != image.ClusterId)
-        {
-            Reject(command, client, OtherCluster(command.ClusterId, image));
-            return;
-        }
-
         var id = new NodeId(command.Node);
-        if (leadership.Tip.GivenUpFolders.Contains(command.FolderId))
+        var known = leadership.Tip.Image.Nodes.GetValueOrDefault(id);
+        if (command.IsRunning)
         {
-            Reject(command, client, $"node {id} was removed with its data, and its replicas were reassigned: start it with an empty data folder");
+            Verify(command, known, client);
             return;
         }
 
-        if (command.EventsVersion < image.ClusterVersion)
-        {
-            Reject(command, client, $"node {id} is too old for a cluster with metadata version {image.ClusterVersion}: upgrade it");
-            return;
-        }
-
-        image.Nodes.TryGetValue(id, out var known);
         if (WhyNotJoin(command, known) is { } reason)
         {
             Reject(command, client, reason);
+            return;
+        }
+
+        if (known is not null && _conflicts.Exists(command, known))
+        {
+            if (_conflicts.IsConfirmed(command, known))
+            {
+                Reject(command, client,
+                    $"node id {id} is in use by the node at {known.AkkaAddress}: choose another id (--node-id, broker.node-id)");
+            }
+
             return;
         }
 
@@ -193,10 +192,11 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
     /// <summary>Compares the members that Akka.Cluster sees with the image.</summary>
     public void OnTick()
     {
+        _conflicts.OnTick();
         List<IMetadataEvent> events = [];
         foreach (var node in leadership.Tip.Image.Nodes.Values)
         {
-            var isAlive = leadership.Peers.IsReachable(node.AkkaAddress) || node.Id == leadership.Settings.Node.Id;
+            var isAlive = leadership.Peers.IsReachable(node) || node.Id == leadership.Settings.Node.Id;
             if (!isAlive && node is { IsOnline: true, IsLeaving: true, IsDrained: true })
             {
                 Gone(node);    // its process can end before its last message is sent
@@ -233,7 +233,7 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
         return (held.Count(partition => partition.Replicas.Count(IsThere) * 2 <= partition.Replicas.Length), held.Length);
 
         bool IsThere(NodeId other) => other != node && image.Nodes.TryGetValue(other, out var found)
-            && (other == leadership.Settings.Node.Id || leadership.Peers.IsReachable(found.AkkaAddress));
+            && (other == leadership.Settings.Node.Id || leadership.Peers.IsReachable(found));
     }
 
     /// <summary>How many partitions a node has, alone or with others.</summary>
@@ -291,16 +291,41 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
     private void Accept(IActorRef client, int incarnation, Guid folder) =>
         client.Tell(new NodeAccepted(leadership.Committed.ClusterId, incarnation, membership(), leadership.Committed.Version, folder));
 
-    private string? WhyNotJoin(RegisterNode command, NodeImage? known) =>
-        known is null ? StoreRules.WhyNotGrow(leadership.Settings, leadership.Tip.Image)
-        : known.AkkaAddress != command.AkkaAddress && leadership.Peers.IsReachable(known.AkkaAddress)
-            ? $"node id {known.Id} is in use by the node at {known.AkkaAddress}: choose another id (--node-id, broker.node-id)"
-        : null;
+    private string? WhyNotJoin(RegisterNode command, NodeImage? known)
+    {
+        var (image, id) = (leadership.Tip.Image, command.Node);
+        return command.ClusterId != Guid.Empty && command.ClusterId != image.ClusterId ? OtherCluster(command.ClusterId, image)
+            : leadership.Tip.GivenUpFolders.Contains(command.FolderId)
+                ? $"node {id} was removed with its data, and its replicas were reassigned: start it with an empty data folder"
+            : command.EventsVersion < image.ClusterVersion
+                ? $"node {id} is too old for a cluster with metadata version {image.ClusterVersion}: upgrade it"
+            : known is null ? StoreRules.WhyNotGrow(leadership.Settings, image)
+            : IsSuperseded(command, known)
+                ? $"node {id} has run with another data folder since this one, last at {known.AkkaAddress}: use that one. "
+                    + "If it is lost, start the node with an empty data folder, while the other nodes run"
+            : null;
+    }
+
+    /// <summary>To register an older data directory would raise the incarnation, and lock out the current directory as well.</summary>
+    private static bool IsSuperseded(RegisterNode command, NodeImage known) =>
+        command.ClusterId != Guid.Empty && command.FolderId != known.FolderId && command.Incarnation <= known.Incarnation;
+
+    /// <summary>Tells a running process that it was removed or replaced while it could not be reached.</summary>
+    private void Verify(RegisterNode command, NodeImage? known, IActorRef client)
+    {
+        var isCurrent = known?.FolderId == command.FolderId && known.AkkaAddress == command.AkkaAddress;
+        if (!isCurrent && command.ClusterId == leadership.Tip.Image.ClusterId)
+        {
+            Reject(command, client, known is null
+                ? $"node {command.Node} was removed from the cluster"
+                : $"another process has registered as node {command.Node}, at {known.AkkaAddress}");
+        }
+    }
 
     private void Reject(RegisterNode command, IActorRef client, string reason)
     {
         leadership.Log.Warning("Node {0} at {1} is refused: {2}", command.Node, command.AkkaAddress, reason);
-        client.Tell(new NodeRejected(reason));
+        client.Tell(new NodeRejected(reason, command.FolderId, command.IsRunning));
     }
 
     /// <summary>Why a node with another cluster's data folder is refused.</summary>

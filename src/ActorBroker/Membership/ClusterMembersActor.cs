@@ -15,6 +15,9 @@ internal sealed class ClusterMembersActor : ReceiveActor, IWithTimers
     /// <summary>A node says its number by a role, <c>node-3</c>.</summary>
     public const string RolePrefix = "node-";
 
+    /// <summary>Another role has the ID of its data directory.</summary>
+    public const string FolderRolePrefix = "folder-";
+
     /// <summary>Nothing tells that this node has stopped to hear a member that others could not reach before.</summary>
     private static readonly TimeSpan ListenInterval = TimeSpan.FromMilliseconds(500);
 
@@ -53,7 +56,8 @@ internal sealed class ClusterMembersActor : ReceiveActor, IWithTimers
         Context.Parent.Tell(new MembersSeen(
             [.. state.Members.Order(Comparer<Member>.Create((one, other) => one.IsOlderThan(other) ? -1 : other.IsOlderThan(one) ? 1 : 0))
                 .Select(member => new ClusterMember(
-                    member.Address, NodeOf(member), member.Status, !state.Unreachable.Contains(member) || Hears(member.Address)))],
+                    member.Address, NodeOf(member), member.Status, !state.Unreachable.Contains(member) || Hears(member.Address),
+                    FolderOf(member)))],
             _awaitsSeeds));
         if (state.Unreachable.Count > 0)
         {
@@ -76,6 +80,10 @@ internal sealed class ClusterMembersActor : ReceiveActor, IWithTimers
 
         return NodeId.None;
     }
+
+    private static Guid FolderOf(Member member) =>
+        member.Roles.FirstOrDefault(role => role.StartsWith(FolderRolePrefix, StringComparison.Ordinal)) is { } found
+        && Guid.TryParseExact(found.AsSpan(FolderRolePrefix.Length), "N", out var folder) ? folder : Guid.Empty;
 
     private sealed record ListenTick;
 }

@@ -48,21 +48,26 @@ internal sealed class ClusterPeers(Address self)
         return null;
     }
 
-    /// <summary>Whether a process at this address is a member, and is heard.</summary>
-    public bool IsReachable(string address) => _members.Any(member => member.Text == address && member.IsHeard);
+    /// <summary>Whether the process that has registered as this node is a member, and is heard.</summary>
+    public bool IsReachable(NodeImage node) => _members.Any(member => member.IsHeard && member.Is(node));
 
-    /// <summary>Where a node is reached; several members with one number are told apart by <paramref name="registered"/>, the address that the image knows.</summary>
-    public Address? Find(NodeId node, string registered)
+    /// <summary>Whether a process with this node ID is a member at this address, and is heard.</summary>
+    public bool IsReachable(NodeId node, Address address) =>
+        _members.Any(member => member.IsHeard && member.Node == node && member.Address.Equals(address));
+
+    /// <summary>The member at an address; the youngest, if a previous process is still listed.</summary>
+    public ClusterMember? At(Address address) => _members.LastOrDefault(member => member.Address.Equals(address));
+
+    /// <summary>The member that is a node, among all that claim its ID.</summary>
+    /// <param name="registered">What the image knows of the node, which may be out of date or nothing.</param>
+    public ClusterMember? Find(NodeId node, NodeImage? registered) =>
+        _members.Where(member => member.Node == node).Reverse().MaxBy(member => Rank(member, registered));
+
+    /// <summary>A node that has moved counts before it has registered again: the metadata quorum may need its vote for that.</summary>
+    private static int Rank(ClusterMember member, NodeImage? registered) => registered switch
     {
-        ClusterMember? found = null;
-        foreach (var member in _members)
-        {
-            if (member.Node == node && (found is null || member.Text == registered || (found.Text != registered && member.IsHeard)))
-            {
-                found = member;
-            }
-        }
-
-        return found?.Address;
-    }
+        not null when member.Is(registered) => member.IsHeard ? 4 : 2,
+        not null when member.IsHeard && member.HasDataOf(registered) => 3,
+        _ => member.IsHeard ? 1 : 0,
+    };
 }

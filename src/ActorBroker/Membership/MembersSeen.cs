@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.Cluster;
 using ActorBroker.Messages;
 using Akka.Actor;
 using Akka.Cluster;
@@ -13,7 +14,8 @@ internal sealed record MembersSeen(ImmutableArray<ClusterMember> Members, bool A
 /// <summary>A process that has joined.</summary>
 /// <param name="Node">The number that it says it has; several may say the same (a restart, a conflict).</param>
 /// <param name="IsReachable">False: nobody hears it now.</param>
-internal sealed record ClusterMember(Address Address, NodeId Node, MemberStatus Status, bool IsReachable)
+/// <param name="Folder">The ID of its data directory; empty before release 1.2.0.</param>
+internal sealed record ClusterMember(Address Address, NodeId Node, MemberStatus Status, bool IsReachable, Guid Folder = default)
 {
     /// <summary>As the image has it.</summary>
     public string Text { get; } = Address.ToString();
@@ -24,4 +26,10 @@ internal sealed record ClusterMember(Address Address, NodeId Node, MemberStatus 
     public bool IsFull => IsUp || Status is MemberStatus.Leaving;
 
     public bool IsHeard => IsReachable && Status is not (MemberStatus.Down or MemberStatus.Removed or MemberStatus.Exiting);
+
+    /// <summary>Whether it has this node's ID and data directory, at any address.</summary>
+    public bool HasDataOf(NodeImage node) => Node == node.Id && Folder == node.FolderId;
+
+    /// <summary>Whether it is the process that has registered as this node. An address alone says nothing: addresses are reused.</summary>
+    public bool Is(NodeImage node) => Node == node.Id && Text == node.AkkaAddress && (Folder == node.FolderId || Folder == Guid.Empty);
 }

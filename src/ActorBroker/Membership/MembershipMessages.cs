@@ -9,9 +9,14 @@ namespace ActorBroker.Membership;
 /// <param name="ClusterId">The cluster that the node's data folder belongs to; empty: none yet.</param>
 /// <param name="Incarnation">Of the metadata in that folder.</param>
 /// <param name="EventsVersion">The node's <see cref="MetadataState.EventsVersion"/>; 0 before version 9.</param>
+/// <param name="IsRunning">A registered process verifies that it still is this node. Answered only if it is not.</param>
 internal sealed record RegisterNode(
     int Node, Guid FolderId, Guid ClusterId, int Incarnation, string Host, int Port, string? Rack, string AkkaAddress,
-    ListenerAddress[]? Listeners = null, int EventsVersion = 0) : IPeerMessage;
+    ListenerAddress[]? Listeners = null, int EventsVersion = 0, bool IsRunning = false) : IPeerMessage
+{
+    /// <summary>The first <see cref="MetadataState.EventsVersion"/> whose nodes read <see cref="IsRunning"/>.</summary>
+    public const int VerifiedSince = 10;
+}
 
 /// <summary>Reply of the metadata leader: the node is registered.</summary>
 /// <param name="Membership">The metadata log's group, for a node that begins to follow it.</param>
@@ -21,7 +26,9 @@ internal sealed record NodeAccepted(
     Guid ClusterId, int Incarnation, StoredMembership Membership, long Version, Guid? FolderId = null) : IPeerMessage;
 
 /// <summary>Reply: the node cannot be part of this cluster. It ends.</summary>
-internal sealed record NodeRejected(string Reason) : IPeerMessage;
+/// <param name="FolderId">Of the request; null before release 1.2.0.</param>
+/// <param name="IsRunning">Of the request.</param>
+internal sealed record NodeRejected(string Reason, Guid? FolderId = null, bool IsRunning = false) : IPeerMessage;
 
 /// <summary>Reply of a node that does not lead.</summary>
 /// <param name="HasMetadata">Whether it is part of a founded cluster.</param>

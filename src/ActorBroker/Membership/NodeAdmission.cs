@@ -1,3 +1,4 @@
+using ActorBroker.Messages;
 using Akka.Actor;
 
 namespace ActorBroker.Membership;
@@ -15,7 +16,7 @@ internal sealed class NodeAdmission(ClusterPeers peers, Func<TimeSpan> now)
     /// <summary>Longer than an election takes, also after a node was expelled.</summary>
     private static readonly TimeSpan RemindEvery = TimeSpan.FromSeconds(30);
 
-    private readonly Dictionary<Address, bool> _answers = [];
+    private readonly Dictionary<Address, (bool HasMetadata, (NodeId, Guid)? From)> _answers = [];
     private TimeSpan _nextQuestion;
     private TimeSpan? _upSince;
     private TimeSpan? _reminded;
@@ -28,11 +29,11 @@ internal sealed class NodeAdmission(ClusterPeers peers, Func<TimeSpan> now)
 
     /// <summary>This member may found a cluster.</summary>
     public bool MayFound => peers.IsOldest && !peers.AwaitsSeeds
-        && peers.Others.All(other => _answers.TryGetValue(other, out var hasMetadata) && !hasMetadata);
+        && peers.Others.All(other => AnswerAt(other) == false);
 
     /// <summary>Nobody objects.</summary>
     public bool MayServe => IsAccepted && peers.IsUp
-        && (peers.Others.All(_answers.ContainsKey) || now() - _upSince > AnswersWithin);
+        && (peers.Others.All(other => AnswerAt(other) is not null) || now() - _upSince > AnswersWithin);
 
     /// <summary>Whether it is time to ask everybody.</summary>
     public bool IsDue()
@@ -63,12 +64,18 @@ internal sealed class NodeAdmission(ClusterPeers peers, Func<TimeSpan> now)
         return isDue;
     }
 
-    public void Answered(Address from, bool hasMetadata) => _answers[from] = hasMetadata;
+    public void Answered(Address from, bool hasMetadata) => _answers[from] = (hasMetadata, IdentityAt(from));
 
     public void Accepted(Address from, long version)
     {
-        _answers[from] = true;
+        Answered(from, hasMetadata: true);
         IsAccepted = true;
         Version = version;
     }
+
+    /// <summary>An answer does not count for another node that has taken over the address since.</summary>
+    private bool? AnswerAt(Address address) =>
+        _answers.TryGetValue(address, out var answer) && answer.From == IdentityAt(address) ? answer.HasMetadata : null;
+
+    private (NodeId, Guid)? IdentityAt(Address address) => peers.At(address) is { } member ? (member.Node, member.Folder) : null;
 }

@@ -44,7 +44,7 @@ internal sealed class PeerLinks(ActorSystem system, IActorRef controller, IActor
     /// <summary>A node's controller through Akka.Remote.</summary>
     public IActorRef At(Address address) => _remote.At(address);
 
-    public bool IsReachable(int node) => Find(node) is { } link && peers.IsReachable(link.Address.ToString());
+    public bool IsReachable(int node) => Find(node) is { } link && peers.IsReachable(new NodeId(node), link.Address);
 
     public bool IsReachable(IActorRef link) => _links.Any(each => each.Value.Actor.Equals(link) && IsReachable(each.Key));
 }

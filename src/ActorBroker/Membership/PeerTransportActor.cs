@@ -3,6 +3,7 @@ using System.Runtime.Serialization;
 using ActorBroker.Cluster;
 using ActorBroker.Messages;
 using ActorBroker.Replication;
+using ActorBroker.Storage;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Serialization;
@@ -25,6 +26,7 @@ internal sealed class PeerTransportActor : ReceiveActor
     private readonly ClusterPeers _peers;
     private readonly RemoteControllers _remote = new(Context.System);
     private readonly Dictionary<int, PeerTicket> _tickets = [];
+    private readonly Dictionary<int, (Address Address, Guid Folder)> _ticketIssuers = [];
     private readonly SortedSet<int> _awaitingTicket = [];
     private readonly HashSet<int> _preconnected = [];
     private readonly HashSet<int> _warnedOf = [];
@@ -59,6 +61,8 @@ internal sealed class PeerTransportActor : ReceiveActor
 
     public static Props Props(PeerTransportSettings settings, ReplicaPeers replicaPeers) =>
         Akka.Actor.Props.Create(() => new PeerTransportActor(settings, replicaPeers)).WithDispatcher("broker.control-dispatcher");
+
+    protected override SupervisorStrategy SupervisorStrategy() => new NodeSupervisor(mayRestart: _ => true);
 
     protected override void PreRestart(Exception reason, object message)
     {
@@ -112,6 +116,7 @@ internal sealed class PeerTransportActor : ReceiveActor
         _members = members;
         _peers.Follow(members);
         _remote.KeepOnly(_peers.Others);
+        RevokeReplacedTickets();
         Preconnect();
         UpdateController();
     }
@@ -119,6 +124,7 @@ internal sealed class PeerTransportActor : ReceiveActor
     private void OnAttach(AttachController command)
     {
         (_controller, _registered) = (Sender, command.Nodes);
+        RevokeReplacedTickets();
         Preconnect();
         UpdateController();
         foreach (var node in _awaitingTicket)
@@ -127,6 +133,19 @@ internal sealed class PeerTransportActor : ReceiveActor
         }
 
         _awaitingTicket.Clear();
+    }
+
+    /// <summary>A link would stay connected to a process that has lost its node ID to another, for as long as that one runs.</summary>
+    private void RevokeReplacedTickets()
+    {
+        foreach (var (node, issuer) in _ticketIssuers)
+        {
+            if (MemberOf(node) is { } member && (member.Address, member.Folder) != issuer)
+            {
+                _ticketIssuers.Remove(node);
+                LinkTo(node).Tell(new TicketRevoked());
+            }
+        }
     }
 
     /// <summary>Connects before a link is needed, so that a failover does not wait for the handshake.</summary>
@@ -183,14 +202,16 @@ internal sealed class PeerTransportActor : ReceiveActor
             return;
         }
 
-        _remote.At(address).Tell(
-            new PeerTicket(Identity.Node, Identity.Places, Identity.Key.TicketFor(node), MetadataState.EventsVersion, KeepsReceipts: true));
+        _remote.At(address).Tell(new PeerTicket(
+            Identity.Node, Identity.Places, Identity.Key.TicketFor(node), MetadataState.EventsVersion, KeepsReceipts: true, For: node));
     }
 
     private void OnTicket(PeerTicket ticket)
     {
-        if (KnowsRegisteredNodes && !ticket.Places.IsDefaultOrEmpty && Sender.Path.Address.Equals(AddressOf(ticket.Node)))
+        if (KnowsRegisteredNodes && !ticket.Places.IsDefaultOrEmpty && (ticket.For ?? Identity.Node) == Identity.Node
+            && MemberOf(ticket.Node) is { } issuer && Sender.Path.Address.Equals(issuer.Address))
         {
+            _ticketIssuers[ticket.Node] = (issuer.Address, issuer.Folder);
             _tickets[ticket.Node] = ticket;
             UpdateController();
             LinkTo(ticket.Node).Tell(ticket);
@@ -200,7 +221,7 @@ internal sealed class PeerTransportActor : ReceiveActor
     /// <summary>Warns once about a node that Akka.Cluster reaches and its link does not, which suggests a wrong listener address.</summary>
     private void OnUnreachable(NodeUnheard failure)
     {
-        if (AddressOf(failure.Node) is { } address && _peers.IsReachable(address.ToString()) && _warnedOf.Add(failure.Node))
+        if (MemberOf(failure.Node) is { IsHeard: true } && _warnedOf.Add(failure.Node))
         {
             _log.Warning(
                 "Node {0} cannot be reached at {1}: {2}. Nodes talk to each other at their Kafka listeners, see broker.kafka.listeners",
@@ -208,11 +229,13 @@ internal sealed class PeerTransportActor : ReceiveActor
         }
     }
 
+    private Address? AddressOf(int node) => MemberOf(node)?.Address;
+
     /// <returns>Null for this node, and for one that is no member.</returns>
-    private Address? AddressOf(int node)
+    private ClusterMember? MemberOf(int node)
     {
         var id = new NodeId(node);
-        return node == Identity.Node || id == NodeId.None ? null : _peers.Find(id, _registered.GetValueOrDefault(id)?.AkkaAddress ?? "");
+        return node == Identity.Node || id == NodeId.None ? null : _peers.Find(id, _registered.GetValueOrDefault(id));
     }
 
     private IActorRef LinkTo(int node)

@@ -45,6 +45,7 @@ internal sealed class PeerLane
     /// <summary>Mail that waits or is not answered, by partition.</summary>
     private readonly Dictionary<(Guid Topic, int Partition), int> _mailsOf = [];
     private IPeerConnection? _connection;
+    private byte[] _openedWith = [];
     private PeerHeartbeat? _heartbeat;
     private short _version;
     private long _bytesAhead;
@@ -114,7 +115,7 @@ internal sealed class PeerLane
     public void Open(PeerTicket ticket, PeerPlace place)
     {
         Check.That(!IsOpen && !_isOpening);
-        _isOpening = true;
+        (_isOpening, _openedWith) = (true, ticket.Ticket);
         OpenAsync(ticket.Ticket, place).PipeTo(_link, _link, failure: cause => new Lost(this, null, cause));
     }
 
@@ -215,6 +216,15 @@ internal sealed class PeerLane
             (_heardAt, _taken) = (_clock.GetTimestamp(), taken);
         }
         else if (_clock.GetElapsedTime(_heardAt) > SilentMax)
+        {
+            Close();
+        }
+    }
+
+    /// <summary>Closes a connection to any other process than the issuer of this ticket.</summary>
+    public void CloseUnlessOpenedWith(PeerTicket? ticket)
+    {
+        if (IsOpen && (ticket is null || !ticket.Ticket.AsSpan().SequenceEqual(_openedWith)))
         {
             Close();
         }

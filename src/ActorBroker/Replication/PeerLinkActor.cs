@@ -64,11 +64,15 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
             case PeerTicket ticket:
                 OnTicket(ticket);
                 break;
+            case TicketRevoked:
+                OnTicket(null);
+                break;
             case IPeerMessage letter:
                 OnMessage(letter);
                 break;
             case PeerLane.Opened opened:
                 opened.Lane.OnOpened(opened);
+                opened.Lane.CloseUnlessOpenedWith(_ticket);
                 Continue(opened.Lane);
                 break;
             case PeerLane.Lost lost:
@@ -133,11 +137,14 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
         Continue(_records);
     }
 
-    private void OnTicket(PeerTicket ticket)
+    private void OnTicket(PeerTicket? ticket)
     {
-        if (_ticket is null || !_ticket.Ticket.AsSpan().SequenceEqual(ticket.Ticket) || !_ticket.Places.SequenceEqual(ticket.Places))
+        if (_ticket is null || ticket is null
+            || !_ticket.Ticket.AsSpan().SequenceEqual(ticket.Ticket) || !_ticket.Places.SequenceEqual(ticket.Places))
         {
             _ticket = ticket;
+            _short.CloseUnlessOpenedWith(ticket);
+            _records.CloseUnlessOpenedWith(ticket);
             Timers.Cancel(_short);
             Timers.Cancel(_records);
         }
@@ -149,7 +156,11 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
     /// <summary>Sends what waits, or does what has to come before.</summary>
     private void Continue(PeerLane lane)
     {
-        if (!lane.MustOpen)
+        if (lane != _short && lane != _records)
+        {
+            lane.Dispose();    // it is from before a restart of this actor
+        }
+        else if (!lane.MustOpen)
         {
             lane.Send();
             if (lane.IsWaiting && !Timers.IsTimerActive(nameof(SilenceTick)))
@@ -177,9 +188,9 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
     private void OnLost(PeerLane.Lost lost)
     {
         var lane = lost.Lane;
-        if (lane.OnLost(lost))
+        if (lane.OnLost(lost) && _ticket is not null)
         {
-            if (lane.FailuresTotal % _ticket!.Places.Length == 0)
+            if (lane.FailuresTotal % _ticket.Places.Length == 0)
             {
                 Context.Parent.Tell(new TicketWanted(_node));    // it may have been started again
             }

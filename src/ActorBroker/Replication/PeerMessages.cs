@@ -10,8 +10,12 @@ internal sealed record AskPeerTicket(int Node) : IPeerMessage;
 /// <param name="Places">To be tried in this order.</param>
 /// <param name="Events">Which events of the metadata log the node knows, see <see cref="Cluster.MetadataState.EventsVersion"/>.</param>
 /// <param name="KeepsReceipts">As metadata leader it recognises commands that other leaders have executed.</param>
-internal sealed record PeerTicket(int Node, ImmutableArray<PeerPlace> Places, byte[] Ticket, int Events = 0, bool KeepsReceipts = false)
-    : IPeerMessage;
+/// <param name="For">The node that may use it; another may have taken over its address. Null before release 1.2.0.</param>
+internal sealed record PeerTicket(
+    int Node, ImmutableArray<PeerPlace> Places, byte[] Ticket, int Events = 0, bool KeepsReceipts = false, int? For = null) : IPeerMessage;
+
+/// <summary>Event to a <see cref="PeerLinkActor"/>: its node is now another process than the one that issued its ticket.</summary>
+internal sealed record TicketRevoked;
 
 /// <summary>Event: a link needs a <see cref="PeerTicket"/> of its node.</summary>
 internal sealed record TicketWanted(int Node);

@@ -49,7 +49,10 @@ public sealed class NodeRegistryTests
     [Fact]
     public void A_number_that_another_running_node_has_is_refused()
     {
-        _registry.Register(Registration(2) with { AkkaAddress = FakeMetadataLeader.AddressOf(9) }, _client);
+        var request = Registration(2) with { AkkaAddress = FakeMetadataLeader.AddressOf(9) };
+        _registry.Register(request, _client);
+        _leadership.Now += TimeSpan.FromSeconds(5);
+        _registry.Register(request, _client);
 
         Assert.Contains("node id 2 is in use", _client.One<NodeRejected>().Reason, StringComparison.Ordinal);
         Assert.Empty(_leadership.Proposed);

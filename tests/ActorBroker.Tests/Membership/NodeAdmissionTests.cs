@@ -46,6 +46,18 @@ public sealed class NodeAdmissionTests
     }
 
     [Fact]
+    public void An_answer_does_not_count_for_another_node_at_the_same_address()
+    {
+        Join(2, joined: 1);
+        Join(1, joined: 2);
+        _admission.Answered(AddressOf(1), hasMetadata: false);
+
+        _peers.Follow(new MembersSeen([_members.Values[0], FakeMetadataLeader.MemberAt(3, FakeMetadataLeader.AddressOf(1))]));
+
+        Assert.False(_admission.MayFound);
+    }
+
+    [Fact]
     public void A_younger_node_founds_nothing()
     {
         Join(1, joined: 1);

@@ -103,6 +103,42 @@ public sealed class PeerTransportTests : TestKit
         Assert.Equal(link, Attach(ClusterImage.Empty).Links[Peer]);
     }
 
+    [Fact]
+    public void A_ticket_for_the_previous_node_at_this_address_is_ignored()
+    {
+        Attach(ClusterImage.Empty);
+
+        _transport.Tell(new PeerTicket(Peer, [new PeerPlace("peer", 1)], [1], Events: 7, For: 9), _peer);
+
+        Assert.Null(Attach(ClusterImage.Empty).Links[Peer].EventsVersion);
+    }
+
+    [Fact]
+    public void A_link_needs_a_new_ticket_when_another_process_has_become_its_node()
+    {
+        Attach(ClusterImage.Empty);
+        _transport.Tell(new PeerTicket(Peer, [new PeerPlace("peer", 1)], [1]), _peer);
+        var link = _controller.ExpectMsg<PeersChanged>().Links[Peer].Actor;
+
+        var replacement = new ClusterMember(_peer.Ref.Path.Address, new NodeId(Peer), MemberStatus.Up, IsReachable: true, Guid.NewGuid());
+        _transport.Tell(new MembersSeen([replacement]));
+        _controller.ExpectMsg<PeersChanged>();
+        link.Tell(new LeaveProgress(1, true));
+
+        _peer.ExpectMsg(new AskPeerTicket(LinkedNodes.Sender));
+    }
+
+    [Fact]
+    public void A_failed_link_is_restarted()
+    {
+        var link = Attach(ClusterImage.Empty).Links[Peer].Actor;
+
+        link.Tell(Kill.Instance);
+        link.Tell(new LeaveProgress(1, true));
+
+        _peer.ExpectMsg(new AskPeerTicket(LinkedNodes.Sender));
+    }
+
     private PeersChanged Attach(ClusterImage image)
     {
         _transport.Tell(new AttachController(image.Nodes), _controller);

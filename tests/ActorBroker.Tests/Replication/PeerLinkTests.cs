@@ -76,6 +76,22 @@ public sealed class PeerLinkTests : TestKit
     }
 
     [Fact]
+    public async Task An_open_connection_is_not_used_after_its_ticket_was_revoked()
+    {
+        GiveTicket(Node2);
+        _link.Tell(new LeaveProgress(1, true));
+        await Eventually.TrueAsync(() => _network.Received.Length == 1);
+
+        _link.Tell(new TicketRevoked());
+        _link.Tell(new LeaveProgress(2, true));
+
+        _controller.ExpectMsg<TicketWanted>();
+        Assert.Equal([1], _network.Received);
+        GiveTicket(Node2);
+        await Eventually.TrueAsync(() => _network.Received.SequenceEqual([1, 2]));
+    }
+
+    [Fact]
     public async Task Nothing_is_sent_to_somebody_who_does_not_know_the_ticket()
     {
         _link.Tell(new PeerTicket(2, [Node2], new byte[PeerKey.Bytes]));

@@ -1,0 +1,160 @@
+using ActorBroker.Cluster;
+using ActorBroker.Controller;
+using ActorBroker.Membership;
+using ActorBroker.Messages;
+using ActorBroker.Replication;
+using static ActorBroker.Tests.Controller.FakeMetadataLeader;
+
+namespace ActorBroker.Tests.Controller;
+
+/// <summary>Node N has registered at address N. Node 1 leads.</summary>
+public sealed class NodeIdentityTests
+{
+    private static readonly Guid OtherFolder = FolderOf(77);
+    private readonly FakeMetadataLeader _leader = new();
+    private readonly Letterbox _client = new();
+    private readonly NodeRegistry _registry;
+
+    public NodeIdentityTests() => _registry = new NodeRegistry(_leader, () => new StoredMembership(-1, -1, [new(1, 0)], []));
+
+    [Theory]
+    [InlineData(4, false)]
+    [InlineData(4, true)]
+    [InlineData(3, true)]
+    public void A_lost_node_is_offline_although_another_process_has_its_address(int node, bool announcesFolder)
+    {
+        See(Member(1), Member(2), Member(node, at: 3) with { Folder = announcesFolder ? OtherFolder : Guid.Empty });
+
+        _registry.OnTick();
+
+        Assert.Equal([new NodeStatusChanged(3, IsAlive: false, false, false)], _leader.Commit());
+    }
+
+    [Fact]
+    public void Two_nodes_swap_their_addresses()
+    {
+        See(Member(1), Member(2, at: 3), Member(3, at: 2));
+
+        _registry.Register(Request(2, at: 3), _client);
+        _registry.Register(Request(3, at: 2), _client);
+        _registry.OnTick();
+        _leader.Commit();
+
+        Assert.Equal([0, 0], _client.Take().Cast<NodeAccepted>().Select(accepted => accepted.Incarnation));
+        Assert.Equal((AddressOf(3), AddressOf(2)), (Node(2).AkkaAddress, Node(3).AkkaAddress));
+        Assert.Equal(3, _leader.Committed.OnlineNodes.Count());
+    }
+
+    [Fact]
+    public void A_node_at_a_new_address_waits_until_its_previous_process_is_lost()
+    {
+        _leader.Silent.Add(new NodeId(2));
+        AskFor(30, Request(2, at: 9));
+        Assert.Empty(_client.Take());
+        Assert.Empty(_leader.Proposed);
+
+        _leader.Lost(2);
+        _registry.Register(Request(2, at: 9), _client);
+        _leader.Commit();
+
+        Assert.Equal(0, _client.One<NodeAccepted>().Incarnation);
+    }
+
+    [Theory]
+    [InlineData(1, false, 5)]
+    [InlineData(2, false, 5)]
+    [InlineData(2, true, 120)]
+    public void A_second_process_is_refused_once_the_first_has_proved_to_be_alive(int node, bool isControllerStopped, int seconds)
+    {
+        _leader.Silent.UnionWith(isControllerStopped ? [new NodeId(node)] : []);
+        AskFor(seconds, Request(node, at: 9));
+        Assert.Empty(_client.Take());
+
+        AskFor(1, Request(node, at: 9));
+
+        Assert.Contains($"node id {node} is in use", _client.One<NodeRejected>().Reason, StringComparison.Ordinal);
+        Assert.Empty(_leader.Proposed);
+    }
+
+    [Fact]
+    public void An_earlier_conflict_does_not_shorten_the_wait()
+    {
+        AskFor(4, Request(2, at: 9));
+        _leader.Now += TimeSpan.FromMinutes(10);
+        _registry.OnTick();
+
+        AskFor(4, Request(2, at: 9));
+
+        Assert.Empty(_client.Take());
+    }
+
+    [Fact]
+    public void A_leader_that_has_moved_registers_itself_while_its_previous_process_is_still_listed()
+    {
+        _leader.Settings = _leader.Settings with { Node = _leader.Settings.Node with { AkkaAddress = AddressOf(9) } };
+
+        _registry.Register(Request(1, at: 9), _client);
+        _leader.Commit();
+
+        _client.One<NodeAccepted>();
+    }
+
+    [Fact]
+    public void A_replaced_data_directory_is_refused_and_does_not_lock_out_its_replacement()
+    {
+        _leader.Have(Registered(2) with { FolderId = OtherFolder, Incarnation = 1 });
+
+        _registry.Register(Request(2, at: 2), _client);
+        _registry.Register(Request(2, at: 2) with { FolderId = OtherFolder, Incarnation = 1 }, _client);
+        Assert.Contains("has run with another data folder", _client.One<NodeRejected>().Reason, StringComparison.Ordinal);
+        _leader.Commit();
+
+        Assert.Equal(1, _client.One<NodeAccepted>().Incarnation);
+    }
+
+    [Fact]
+    public void A_running_process_learns_that_it_was_replaced_or_removed_and_changes_nothing()
+    {
+        _leader.Have(Registered(2) with { AkkaAddress = AddressOf(9) }, new NodeRemoved(3));
+
+        foreach (var (node, at) in new[] { (2, 9), (2, 2), (3, 3) })
+        {
+            _registry.Register(Request(node, at) with { IsRunning = true }, _client);
+        }
+
+        Assert.Equal(
+            [(FolderOf(2), true), (FolderOf(3), true)],
+            _client.Take().Cast<NodeRejected>().Select(each => (each.FolderId!.Value, each.IsRunning)));
+        Assert.Empty(_leader.Proposed);
+    }
+
+    [Theory]
+    [InlineData(true, false, 2)]
+    [InlineData(true, true, 2)]
+    [InlineData(false, false, 2)]
+    [InlineData(false, true, 9)]
+    public void Links_lead_to_the_registered_process_unless_it_is_lost_and_its_data_directory_has_moved(bool isHeard, bool hasMoved, int at)
+    {
+        See(Member(2) with { IsReachable = isHeard }, Member(2, at: 9) with { Folder = hasMoved ? FolderOf(2) : OtherFolder });
+
+        Assert.Equal(AddressOf(at), _leader.Peers.Find(new NodeId(2), Node(2))!.Text);
+    }
+
+    private void AskFor(int seconds, RegisterNode request)
+    {
+        for (var second = 0; second < seconds; second++, _leader.Now += TimeSpan.FromSeconds(1))
+        {
+            _registry.Register(request, _client);
+            _registry.OnTick();
+        }
+    }
+
+    private void See(params ClusterMember[] members) => _leader.Peers.Follow(new MembersSeen([.. members]));
+
+    private NodeImage Node(int node) => _leader.Committed.Nodes[new NodeId(node)];
+
+    private static ClusterMember Member(int node, int? at = null) => MemberAt(node, AddressOf(at ?? node)) with { Folder = FolderOf(node) };
+
+    private static RegisterNode Request(int node, int at) =>
+        new(node, FolderOf(node), ClusterId, 0, "localhost", 9092 + at, null, AddressOf(at));
+}
