@@ -57,7 +57,7 @@ internal sealed class HostedNode(BrokerNodeOptions options) : Setup
         while (await Task.WhenAny(node.Ended, system.WhenTerminated).ConfigureAwait(false) == node.Ended && node.WasExpelled)
         {
             Volatile.Write(ref _serving, Begin());
-            system.Log.Warning("Broker node {0} was isolated from the cluster; restarting to rejoin.", node.NodeId);
+            system.Log.Warning("Broker node {0} failed or was isolated from the cluster, see its log; restarting.", node.NodeId);
             await node.DisposeAsync().ConfigureAwait(false);
             try
             {

@@ -8,17 +8,18 @@ namespace ActorBroker.Node;
 internal static class NodeHost
 {
     /// <summary>Starts, says so in one line, waits for SIGTERM or SIGINT, stops with all data flushed. A node that the others have gone on without is
-    /// started again.</summary>
-    /// <exception cref="NodeStartException">The node cannot start.</exception>
+    /// started again, and so is one that has failed.</summary>
+    /// <exception cref="NodeStartException">The node cannot start, or keeps failing.</exception>
     public static async Task RunAsync(BrokerNodeOptions options, TextWriter output)
     {
         using var end = new EndSignal();
         try
         {
             var outage = new StrongBox<CausalEvent?>();
-            while (await RunOnceAsync(options, outage, output, end).ConfigureAwait(false))
+            var failures = new FailureBudget(TimeProvider.System);
+            while (await RunOnceAsync(options, outage, failures, output, end).ConfigureAwait(false) is { } why)
             {
-                await SayAsync(output, "the node was isolated from its cluster; restarting to rejoin").ConfigureAwait(false);
+                await SayAsync(output, why).ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException) when (end.Token.IsCancellationRequested)
@@ -28,8 +29,9 @@ internal static class NodeHost
     }
 
     /// <param name="outage">What has ended its last life, which could not be written then.</param>
-    /// <returns>Whether it is to be started again.</returns>
-    private static async Task<bool> RunOnceAsync(BrokerNodeOptions options, StrongBox<CausalEvent?> outage, TextWriter output, EndSignal end)
+    /// <returns>Why it is to be started again; null: it was told to stop.</returns>
+    private static async Task<string?> RunOnceAsync(
+        BrokerNodeOptions options, StrongBox<CausalEvent?> outage, FailureBudget failures, TextWriter output, EndSignal end)
     {
         NodeHttpServer? health = null;
         try
@@ -57,7 +59,7 @@ internal static class NodeHost
             }
 
             await SayAsync(output, $"stopped node={node.NodeId}").ConfigureAwait(false);
-            return wasExpelled && !end.Token.IsCancellationRequested;
+            return WhyRestart(node.Failure, wasExpelled, end.Token.IsCancellationRequested, failures);
         }
         finally
         {
@@ -67,6 +69,19 @@ internal static class NodeHost
             }
         }
     }
+
+    /// <returns>Null: the node stays stopped, and the process exits with 0.</returns>
+    /// <exception cref="NodeStartException">The node stays stopped after a failure.</exception>
+    internal static string? WhyRestart(string? failure, bool wasExpelled, bool isStopRequested, FailureBudget failures) => failure switch
+    {
+        null when isStopRequested => null,
+        null when wasExpelled => "the node was isolated from its cluster; restarting to rejoin",
+        null => throw new NodeStartException("the node's actor system ended unexpectedly; see the log above"),
+        _ when isStopRequested => throw new NodeStartException($"the node did not stop cleanly: {failure}"),
+        _ when failures.TryRestart() => $"the node is restarting after a failure: {failure}",
+        _ => throw new NodeStartException(
+            $"the node failed more than {FailureBudget.RestartsMax} times in {FailureBudget.Window.TotalMinutes} minutes: {failure}"),
+    };
 
     /// <summary>The broker and its HTTP port, or neither. Side by side, since each keeps a core busy with compiling.</summary>
     private static async Task<(BrokerNode Node, NodeHttpServer? Health)> StartAsync(BrokerNodeOptions options, CancellationToken end)

@@ -140,7 +140,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         _leaderships = new LeadershipChecks(self, image, directory, _log);
         _kafka = Context.ActorOf(Props.Create(() => new KafkaListenerActor(doors, services, table)), "kafka");
         _services = services;
-        Context.WatchWith(transport, new TransportStopped());
+        Context.Watch(transport);
         Serve(deadLetters);
     }
 
@@ -162,7 +162,8 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         Receive<ImagePublished>(_ => OnImage(_image.Current));
         Receive<NodeRejected>(OnRejected);
         Receive<ControllerStopped>(stopped => OnControllerStopped(stopped.Reason));
-        Receive<TransportStopped>(_ => OnTransportStopped());
+        Receive<Terminated>(ended => NodeFailure.Of(Context.System).StopNode(ended.ActorRef, cause: null));
+        Receive<NodeFailed>(OnFailed);
         Receive<LeaderElected>(OnLeaderElected);
         Receive<FollowersLag>(lag =>
         {
@@ -191,7 +192,9 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         Receive<PartitionsClosed>(_ => OnPartitionsClosed());
     }
 
-    protected override SupervisorStrategy SupervisorStrategy() => NodeSupervision.Strategy(_log);
+    /// <summary>The other children hold state that only a start of the node rebuilds, or match replies by a counter of their own.</summary>
+    protected override SupervisorStrategy SupervisorStrategy() =>
+        new NodeSupervisor(mayRestart: child => child.Path.Name is "transport" or "janitor" or "disk-watch");
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -497,22 +500,12 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         RefuseIfHopeless();
     }
 
-    /// <summary>Without its transport the node can only serve stale data, so it ends as an isolated node does.</summary>
-    private void OnTransportStopped()
+    private void OnFailed(NodeFailed failed)
     {
-        _log.Error("The peer transport stopped, see the log above. The node shuts down, and rejoins its cluster when it restarts");
-        if (_started is null)
-        {
-            _refusal ??= "the peer transport stopped, see the log";
-            RefuseIfHopeless();
-        }
-        else
-        {
-            _ = CoordinatedShutdown.Get(Context.System).Run(CoordinatedShutdown.ClusterDowningReason.Instance);
-        }
+        _refusal ??= failed.Reason;
+        RefuseIfHopeless();
+        Context.Stop(Self);
     }
-
-    private sealed record TransportStopped;
 
     private sealed record LeadersLate;
 

@@ -29,6 +29,8 @@ internal sealed class ControllerSupervisorActor : ReceiveActor
         Receive<AskPeerTicket>(node.Transport.Forward);
         Receive<PeerTicket>(node.Transport.Forward);
         Receive<ControllerFailed>(failed => _failure = failed.Reason);
+        Receive<Terminated>(
+            _ => node.Published.Substitute is not null, ended => NodeFailure.Of(Context.System).StopNode(ended.ActorRef, cause: null));
         Receive<Terminated>(_ => Replace(settings, node, $"the node's metadata cannot be read or written: {_failure}"));
         Receive<CommandTaken>(taken => { _queued.TryDequeue(out _); });
         Receive<IControllerCommand>(command => Submit(command, command));
@@ -61,7 +63,7 @@ internal sealed class ControllerSupervisorActor : ReceiveActor
     private void Replace(ControllerSettings settings, LocalNode node, string reason)
     {
         _controller = Context.ActorOf(Akka.Actor.Props.Create(() => new StoppedControllerActor(settings, node, reason)), "stopped");
-        node.Published.Substitute = _controller;
+        node.Published.Substitute = Context.Watch(_controller);
         node.Broker.Tell(new ControllerStopped(reason));
         while (_queued.TryDequeue(out var command))
         {

@@ -1,6 +1,7 @@
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Partitions;
+using ActorBroker.Storage;
 using Akka.Actor;
 using Akka.Event;
 
@@ -53,6 +54,8 @@ internal abstract class CoordinatorActor : ReceiveActor, IWithTimers, IWithUnbou
     protected long WallNow => Clock.GetUtcNow().ToUnixTimeMilliseconds();
 
     protected override void PreStart() => Self.Tell(new LoadTick());
+
+    protected override SupervisorStrategy SupervisorStrategy() => new NodeSupervisor();
 
     /// <summary>Forgets all that was read. Who waits for something of it is told to ask again.</summary>
     protected abstract void Clear();

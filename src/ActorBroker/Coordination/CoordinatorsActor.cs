@@ -3,6 +3,7 @@ using ActorBroker.Cluster;
 using ActorBroker.Controller;
 using ActorBroker.Messages;
 using ActorBroker.Partitions;
+using ActorBroker.Storage;
 using Akka.Actor;
 
 namespace ActorBroker.Coordination;
@@ -58,6 +59,9 @@ internal abstract class CoordinatorsActor : ReceiveActor, IWithTimers
 
         return (hash == int.MinValue ? 0 : Math.Abs(hash)) % partitions;
     }
+
+    /// <summary>A coordinator reloads its state after a failed command. What it lets escape, it cannot recover from.</summary>
+    protected override SupervisorStrategy SupervisorStrategy() => new NodeSupervisor();
 
     /// <param name="leader">Of the partition, in the term that the coordinator is for.</param>
     protected abstract Props PropsOf(TopicPartition partition, PartitionRoute leader);

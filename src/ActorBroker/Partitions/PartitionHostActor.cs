@@ -75,14 +75,11 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(
-        maxNrOfRetries: 3,
-        withinTimeRange: TimeSpan.FromMinutes(1),
-        localOnlyDecider: cause =>
-        {
-            _log.Error(cause, "A partition failed: {0}", cause.Message);
-            return Directive.Restart;
-        });
+    /// <summary>A partition that keeps failing goes offline alone. A failed disk worker has lost requests of many.</summary>
+    protected override SupervisorStrategy SupervisorStrategy() => new NodeSupervisor(
+        mayRestart: child => !DiskWorkers.IsWorker(child),
+        mayStop: child => !DiskWorkers.IsWorker(child),
+        onFailure: cause => _log.Error(cause, "A partition failed: {0}", cause.Message));
 
     protected override void PreStart()
     {

@@ -4,6 +4,7 @@ using ActorBroker.Groups.Consumers;
 using ActorBroker.Kafka;
 using ActorBroker.Messages;
 using ActorBroker.Partitions;
+using ActorBroker.Storage;
 using Akka.Actor;
 
 namespace ActorBroker.Shares;
@@ -43,6 +44,9 @@ internal sealed class SharesActor : ReceiveActor, IWithTimers
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
+
+    /// <summary>A share partition reloads its state after a failed request. What it lets escape, it cannot recover from.</summary>
+    protected override SupervisorStrategy SupervisorStrategy() => new NodeSupervisor();
 
     private void OnAdvance(AdvanceShareSession command)
     {

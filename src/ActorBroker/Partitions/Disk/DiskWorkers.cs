@@ -10,6 +10,9 @@ internal sealed class DiskWorkers
 {
     private const string Dispatcher = "broker.io-dispatcher";
 
+    /// <summary>The workers are siblings of the partitions' actors, so their names have a character that no topic name has.</summary>
+    private const char Mark = '@';
+
     private readonly List<IActorRef> _flushers = [];
     private readonly List<IActorRef> _folders = [];
 
@@ -17,14 +20,16 @@ internal sealed class DiskWorkers
     {
         for (var i = 0; i < threads; i++)
         {
-            _flushers.Add(host.ActorOf(Props.Create(() => new FlushActor()).WithDispatcher(Dispatcher), $"flush-{i}"));
-            _folders.Add(host.ActorOf(Props.Create(() => new FolderActor(storage)).WithDispatcher(Dispatcher), $"folders-{i}"));
+            _flushers.Add(host.ActorOf(Props.Create(() => new FlushActor()).WithDispatcher(Dispatcher), $"flush{Mark}{i}"));
+            _folders.Add(host.ActorOf(Props.Create(() => new FolderActor(storage)).WithDispatcher(Dispatcher), $"folders{Mark}{i}"));
         }
 
-        Cleaner = host.ActorOf(Props.Create(() => new CleanerActor(cleaning)).WithDispatcher(Dispatcher), "cleaner");
+        Cleaner = host.ActorOf(Props.Create(() => new CleanerActor(cleaning)).WithDispatcher(Dispatcher), $"cleaner{Mark}0");
     }
 
     public IActorRef Cleaner { get; }
+
+    public static bool IsWorker(IActorRef child) => child.Path.Name.Contains(Mark, StringComparison.Ordinal);
 
     public IActorRef FlusherOf(TopicPartition name) => Pick(_flushers, name);
 

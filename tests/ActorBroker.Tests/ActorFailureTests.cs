@@ -1,0 +1,120 @@
+using System.Text.RegularExpressions;
+using ActorBroker.Restore;
+using ActorBroker.Tests.Shares;
+using ActorBroker.Tests.Support;
+using Akka.Actor;
+
+namespace ActorBroker.Tests;
+
+/// <summary>An exception in any long-lived actor is either survived or stops the node. <see cref="Kill"/> makes an actor throw.</summary>
+public sealed class ActorFailureTests
+{
+    private const string Topic = "orders";
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+
+    /// <summary>The actors whose failure a node survives. Any other one must stop it.</summary>
+    private static readonly string[] Survived =
+    [
+        "cluster", "peers", "kafka-address", "broker/janitor", "broker/disk-watch", "broker/transport", "broker/transport/members",
+        "broker/controller/metadata", "broker/partitions/orders-N",
+    ];
+
+    [Fact]
+    public async Task A_failed_partition_host_stops_the_node_and_a_restart_recovers() => await AssertStopsAsync("broker/partitions");
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Integration)]
+    public async Task Every_actor_that_cannot_recover_stops_the_node()
+    {
+        string[] kinds = [];
+        await WithNodeAsync((node, _) => Task.FromResult(kinds = [.. node.Node.Actors().Select(KindOf).Distinct().Except(Survived)]));
+
+        // A session's failure closes its connection, other partitions are as "orders", and the unnamed actors serve one request.
+        const string Skipped = @"^broker/(kafka/client|partitions/__\w+)-N$|^broker/(groups|transactions)/\$N$";
+        kinds = [.. kinds.Where(kind => !Regex.IsMatch(kind, Skipped))];
+
+        Assert.Superset(new HashSet<string> { "broker", "broker/bucket", "broker/partitions/flush@N" }, kinds.ToHashSet());
+        await Parallel.ForEachAsync(kinds, new ParallelOptions { MaxDegreeOfParallelism = 4 }, (kind, _) => new(AssertStopsAsync(kind)));
+    }
+
+    [Fact]
+    public Task A_node_keeps_working_after_a_failure_of_each_actor_that_can_recover() => WithNodeAsync(async (node, _) =>
+    {
+        foreach (var kind in Survived)
+        {
+            var actor = await FindAsync(node, kind);
+            actor.Tell(Kill.Instance);
+
+            Assert.Equal(actor, (await actor.Ask<ActorIdentity>(new Identify(0), Patience)).Subject);
+            await node.UseNameAsync($"after-{kind.Replace('/', '.')}");
+        }
+
+        await Eventually.TrueAsync(async () => (await node.Client.ProduceBatchAsync(Topic, 0, KafkaRequests.Batch("last"))).ErrorCode == 0);
+        Assert.Equal([Topic, "last"], await node.Client.ConsumeAsync(Topic, 0));
+        Assert.Null(node.Node.Failure);
+    });
+
+    [Fact]
+    public async Task An_actor_that_keeps_failing_stops_the_node()
+    {
+        await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { Set = ["akka.loglevel=OFF"] });
+
+        for (var i = 0; i < 4; i++)
+        {
+            node.System.ActorSelection("/user/broker/janitor").Tell(Kill.Instance);
+        }
+
+        await node.Ended.WaitAsync(Patience);
+        Assert.Contains("/user/broker/janitor", node.Failure, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_failure_of_an_applications_actor_leaves_the_node_running()
+    {
+        await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { Set = ["akka.loglevel=OFF"] });
+        var actor = node.System.ActorOf(Akka.TestKit.TestActors.BlackHoleActor.Props, "application");
+
+        actor.Tell(Kill.Instance);
+
+        await actor.WatchAsync().WaitAsync(Patience);
+        Assert.Null(node.Failure);
+    }
+
+    private static Task AssertStopsAsync(string kind) => WithNodeAsync(async (node, folder) =>
+    {
+        var actor = await FindAsync(node, kind);
+
+        actor.Tell(Kill.Instance);
+
+        await Eventually.TrueAsync(() => node.Node.Ended.IsCompleted, Patience, $"the node stops without {kind}");
+        Assert.True(node.Node.WasExpelled);
+        Assert.StartsWith($"actor {actor.Path.ToStringWithoutAddress()} failed", node.Node.Failure, StringComparison.Ordinal);
+        await node.Node.StopAsync();
+        await using var restarted = await BrokerNode.StartAsync(new BrokerNodeOptions { DataFolder = folder });
+        Assert.Equal(2, (await restarted.ReadAsync(Topic)).Count);
+    });
+
+    private static async Task WithNodeAsync(Func<ShareNode, string, Task> test)
+    {
+        using var folder = new TemporaryFolder();
+        var node = BusyNode.Create(folder.Path);
+        await node.InitializeAsync();
+        try
+        {
+            node.Node.System.ActorSelection("/user/broker").Tell(new BucketUsed());
+            await node.UseNameAsync(Topic);
+            await test(node, folder.Path);
+        }
+        finally
+        {
+            await node.DisposeAsync();
+        }
+    }
+
+    private static async Task<IActorRef> FindAsync(ShareNode node, string kind) =>
+        (await Eventually.GetAsync(
+            () => node.Node.Actors().FirstOrDefault(actor => KindOf(actor) == kind), actor => actor is not null, what: kind))!;
+
+    /// <summary>The path below <c>/user</c>, with N for numbers and generated names.</summary>
+    private static string KindOf(IActorRef actor) => Regex.Replace(string.Join('/', actor.Path.Elements.Skip(1)), @"\d+|(?<=\$)[^/]+", "N");
+}
