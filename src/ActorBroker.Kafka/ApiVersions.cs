@@ -59,9 +59,10 @@ public static class ApiVersions
         [ApiKey.UnregisterBroker] = (0, 0),
         [ApiKey.DescribeProducers] = (0, 0),
         [ApiKey.DescribeTransactions] = (0, 0),
-        [ApiKey.ListTransactions] = (0, 1),
+        [ApiKey.ListTransactions] = (0, 2),
         [ApiKey.ConsumerGroupHeartbeat] = (0, 1),
         [ApiKey.ConsumerGroupDescribe] = (0, 1),
+        [ApiKey.ListClientMetricsResources] = (0, 1),    // Kafka 4.1 renamed it to ListConfigResources
         [ApiKey.DescribeTopicPartitions] = (0, 0),
         [ApiKey.ShareGroupHeartbeat] = (1, 1),
         [ApiKey.ShareGroupDescribe] = (1, 1),

@@ -43,6 +43,7 @@ internal sealed class RequestTable
             new DeleteRecordsHandler(),
             new CreatePartitionsHandler(),
             new DescribeConfigsHandler(),
+            new ListConfigResourcesHandler(),
             new AlterConfigsHandler(),
             new IncrementalAlterConfigsHandler(),
             new InitProducerIdHandler(),

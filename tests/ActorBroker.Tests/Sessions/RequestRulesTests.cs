@@ -86,6 +86,7 @@ public sealed class RequestRulesTests : KafkaKit
         new(new DescribeTransactionsRequest { TransactionalIds = ["x"] }, 0, (Describe, ResourceKind.TransactionalId, "x")),
         new(new ListTransactionsRequest(), 0),
         OnCluster(new WriteTxnMarkersRequest { Markers = [new() { Topics = [new() { Name = "t", PartitionIndexes = [0] }] }] }, 1, ClusterAction),
+        OnCluster(new ListClientMetricsResourcesRequest(), 1, DescribeConfigs),
         OnCluster(new DescribeLogDirsRequest { Topics = null }, 4, Describe),
         OnCluster(new ElectLeadersRequest(), 2, Alter),
         OnCluster(new AlterPartitionReassignmentsRequest(), 0, Alter),

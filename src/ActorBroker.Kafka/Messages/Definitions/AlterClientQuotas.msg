@@ -13,7 +13,7 @@ response AlterClientQuotasResponse key=49 versions=0-1 flexible=1+
   ThrottleTimeMs int32 0+
   Entries []EntryData 0+
     ErrorCode int16 0+
-    ErrorMessage string 0+ null=0+
+    ErrorMessage string 0+ null=0+ default=null
     Entity []EntityData 0+
       EntityType string 0+
       EntityName string 0+ null=0+

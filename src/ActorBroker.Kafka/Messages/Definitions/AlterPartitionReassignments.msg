@@ -9,10 +9,10 @@ request AlterPartitionReassignmentsRequest key=45 versions=0 flexible=0+
 response AlterPartitionReassignmentsResponse key=45 versions=0 flexible=0+
   ThrottleTimeMs int32 0+
   ErrorCode int16 0+
-  ErrorMessage string 0+ null=0+
+  ErrorMessage string 0+ null=0+ default=null
   Responses []ReassignableTopicResponse 0+
     Name string 0+
     Partitions []ReassignablePartitionResponse 0+
       PartitionIndex int32 0+
       ErrorCode int16 0+
-      ErrorMessage string 0+ null=0+
+      ErrorMessage string 0+ null=0+ default=null

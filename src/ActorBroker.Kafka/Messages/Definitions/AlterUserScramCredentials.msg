@@ -15,4 +15,4 @@ response AlterUserScramCredentialsResponse key=51 versions=0 flexible=0+
   Results []AlterUserScramCredentialsResult 0+
     User string 0+
     ErrorCode int16 0+
-    ErrorMessage string 0+ null=0+
+    ErrorMessage string 0+ null=0+ default=null

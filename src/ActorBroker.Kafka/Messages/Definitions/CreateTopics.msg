@@ -18,7 +18,7 @@ response CreateTopicsResponse key=19 versions=0-7 flexible=5+
     Name string 0+
     TopicId uuid 7+
     ErrorCode int16 0+
-    ErrorMessage string 1+ null=0+
+    ErrorMessage string 1+ null=0+ default=null
     TopicConfigErrorCode int16 5+ tag=0:5+
     NumPartitions int32 5+ default=-1
     ReplicationFactor int16 5+ default=-1

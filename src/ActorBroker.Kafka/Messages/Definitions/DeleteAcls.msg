@@ -12,10 +12,10 @@ response DeleteAclsResponse key=31 versions=0-3 flexible=2+
   ThrottleTimeMs int32 0+
   FilterResults []DeleteAclsFilterResult 0+
     ErrorCode int16 0+
-    ErrorMessage string 0+ null=0+
+    ErrorMessage string 0+ null=0+ default=null
     MatchingAcls []DeleteAclsMatchingAcl 0+
       ErrorCode int16 0+
-      ErrorMessage string 0+ null=0+
+      ErrorMessage string 0+ null=0+ default=null
       ResourceType int8 0+
       ResourceName string 0+
       PatternType int8 1+ default=3

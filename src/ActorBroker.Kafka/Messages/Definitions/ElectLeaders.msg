@@ -13,4 +13,4 @@ response ElectLeadersResponse key=43 versions=0-2 flexible=2+
     PartitionResult []PartitionResult 0+
       PartitionId int32 0+
       ErrorCode int16 0+
-      ErrorMessage string 0+ null=0+
+      ErrorMessage string 0+ null=0+ default=null

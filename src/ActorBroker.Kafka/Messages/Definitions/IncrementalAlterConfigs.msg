@@ -12,6 +12,6 @@ response IncrementalAlterConfigsResponse key=44 versions=0-1 flexible=1+
   ThrottleTimeMs int32 0+
   Responses []AlterConfigsResourceResponse 0+
     ErrorCode int16 0+
-    ErrorMessage string 0+ null=0+
+    ErrorMessage string 0+ null=0+ default=null
     ResourceType int8 0+
     ResourceName string 0+

@@ -7,7 +7,7 @@ request ListPartitionReassignmentsRequest key=46 versions=0 flexible=0+
 response ListPartitionReassignmentsResponse key=46 versions=0 flexible=0+
   ThrottleTimeMs int32 0+
   ErrorCode int16 0+
-  ErrorMessage string 0+ null=0+
+  ErrorMessage string 0+ null=0+ default=null
   Topics []OngoingTopicReassignment 0+
     Name string 0+
     Partitions []OngoingPartitionReassignment 0+

@@ -1,9 +1,10 @@
-request ListTransactionsRequest key=66 versions=0-1 flexible=0+
+request ListTransactionsRequest key=66 versions=0-2 flexible=0+
   StateFilters []string 0+
   ProducerIdFilters []int64 0+
   DurationFilter int64 1+ default=-1
+  TransactionalIdPattern string 2+ null=2+ default=null
 
-response ListTransactionsResponse key=66 versions=0-1 flexible=0+
+response ListTransactionsResponse key=66 versions=0-2 flexible=0+
   ThrottleTimeMs int32 0+
   ErrorCode int16 0+
   UnknownStateFilters []string 0+

@@ -79,7 +79,7 @@ public sealed class AlterClientQuotasResponse : IResponse
 
         public short ErrorCode { get; set; }
 
-        public string? ErrorMessage { get; set; } = "";
+        public string? ErrorMessage { get; set; }
 
         public List<EntityData> Entity { get => _entity ??= []; set => _entity = value; }
 

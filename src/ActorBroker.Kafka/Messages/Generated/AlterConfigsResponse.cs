@@ -77,7 +77,7 @@ public sealed class AlterConfigsResponse : IResponse
     {
         public short ErrorCode { get; set; }
 
-        public string? ErrorMessage { get; set; } = "";
+        public string? ErrorMessage { get; set; }
 
         public sbyte ResourceType { get; set; }
 

@@ -20,7 +20,7 @@ public sealed class AlterPartitionReassignmentsResponse : IResponse
 
     public short ErrorCode { get; set; }
 
-    public string? ErrorMessage { get; set; } = "";
+    public string? ErrorMessage { get; set; }
 
     public List<ReassignableTopicResponse> Responses { get => _responses ??= []; set => _responses = value; }
 
@@ -136,7 +136,7 @@ public sealed class AlterPartitionReassignmentsResponse : IResponse
 
         public short ErrorCode { get; set; }
 
-        public string? ErrorMessage { get; set; } = "";
+        public string? ErrorMessage { get; set; }
 
         public static ReassignablePartitionResponse Read(ref WireReader reader, short version)
         {

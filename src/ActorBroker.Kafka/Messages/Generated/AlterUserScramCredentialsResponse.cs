@@ -73,7 +73,7 @@ public sealed class AlterUserScramCredentialsResponse : IResponse
 
         public short ErrorCode { get; set; }
 
-        public string? ErrorMessage { get; set; } = "";
+        public string? ErrorMessage { get; set; }
 
         public static AlterUserScramCredentialsResult Read(ref WireReader reader, short version)
         {

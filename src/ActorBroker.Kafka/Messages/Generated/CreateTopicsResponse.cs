@@ -87,7 +87,7 @@ public sealed class CreateTopicsResponse : IResponse
 
         public short ErrorCode { get; set; }
 
-        public string? ErrorMessage { get; set; } = "";
+        public string? ErrorMessage { get; set; }
 
         public short TopicConfigErrorCode { get; set; }
 

@@ -79,7 +79,7 @@ public sealed class DeleteAclsResponse : IResponse
 
         public short ErrorCode { get; set; }
 
-        public string? ErrorMessage { get; set; } = "";
+        public string? ErrorMessage { get; set; }
 
         public List<DeleteAclsMatchingAcl> MatchingAcls { get => _matchingAcls ??= []; set => _matchingAcls = value; }
 
@@ -140,7 +140,7 @@ public sealed class DeleteAclsResponse : IResponse
     {
         public short ErrorCode { get; set; }
 
-        public string? ErrorMessage { get; set; } = "";
+        public string? ErrorMessage { get; set; }
 
         public sbyte ResourceType { get; set; }
 

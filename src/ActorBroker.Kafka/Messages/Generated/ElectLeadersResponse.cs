@@ -148,7 +148,7 @@ public sealed class ElectLeadersResponse : IResponse
 
         public short ErrorCode { get; set; }
 
-        public string? ErrorMessage { get; set; } = "";
+        public string? ErrorMessage { get; set; }
 
         public static PartitionResultData Read(ref WireReader reader, short version)
         {

@@ -77,7 +77,7 @@ public sealed class IncrementalAlterConfigsResponse : IResponse
     {
         public short ErrorCode { get; set; }
 
-        public string? ErrorMessage { get; set; } = "";
+        public string? ErrorMessage { get; set; }
 
         public sbyte ResourceType { get; set; }
 

@@ -20,7 +20,7 @@ public sealed class ListPartitionReassignmentsResponse : IResponse
 
     public short ErrorCode { get; set; }
 
-    public string? ErrorMessage { get; set; } = "";
+    public string? ErrorMessage { get; set; }
 
     public List<OngoingTopicReassignment> Topics { get => _topics ??= []; set => _topics = value; }
 

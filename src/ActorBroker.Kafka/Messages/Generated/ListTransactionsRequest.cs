@@ -9,7 +9,7 @@ using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
 
-/// <summary>ListTransactionsRequest, versions 0 to 1.</summary>
+/// <summary>ListTransactionsRequest, versions 0 to 2.</summary>
 public sealed class ListTransactionsRequest : IRequest
 {
     public ApiKey Api => ApiKey.ListTransactions;
@@ -24,9 +24,11 @@ public sealed class ListTransactionsRequest : IRequest
 
     public long DurationFilter { get; set; } = -1;
 
+    public string? TransactionalIdPattern { get; set; }
+
     public static ListTransactionsRequest Read(ref WireReader reader, short version)
     {
-        if (version < 0 || version > 1)
+        if (version < 0 || version > 2)
         {
             reader.Fail(WireError.UnknownVersion);
         }
@@ -73,6 +75,11 @@ public sealed class ListTransactionsRequest : IRequest
             message.DurationFilter = reader.ReadInt64();
         }
 
+        if (version >= 2)
+        {
+            message.TransactionalIdPattern = version >= 2 ? reader.ReadNullableString(true) : reader.ReadString(true);
+        }
+
         reader.SkipTags();
 
         return message;
@@ -95,6 +102,18 @@ public sealed class ListTransactionsRequest : IRequest
         if (version >= 1)
         {
             writer.WriteInt64(DurationFilter);
+        }
+
+        if (version >= 2)
+        {
+            if (version >= 2)
+            {
+                writer.WriteNullableString(TransactionalIdPattern, true);
+            }
+            else
+            {
+                writer.WriteString(TransactionalIdPattern ?? "", true);
+            }
         }
 
         writer.WriteUnsignedVarInt(0);

@@ -9,7 +9,7 @@ using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Messages;
 
-/// <summary>ListTransactionsResponse, versions 0 to 1.</summary>
+/// <summary>ListTransactionsResponse, versions 0 to 2.</summary>
 public sealed class ListTransactionsResponse : IResponse
 {
     public ApiKey Api => ApiKey.ListTransactions;
@@ -28,7 +28,7 @@ public sealed class ListTransactionsResponse : IResponse
 
     public static ListTransactionsResponse Read(ref WireReader reader, short version)
     {
-        if (version < 0 || version > 1)
+        if (version < 0 || version > 2)
         {
             reader.Fail(WireError.UnknownVersion);
         }

@@ -11,8 +11,8 @@ internal static class ConfigRequests
     /// <summary>A script whose variable is empty would change all topics.</summary>
     public const string NamelessTopic = "a topic needs a name; what all topics have in common are settings of the broker (type 4) without a name, such as log.retention.ms";
 
-    private const sbyte NodeLogResource = 8;
-    private const sbyte ClientMetricsResource = 16;
+    public const sbyte NodeLogResource = 8;
+    public const sbyte ClientMetricsResource = 16;
 
     /// <summary>Resources that stand in a request more than once: which of them is meant last, nobody knows.</summary>
     public static HashSet<(sbyte Type, string Name)> Repeated(IEnumerable<(sbyte Type, string Name)> resources) =>

@@ -13,6 +13,9 @@ internal sealed class FindCoordinatorHandler() : RequestHandler<FindCoordinatorR
     private const sbyte Group = 0;
     private const sbyte Transaction = 1;
 
+    /// <summary>Kafka's message for success up to version 3.</summary>
+    private const string NoError = "NONE";
+
     protected override void Handle(PendingRequest request, FindCoordinatorRequest body) => new Call(request, body).Start();
 
     private sealed class Call(PendingRequest request, FindCoordinatorRequest body) : GatherCall(request)
@@ -73,7 +76,7 @@ internal sealed class FindCoordinatorHandler() : RequestHandler<FindCoordinatorR
             else
             {
                 var only = _answers[0];
-                (_response.ErrorCode, _response.ErrorMessage) = (only.ErrorCode, only.ErrorMessage);
+                (_response.ErrorCode, _response.ErrorMessage) = (only.ErrorCode, only.ErrorCode == 0 ? NoError : only.ErrorMessage);
                 (_response.NodeId, _response.Host, _response.Port) = (only.NodeId, only.Host, only.Port);
             }
 

@@ -1,3 +1,5 @@
+using System.Text.RegularExpressions;
+using ActorBroker.Groups.Consumers;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Transactions;
@@ -10,9 +12,23 @@ internal sealed class ListTransactionsHandler() : RequestHandler<ListTransaction
     /// <summary>With two transient states of Kafka that never occur here.</summary>
     private static readonly string[] States = [.. Enum.GetNames<TransactionStatus>(), "Dead", "PrepareEpochFence"];
 
-    protected override void Handle(PendingRequest request, ListTransactionsRequest body) => new Call(request, body).Start();
+    /// <summary>A pattern takes linear time, but a large one over many long IDs could still hold the session's thread.</summary>
+    private static readonly TimeSpan MatchingMax = TimeSpan.FromSeconds(2);
 
-    private sealed class Call(PendingRequest request, ListTransactionsRequest body) : GatherCall(request)
+    protected override void Handle(PendingRequest request, ListTransactionsRequest body)
+    {
+        Regex? pattern = null;
+        if (body.TransactionalIdPattern is { Length: > 0 } text && (pattern = Re2Pattern.Read(text, out var error)) is null)
+        {
+            request.TellRefusal(error!);
+            request.Reply(new ListTransactionsResponse { ErrorCode = (short)ErrorCode.InvalidRegularExpression });
+            return;
+        }
+
+        new Call(request, body, pattern).Start();
+    }
+
+    private sealed class Call(PendingRequest request, ListTransactionsRequest body, Regex? pattern) : GatherCall(request)
     {
         private readonly ListTransactionsResponse _response = new();
 
@@ -34,12 +50,26 @@ internal sealed class ListTransactionsHandler() : RequestHandler<ListTransaction
 
             _response.ErrorCode = (short)listed.Error.ToErrorCode();
             var now = Request.Node.Clock.GetUtcNow().ToUnixTimeMilliseconds();
-            _response.TransactionStates = [.. listed.Transactions.Where(transaction => IsWanted(transaction, now)).Select(transaction => new ListTransactionsResponse.TransactionStateData
+            var began = Request.Node.Clock.GetTimestamp();
+            foreach (var transaction in listed.Transactions.Where(transaction => IsWanted(transaction, now)))
             {
-                TransactionalId = transaction.TransactionalId,
-                ProducerId = transaction.ProducerId,
-                TransactionState = transaction.Status.ToString(),
-            })];
+                if (pattern is not null && Request.Node.Clock.GetElapsedTime(began) > MatchingMax)
+                {
+                    Request.TellRefusal($"matching the transactional IDs takes over {MatchingMax.TotalSeconds} s: use a simpler pattern");
+                    (_response.ErrorCode, _response.TransactionStates) = ((short)ErrorCode.InvalidRegularExpression, []);
+                    return;
+                }
+
+                if (pattern?.IsMatch(transaction.TransactionalId) != false)
+                {
+                    _response.TransactionStates.Add(new()
+                    {
+                        TransactionalId = transaction.TransactionalId,
+                        ProducerId = transaction.ProducerId,
+                        TransactionState = transaction.Status.ToString(),
+                    });
+                }
+            }
         }
 
         protected override void TimedOut(int part) => _response.ErrorCode = (short)ErrorCode.CoordinatorNotAvailable;

@@ -43,14 +43,16 @@ internal readonly record struct NodeConfigChange(
                 continue;
             }
 
-            if (config.Operation is not (SettingOperation.Set or SettingOperation.Delete))
+            var isDynamic = config.Name == NodeConfigs.Drain || NodeConfigs.RateOf(config.Name) is not null;
+            if (!Enum.IsDefined(config.Operation)
+                || (isDynamic && config.Operation is not (SettingOperation.Set or SettingOperation.Delete)))
             {
                 return (ErrorCode.InvalidConfig, $"{config.Name} is not a list: it can be set (operation 0) and deleted (1)");
             }
 
             var wrong = config.Name == NodeConfigs.Drain && !isForAll ? ReadDrain(config, ref change)
                 : NodeConfigs.RateOf(config.Name) is { } rate ? ReadRate(config, rate, ref change)
-                : IsDeletion(config) || described.Any(each => each.Name == config.Name && each.Value == config.Value) ? null
+                : IsDeletion(config) || IsUnchanged(config, described) ? null
                 : NodeConfigs.DefaultOf(config.Name) is not null ? $"{config.Name} is cluster-wide: set it for the resource without a name (kafka-configs --entity-default)"
                 : config.Name == NodeConfigs.Drain ? $"{config.Name} is for one node: name it"
                 : $"{config.Name} cannot be changed while the node runs; {NodeConfigs.Changeable}";
@@ -91,6 +93,9 @@ internal readonly record struct NodeConfigChange(
     }
 
     private static bool IsDeletion(SettingChange config) => config.Operation == SettingOperation.Delete;
+
+    private static bool IsUnchanged(SettingChange config, NodeSetting[] described) =>
+        config.Operation == SettingOperation.Set && described.Any(each => each.Name == config.Name && each.Value == config.Value);
 
     private static string? ReadDrain(SettingChange config, ref NodeConfigChange change)
     {

@@ -118,6 +118,7 @@ internal static class RequestRules
         OnCluster<DescribeQuorumRequest>(ApiKey.DescribeQuorum, Describe),
         OnCluster<UpdateFeaturesRequest>(ApiKey.UpdateFeatures, Alter),
         OnCluster<UnregisterBrokerRequest>(ApiKey.UnregisterBroker, Alter),
+        OnCluster<ListClientMetricsResourcesRequest>(ApiKey.ListClientMetricsResources, DescribeConfigs),
         OnCluster<DescribeClientQuotasRequest>(ApiKey.DescribeClientQuotas, DescribeConfigs),
         OnCluster<AlterClientQuotasRequest>(ApiKey.AlterClientQuotas, AlterConfigs),
         OnCluster<DescribeUserScramCredentialsRequest>(ApiKey.DescribeUserScramCredentials, Describe)

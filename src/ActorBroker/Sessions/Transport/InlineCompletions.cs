@@ -14,6 +14,9 @@ internal static class InlineCompletions
     private const string ThreadsVariable = "DOTNET_SYSTEM_NET_SOCKETS_THREAD_COUNT";
     private const string Switch = "ActorBroker.InlineSocketCompletions";
 
+    /// <summary>One core is left for the thread pool, which takes large batches and whatever a loop cannot finish in time.</summary>
+    public static int LoopCount => Math.Max(1, Environment.ProcessorCount - 1);
+
     /// <summary>Call before the process creates its first socket. With the variable set to 0, no socket completes inline, and there are
     /// no event loops.</summary>
     public static void EnableForBrokerSocketsOnly()
@@ -22,8 +25,7 @@ internal static class InlineCompletions
         AppContext.SetSwitch(Switch, isEnabled);
         Environment.SetEnvironmentVariable(ProcessWideVariable, "0");
 
-        // One core is left for the thread pool, which takes large batches and whatever a loop cannot finish in time.
-        EventLoopGroup.Shared ??= isEnabled ? EventLoopGroup.TryStart(Math.Max(1, Environment.ProcessorCount - 1)) : null;
+        EventLoopGroup.Shared ??= isEnabled ? EventLoopGroup.TryStart(LoopCount) : null;
 
         // The process-wide switch would also start a socket thread per core. Without it, one thread serves up to 30 cores.
         if (isEnabled && EventLoopGroup.Shared is null && Environment.GetEnvironmentVariable(ThreadsVariable) is null)
