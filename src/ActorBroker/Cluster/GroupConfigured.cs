@@ -8,10 +8,18 @@ internal sealed record GroupConfigured(string Group, int? SessionTimeoutMs = nul
 {
     public const string SessionTimeout = "consumer.session.timeout.ms";
     public const string HeartbeatInterval = "consumer.heartbeat.interval.ms";
+    public const string AssignmentInterval = "consumer.assignment.interval.ms";
+
+    /// <summary>The first metadata version that knows <see cref="AssignmentIntervalMs"/>.</summary>
+    public const int AssignmentIntervalSince = 10;
+
+    /// <summary>The shortest time between two target assignments (KIP-1263); null: none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? AssignmentIntervalMs { get; init; }
 
     /// <summary>A share group's settings by name; null for none. Since <see cref="IShareRpc.Since"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Dictionary<string, string>? Share { get; init; }
 
-    internal bool IsEmpty => SessionTimeoutMs is null && HeartbeatIntervalMs is null && Share is null;
+    internal bool IsEmpty => SessionTimeoutMs is null && HeartbeatIntervalMs is null && AssignmentIntervalMs is null && Share is null;
 }

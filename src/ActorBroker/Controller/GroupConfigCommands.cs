@@ -35,7 +35,11 @@ internal static class GroupConfigCommands
         var share = (before?.Share ?? []).Where(setting => !command.ShareChanges.ContainsKey(setting.Key))
             .Concat(command.ShareChanges.Where(each => each.Value is not null).Select(each => KeyValuePair.Create(each.Key, each.Value!)))
             .OrderBy(setting => setting.Key, StringComparer.Ordinal).ToDictionary();
-        after = after with { Share = share.Count > 0 ? share : null };
+        after = after with
+        {
+            AssignmentIntervalMs = command.Changes.GetValueOrDefault(GroupConfigured.AssignmentInterval, before?.AssignmentIntervalMs),
+            Share = share.Count > 0 ? share : null,
+        };
         if (leader.Peers.WhoReadsLess(leader.Tip.Image, leader.Settings.Node.Id, MetadataState.GroupConfigsSince) is { } node)
         {
             leader.Reply(sender, new ControllerRefused(command.Id, ControllerError.NotAvailable, NotUpgraded(node)));

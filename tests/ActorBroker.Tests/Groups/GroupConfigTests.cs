@@ -1,5 +1,6 @@
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
+using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Tests.Groups;
 
@@ -8,6 +9,7 @@ public sealed class GroupConfigTests(GroupProtocolTests.SharedNode shared) : ICl
 {
     private const string Session = "consumer.session.timeout.ms";
     private const string Interval = "consumer.heartbeat.interval.ms";
+    private const string Assignment = "consumer.assignment.interval.ms";
     private const sbyte Group = 32;
 
     [Fact]
@@ -32,7 +34,37 @@ public sealed class GroupConfigTests(GroupProtocolTests.SharedNode shared) : ICl
         Assert.Equal([("5000", 5), ("45000", 5)], await DescribeAsync("g"));
     }
 
+    [Fact]
+    public async Task A_change_within_the_assignment_interval_is_assigned_when_it_is_over()
+    {
+        await shared.Client.CreateTopicAsync("batched", partitions: 2);
+        Assert.Equal(ErrorCode.None, await AlterAsync("batching", Assignment, "15000"));
+        var heartbeat = new ConsumerGroupHeartbeatRequest
+        {
+            GroupId = "batching",
+            MemberId = "m",
+            RebalanceTimeoutMs = 60_000,
+            SubscribedTopicNames = [],
+            TopicPartitions = [],
+        };
+        Assert.Equal((1, 0), await BeatAsync());
+
+        (heartbeat.MemberEpoch, heartbeat.SubscribedTopicNames) = (1, ["batched"]);
+        Assert.Equal((1, 0), await BeatAsync());
+
+        Assert.Equal(ErrorCode.None, await AlterAsync("batching", Assignment, "50"));
+        await Eventually.GetAsync(BeatAsync, assigned => assigned == (2, 2));
+
+        async Task<(int Epoch, int Partitions)> BeatAsync()
+        {
+            var response = await shared.Client.AskAsync<ConsumerGroupHeartbeatResponse>(heartbeat, 1);
+            return (response.MemberEpoch, response.Assignment!.TopicPartitions.Sum(topic => topic.Partitions.Count));
+        }
+    }
+
     [Theory]
+    [InlineData("h", Assignment, "-1", ErrorCode.InvalidConfig)]
+    [InlineData("h", Assignment, "15001", ErrorCode.InvalidConfig)]
     [InlineData("", Session, "60000", ErrorCode.InvalidRequest)]
     [InlineData("h", "retention.ms", "60000", ErrorCode.InvalidConfig)]
     [InlineData("h", Session, "long", ErrorCode.InvalidConfig)]

@@ -22,6 +22,9 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
     /// <summary>Names of the topics that the members read before: they give up partitions of these later.</summary>
     private ImmutableArray<TopicShape> _formerTopics = [];
 
+    /// <summary>Null: this coordinator has not assigned the group's partitions for a member's request yet.</summary>
+    private long? _assignedAt;
+
     public string Id { get; } = id;
 
     public int Epoch { get; private set; }
@@ -97,6 +100,7 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
         }
 
         var known = Find(command.MemberId) ?? FindStatic(command.InstanceId);
+        var subscribed = known?.Profile.Subscription;
         var member = Update(command.MemberId, ProfileOf(command, known?.Profile), command.Owned, topics, now);
         PartitionSet? assigned = null;
         if (command.IsFull || member.MustHear)
@@ -108,7 +112,11 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
         var interval = command.MayTimeOutAtInterval
             ? Timing.HeartbeatIntervalMax
             : Timing.HeartbeatInterval(_members.Count, isBusy: !member.HasReached(Epoch));
-        Outbox.Add((client, new ConsumerHeartbeatAnswered(command.Id, GroupError.None, null, member.Id, member.Epoch, interval, assigned)));
+        var revokes = member.State == MemberState.Unrevoked && !member.Profile.Subscription.Equals(subscribed);
+        Outbox.Add((client, new ConsumerHeartbeatAnswered(command.Id, GroupError.None, null, member.Id, member.Epoch, interval, assigned)
+        {
+            RevokesForSubscription = revokes,
+        }));
     }
 
     /// <summary>A member says who it is, new or not: it gets its place, and comes as near to its target as it can.</summary>
@@ -135,8 +143,10 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
             }
         }
 
-        if (Epoch > TargetEpoch)
+        // A classic member would rejoin in a loop until the target is assigned.
+        if (Epoch > TargetEpoch && (profile.Classic is not null || !(now - _assignedAt < Timing.AssignmentInterval.TotalMilliseconds)))
         {
+            _assignedAt = now;
             Assign(topics);
         }
 
@@ -176,7 +186,10 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
         {
             History?.Because(ChangeOfTopics(ShapesOf(resolved)));
             Raise();
-            Assign(topics);
+            if (Timing.AssignmentInterval == TimeSpan.Zero)
+            {
+                Assign(topics);    // otherwise a heartbeat does, when the interval is over
+            }
         }
     }
 

@@ -49,6 +49,9 @@ internal sealed record ConsumerHeartbeat(
 internal sealed record ConsumerHeartbeatAnswered(
     RequestId Id, GroupError Error, string? Message, string MemberId, int Epoch, TimeSpan Interval, PartitionSet? Assigned) : IReply
 {
+    /// <summary>The member has to revoke partitions, and changed its subscription with this heartbeat.</summary>
+    public bool RevokesForSubscription { get; init; }
+
     public static ConsumerHeartbeatAnswered Refused(RequestId id, GroupError error, string message) => new(id, error, message, "", 0, TimeSpan.Zero, null);
 }
 

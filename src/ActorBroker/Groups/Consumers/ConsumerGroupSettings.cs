@@ -15,6 +15,9 @@ public sealed record ConsumerGroupSettings(TimeSpan HeartbeatIntervalMin, TimeSp
     private const int BusyHeartbeatsPerSecond = 1000;
     private static readonly TimeSpan BusyIntervalMin = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>Only a group's own setting makes it longer than zero.</summary>
+    internal TimeSpan AssignmentInterval { get; private init; }
+
     public static ConsumerGroupSettings Read(SettingsReader at)
     {
         ArgumentNullException.ThrowIfNull(at);
@@ -43,7 +46,10 @@ public sealed record ConsumerGroupSettings(TimeSpan HeartbeatIntervalMin, TimeSp
         Milliseconds(own.HeartbeatIntervalMs) ?? HeartbeatIntervalMin,
         Milliseconds(own.HeartbeatIntervalMs) ?? HeartbeatIntervalMax,
         Milliseconds(own.SessionTimeoutMs) ?? SessionTimeout,
-        Assignors);
+        Assignors)
+    {
+        AssignmentInterval = Milliseconds(own.AssignmentIntervalMs) ?? TimeSpan.Zero,
+    };
 
     private static TimeSpan? Milliseconds(int? value) => value is { } ms ? TimeSpan.FromMilliseconds(ms) : null;
 

@@ -1,3 +1,4 @@
+using ActorBroker.Groups;
 using ActorBroker.Groups.Consumers;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
@@ -9,11 +10,18 @@ internal sealed class ConsumerGroupHeartbeatHandler() : RequestHandler<ConsumerG
 {
     private const short FirstVersionWithOwnMemberId = 1;
 
+    /// <summary>librdkafka loses its state if the application unsubscribes during a revocation: it then never rejoins, or sends an
+    /// incomplete join. Within this time it can still discard the response, so a burst of changes does not meet one.</summary>
+    private static readonly TimeSpan RevocationDelay = TimeSpan.FromMilliseconds(100);
+
     protected override void Handle(PendingRequest request, ConsumerGroupHeartbeatRequest body)
     {
+        var mayBeLibrdkafka = MayBeLibrdkafka(request.ClientSoftware);
         if (Mistake(body, request.Header.Version) is { } mistake)
         {
-            Refuse(request, ErrorCode.InvalidRequest, mistake);
+            // INVALID_REQUEST is fatal for librdkafka, while an unknown member joins again with all fields.
+            var hasLostState = mayBeLibrdkafka && body is { MemberEpoch: ConsumerHeartbeat.Join, RebalanceTimeoutMs: < 0 };
+            Refuse(request, hasLostState ? ErrorCode.UnknownMemberId : ErrorCode.InvalidRequest, mistake);
             return;
         }
 
@@ -23,7 +31,7 @@ internal sealed class ConsumerGroupHeartbeatHandler() : RequestHandler<ConsumerG
             return;
         }
 
-        new GroupCall<ConsumerHeartbeatAnswered>(request, Answer, error => new ConsumerGroupHeartbeatResponse { ErrorCode = (short)error.ToErrorCode() })
+        new GroupCall<ConsumerHeartbeatAnswered>(request, Answer, Refusal) { DelayOf = mayBeLibrdkafka ? DelayOf : null }
             .Send(new ConsumerHeartbeat(
                 request.Part(0),
                 body.GroupId,
@@ -43,9 +51,16 @@ internal sealed class ConsumerGroupHeartbeatHandler() : RequestHandler<ConsumerG
             {
                 EndsWithConnection = body.EndsWithConnection,
                 Reader = request.Login.Rights.Bound,
-                MayTimeOutAtInterval = MayBeLibrdkafka(request.ClientSoftware),
+                MayTimeOutAtInterval = mayBeLibrdkafka,
             });
     }
+
+    /// <summary>Well below the interval, which is librdkafka's request timeout.</summary>
+    private static TimeSpan DelayOf(ConsumerHeartbeatAnswered answered) =>
+        !answered.RevokesForSubscription ? TimeSpan.Zero
+        : answered.Interval / 4 < RevocationDelay ? answered.Interval / 4 : RevocationDelay;
+
+    private static ConsumerGroupHeartbeatResponse Refusal(GroupError error) => new() { ErrorCode = (short)error.ToErrorCode() };
 
     /// <summary>librdkafka always sends a software name, but each of its many bindings sends its own.</summary>
     private static bool MayBeLibrdkafka(string software) => software is not ("" or "actorbroker" or "apache-kafka-java");

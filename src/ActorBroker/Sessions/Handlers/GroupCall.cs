@@ -11,6 +11,10 @@ internal sealed class GroupCall<TReply>(PendingRequest request, Func<TReply, IRe
     where TReply : class, IReply
 {
     private string _group = "";
+    private IResponse? _delayed;
+
+    /// <summary>How long to hold back the response to a reply; null: never.</summary>
+    public Func<TReply, TimeSpan>? DelayOf { get; init; }
 
     /// <summary>Sends the command.</summary>
     /// <param name="wait">How long the coordinator may hold the answer back, besides the ordinary time.</param>
@@ -41,6 +45,13 @@ internal sealed class GroupCall<TReply>(PendingRequest request, Func<TReply, IRe
             ConsumerHeartbeatAnswered heartbeat => heartbeat.Error,
             _ => GroupError.None,
         });
+        if (reply is TReply early && DelayOf?.Invoke(early) is { Ticks: > 0 } delay)
+        {
+            _delayed = answer(early);
+            request.Await(this, delay);
+            return;
+        }
+
         request.Reply(reply switch
         {
             TReply expected => answer(expected),
@@ -49,7 +60,7 @@ internal sealed class GroupCall<TReply>(PendingRequest request, Func<TReply, IRe
         });
     }
 
-    public void OnTimeout() => request.Reply(refusal(GroupError.CoordinatorNotAvailable));
+    public void OnTimeout() => request.Reply(_delayed ?? refusal(GroupError.CoordinatorNotAvailable));
 
     public void OnAbandoned()
     {

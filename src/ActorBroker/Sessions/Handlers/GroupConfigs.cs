@@ -14,7 +14,9 @@ internal static class GroupConfigs
 {
     public const sbyte Resource = 32;
     public const string Nameless = "a group resource needs a group id; the defaults for all groups are in broker.groups.consumer";
-    public static readonly ImmutableArray<string> Names = [GroupConfigured.HeartbeatInterval, GroupConfigured.SessionTimeout];
+    public static readonly ImmutableArray<string> Names =
+        [GroupConfigured.AssignmentInterval, GroupConfigured.HeartbeatInterval, GroupConfigured.SessionTimeout];
+
     public static readonly ImmutableArray<string> AllNames = [.. Names, .. ShareGroupSetting.All.Select(setting => setting.Name)];
 
     private const int IdLengthMax = 1000;
@@ -22,6 +24,9 @@ internal static class GroupConfigs
     public static IEnumerable<NodeSetting> Describe(ClusterImage image, GroupSettings settings, string group)
     {
         var own = image.GroupConfigs.GetValueOrDefault(group);
+        yield return Setting(
+            GroupConfigured.AssignmentInterval, own?.AssignmentIntervalMs, TimeSpan.Zero,
+            "The shortest time between two assignments of a group with group.protocol=consumer.");
         yield return Setting(
             GroupConfigured.HeartbeatInterval, own?.HeartbeatIntervalMs, settings.Consumers.HeartbeatIntervalMax,
             "The heartbeat interval of members with group.protocol=consumer.");
@@ -55,6 +60,12 @@ internal static class GroupConfigs
             return (ErrorCode.InvalidConfig, Sharing.ShareGroupErrors.NotUpgraded);
         }
 
+        if (values.GetValueOrDefault(GroupConfigured.AssignmentInterval) is not null
+            && !node.Metadata.Current.Supports(GroupConfigured.AssignmentIntervalSince))
+        {
+            return (ErrorCode.InvalidConfig, $"{GroupConfigured.AssignmentInterval} needs version 1.2.0: upgrade all nodes first");
+        }
+
         if (group.Length is 0 or > IdLengthMax)
         {
             return (ErrorCode.InvalidRequest, group.Length == 0 ? Nameless : $"the group id is longer than {IdLengthMax} characters");
@@ -84,6 +95,9 @@ internal static class GroupConfigs
             SettingOperation.Set when ShareGroupSetting.Find(change.Name) is { } share => ProblemOf(share, change.Value!, settings.Shares),
             _ when !AllNames.Contains(change.Name) => $"{change.Name} is not a group setting; use one of {string.Join(", ", AllNames)}",
             not SettingOperation.Set => $"{change.Name} is not a list: set it or delete it",
+            _ when change.Name == GroupConfigured.AssignmentInterval => ValueOf(change) is >= 0 and <= ShareGroupSetting.IntervalMsMax
+                ? null
+                : $"{change.Name}={change.Value} must be from 0 to {ShareGroupSetting.IntervalMsMax}",
             _ when ValueOf(change) is { } value && value >= min && value <= max => null,
             _ => $"{change.Name}={change.Value} must be from {min} (broker.groups.{minSetting}) "
                 + $"to {max} (broker.groups.session-timeout-max)",

@@ -193,6 +193,17 @@ public sealed class ConsumerGroupsOverKafkaTests : IAsyncLifetime
         Assert.Equal(ErrorCode.GroupIdNotFound, (ErrorCode)(await DescribeAsync("g")).ErrorCode);
     }
 
+    [Theory]
+    [InlineData("librdkafka", ErrorCode.UnknownMemberId)]
+    [InlineData("apache-kafka-java", ErrorCode.InvalidRequest)]
+    public async Task An_incomplete_join_makes_librdkafka_join_again(string software, ErrorCode error)
+    {
+        var hello = new ApiVersionsRequest { ClientSoftwareName = software, ClientSoftwareVersion = "1" };
+        await _client.AskAsync<ApiVersionsResponse>(hello, 3);
+
+        Assert.Equal(error, (ErrorCode)(await AskAsync(Beat("g", "me", 0), 1)).ErrorCode);
+    }
+
     private static ConsumerGroupHeartbeatRequest Join(string group, string member, Action<ConsumerGroupHeartbeatRequest>? change = null)
     {
         var request = new ConsumerGroupHeartbeatRequest
