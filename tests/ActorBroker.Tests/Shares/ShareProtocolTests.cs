@@ -34,6 +34,27 @@ public sealed class ShareProtocolTests(ShareNode node) : IClassFixture<ShareNode
         Assert.Equal((2, 2), await node.OffsetAsync("acks"));
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(10)]
+    public async Task A_fetch_of_at_most_zero_bytes_acquires_nothing(int waitMs)
+    {
+        await node.CreateAsync($"zero-{waitMs}", ["a"]);
+        using var member = await node.ConnectAsync($"zero-{waitMs}");
+        var request = member.Request(waitMs: waitMs);
+        (request.MaxBytes, request.MinBytes) = (0, 1);
+
+        var fetching = member.SendAsync(request);
+        await Eventually.TrueAsync(() =>
+        {
+            node.Clock.Advance(TimeSpan.FromMilliseconds(waitMs));
+            return fetching.IsCompleted;
+        });
+
+        Assert.Equal("", ShareSession.TextOf(await fetching));
+        Assert.NotEqual("", await member.FetchAsync());
+    }
+
     [Fact]
     public async Task Wrong_session_epochs_get_their_errors()
     {

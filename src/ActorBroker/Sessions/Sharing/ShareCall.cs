@@ -43,6 +43,7 @@ internal sealed class ShareCall(
     private int _awaited;
     private long _bytes;
     private bool _isWaiting;
+    private bool _isIdle;
     private bool _hasToldOfRefusal;
 
     public bool IsRenewal { get; init; }
@@ -51,6 +52,9 @@ internal sealed class ShareCall(
     public AcquireBudget? Budget { get; init; }
 
     public TimeSpan Wait { get; init; }
+
+    /// <summary>The fetch wants records but has no room for any. It waits all the same, or its client would fetch in a loop.</summary>
+    public bool WaitsForNothing { get; init; }
 
     public int BytesMin { get; init; }
 
@@ -114,6 +118,10 @@ internal sealed class ShareCall(
         {
             StopWaiting();
         }
+        else if (_isIdle)
+        {
+            Respond();
+        }
         else if (_awaited == 0)
         {
             request.Reply(respond(_delayedError ?? new ShareError(ErrorCode.RequestTimedOut), []));
@@ -164,7 +172,12 @@ internal sealed class ShareCall(
             }
         }
 
-        if (_awaited == 0)
+        if (_awaited == 0 && WaitsForNothing && !isClosing && Wait > TimeSpan.Zero)
+        {
+            _isIdle = true;
+            request.Await(this, Wait);
+        }
+        else if (_awaited == 0)
         {
             Respond();
         }

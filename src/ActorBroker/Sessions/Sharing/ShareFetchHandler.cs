@@ -20,6 +20,7 @@ internal sealed class ShareFetchHandler() : RequestHandler<ShareFetchRequest>(Ap
             Budget = BudgetOf(request, body),
             Wait = TimeSpan.FromMilliseconds(Math.Clamp(body.MaxWaitMs, 0, request.Node.Settings.FetchWaitMax.TotalMilliseconds)),
             BytesMin = body.MinBytes,
+            WaitsForNothing = body is { MaxBytes: <= 0, MaxRecords: > 0, MinBytes: > 0 },
         };
         foreach (var topic in body.Topics)
         {
@@ -37,7 +38,7 @@ internal sealed class ShareFetchHandler() : RequestHandler<ShareFetchRequest>(Ap
     /// <summary>A throttled client can still acknowledge, and acquires nothing.</summary>
     private static AcquireBudget? BudgetOf(PendingRequest request, ShareFetchRequest body)
     {
-        if (body.MaxRecords <= 0 || request.Quotas.DebtOf(QuotaKey.ConsumerByteRate) > TimeSpan.Zero)
+        if (body.MaxRecords <= 0 || body.MaxBytes <= 0 || request.Quotas.DebtOf(QuotaKey.ConsumerByteRate) > TimeSpan.Zero)
         {
             return null;
         }
