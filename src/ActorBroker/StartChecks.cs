@@ -20,6 +20,7 @@ internal sealed record StartChecks(string Folder, IReadOnlyList<string> Warnings
         Config config, BrokerSettings settings, string? temporaryFolder, ILogFiles files, CancellationToken cancellationToken)
     {
         List<string> warnings = [.. RemovedSettings.Warnings(config)];
+        warnings.AddRange(settings.Kafka.Listeners.Select(listener => listener.HostWarning).OfType<string>());
         if (OpenFileLimit.Allowed is { } allowed && OpenFileLimit.WarningFor(settings.OpenFilesMax, allowed) is { } tooFew)
         {
             warnings.Add(tooFew);

@@ -32,8 +32,9 @@ public sealed record KafkaSettings(
     public static KafkaSettings Read(SettingsReader at)
     {
         ArgumentNullException.ThrowIfNull(at);
+        var first = ListenerSettings.Read("", at);
         return new KafkaSettings(
-            Listeners: [ListenerSettings.Read("", at), .. at.Named("listeners").Select(named => ListenerSettings.Read(named.Name, named.At))],
+            Listeners: [first, .. at.Named("listeners").Select(named => ListenerSettings.ReadAdditional(named.Name, named.At, first))],
             ConnectionsMax: at.Count("connections-max", 1, 1_000_000),
             ConnectionsPerAddressMax: at.Count("connections-per-address-max", -1, 1_000_000) is >= 0 and var count ? count : null,
             RequestBytesMax: (int)at.Bytes("request-bytes-max", ByteSizes.KiB, ByteSizes.GiB),

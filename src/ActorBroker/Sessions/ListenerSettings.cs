@@ -12,6 +12,8 @@ namespace ActorBroker.Sessions;
 /// <param name="AdvertisedPort">0: as listened on.</param>
 public sealed record ListenerSettings(string Name, string Host, int Port, string? AdvertisedHost, int AdvertisedPort)
 {
+    private const string Automatic = "auto", Loopback = "127.0.0.1", AllAddresses = "0.0.0.0";
+
     public ListenerProtocol Protocol { get; init; }
 
     /// <summary>Whether clients show one, where TLS is spoken.</summary>
@@ -25,10 +27,44 @@ public sealed record ListenerSettings(string Name, string Host, int Port, string
     /// <summary>Whether a client can say who it is.</summary>
     public bool KnowsUsers => Mechanisms.Count > 0 || Certificates != ClientCertificates.None;
 
+    /// <summary>For the log, if the node chose a bind address that the operator may not expect.</summary>
+    internal string? HostWarning { get; private init; }
+
     public static ListenerSettings Read(string name, SettingsReader at)
     {
         ArgumentNullException.ThrowIfNull(at);
-        var host = at.OptionalText("host")?.Trim('[', ']') ?? "*";
+        return Read(name, at, at.OptionalText("host") is Automatic ? Loopback : null);
+    }
+
+    /// <summary>An additional listener. Without a host it binds as the first one does, unless it advertises another, remote address.
+    /// </summary>
+    internal static ListenerSettings ReadAdditional(string name, SettingsReader at, ListenerSettings first)
+    {
+        if (at.OptionalText("host") is not Automatic)
+        {
+            return Read(name, at, host: null);
+        }
+
+        var listener = Read(name, at, first.Host);
+        var place = $"broker.kafka.listeners.{name}";
+        return HostAddress.IsAny(first.Host) ? listener
+            : listener.AdvertisedHost is { } advertised && advertised != first.Host && !HostAddress.IsLocal(advertised) ? listener with
+            {
+                Host = AllAddresses,
+                HostWarning = $"{place} binds all addresses, because it advertises {advertised} and has no host. "
+                    + $"Set {place}.host to one address, or to {AllAddresses} to confirm this.",
+            }
+            : listener with
+            {
+                HostWarning = $"{place} has no host, so it binds only {first.Host}, as broker.kafka.host does. Before version 1.2.0 it "
+                    + $"bound all addresses. Set {place}.host to {first.Host} to confirm this, or to {AllAddresses} for all addresses.",
+            };
+    }
+
+    /// <param name="host">Null: as configured.</param>
+    private static ListenerSettings Read(string name, SettingsReader at, string? host)
+    {
+        host ??= at.OptionalText("host")?.Trim('[', ']') ?? "*";
         if (!HostAddress.IsAny(host) && !HostAddress.IsDialable(host))
         {
             throw at.Wrong("host", "is not a host address. Give one of this machine, a name that has one, or 0.0.0.0 for all.");
@@ -39,6 +75,7 @@ public sealed record ListenerSettings(string Name, string Host, int Port, string
             ? new ListenerSettings(name, host, at.Count("port", 0, 65535), advertised, at.Count("advertised-port", 0, 65535)).WithSecurity(at)
             : throw at.Wrong("advertised-host", "is not an address that a client can connect to. Give a name or address of this machine, or nothing for its own name.");
     }
+
     private ListenerSettings WithSecurity(SettingsReader at)
     {
         var protocol = Choices.TryParse<ListenerProtocol>(at.Text("protocol").Replace('_', '-'), out var named)

@@ -1,0 +1,29 @@
+using ActorBroker.Sessions;
+
+namespace ActorBroker.Tests.Sessions;
+
+/// <summary>The bind address of an additional listener. Only settings are read: nothing is bound.</summary>
+public sealed class ListenerHostTests
+{
+    [Theory]
+    [InlineData("127.0.0.1", "port = 9094", "127.0.0.1", "binds only 127.0.0.1")]
+    [InlineData("127.0.0.1", "advertised-host = localhost", "127.0.0.1", "binds only 127.0.0.1")]
+    [InlineData("192.0.2.1", "advertised-host = \"192.0.2.1\"", "192.0.2.1", "binds only 192.0.2.1")]
+    [InlineData("127.0.0.1", "advertised-host = \"broker.example.com\"", "0.0.0.0", "binds all addresses")]
+    [InlineData("0.0.0.0", "advertised-host = localhost", "0.0.0.0", null)]
+    [InlineData("::", "port = 9094", "::", null)]
+    [InlineData("127.0.0.1", "host = \"0.0.0.0\"", "0.0.0.0", null)]
+    [InlineData("0.0.0.0", "host = \"127.0.0.1\"", "127.0.0.1", null)]
+    public void A_listener_without_a_host_never_binds_more_than_the_first_in_silence(
+        string first, string added, string bound, string? warning)
+    {
+        var listener = Added($$"""broker.kafka { host = "{{first}}", listeners.added { {{added}} } }""");
+
+        Assert.Equal(bound, listener.Host);
+        Assert.Equal(warning is null, listener.HostWarning is null);
+        Assert.Contains(warning ?? "", listener.HostWarning ?? "", StringComparison.Ordinal);
+    }
+
+    private static ListenerSettings Added(string config) =>
+        BrokerSettings.Read(NodeConfig.Build(new BrokerNodeOptions { Config = config })).Kafka.Listeners[1];
+}
