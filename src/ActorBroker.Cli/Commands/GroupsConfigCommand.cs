@@ -16,7 +16,7 @@ internal static class GroupsConfigCommand
         {
             var group = context.Get(name);
             string[] reset = [.. (context.Get(deletes) ?? []).Distinct()];
-            var set = Opt.Pairs("--config", context.Get(sets)).Where(pair => !reset.Contains(pair.Key)).ToDictionary();
+            var set = Opt.Settings("--config", context.Get(sets)).Where(pair => !reset.Contains(pair.Key)).ToDictionary();
             if (set.Count + reset.Length > 0)
             {
                 await context.Admin.AlterGroupConfigsAsync(group, set, reset, ct: context.Cancellation);

@@ -72,6 +72,10 @@ internal static class Opt
             : throw new UsageException($"{option} '{text}' is not NAME=VALUE");
     })];
 
+    /// <summary>As <see cref="Pairs"/>, for settings: the last value of a name counts.</summary>
+    public static Dictionary<string, string> Settings(string option, string[]? texts) =>
+        Pairs(option, texts).GroupBy(pair => pair.Key).ToDictionary(same => same.Key, same => same.Last().Value);
+
     private static Option<long> WithDefault(string name, string help, string argument, Func<string, long?> read, long min, long max, long byDefault) => new(name)
     {
         Description = help,

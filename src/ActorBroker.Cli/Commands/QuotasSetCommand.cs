@@ -19,7 +19,7 @@ internal static class QuotasSetCommand
         return new Command("set", "Set quotas, leaving the others unchanged.") { client, limits }.Does(io, async context =>
         {
             var entity = QuotaClient.Parse(context.Get(client));
-            var set = Opt.Pairs("limit", context.Get(limits)).ToDictionary(pair => pair.Key, pair =>
+            var set = Opt.Settings("limit", context.Get(limits)).ToDictionary(pair => pair.Key, pair =>
                 double.TryParse(pair.Value, NumberStyles.Float, CultureInfo.InvariantCulture, out var value) ? value : throw new UsageException($"{pair.Key}: '{pair.Value}' is not a number"));
             await context.Admin.AlterQuotaAsync(entity, set, ct: context.Cancellation);
             context.Report(

@@ -20,7 +20,7 @@ internal static class TopicsAlterCommand
         {
             var topic = context.Get(name);
             string[] reset = context.Get(deletes) ?? [];
-            var set = Opt.Pairs("--config", context.Get(sets)).Where(pair => !reset.Contains(pair.Key)).ToDictionary();
+            var set = Opt.Settings("--config", context.Get(sets)).Where(pair => !reset.Contains(pair.Key)).ToDictionary();
             KeyValuePair<string, string?>[] changes = [.. set.Select(pair => KeyValuePair.Create(pair.Key, (string?)pair.Value)), .. reset.Distinct().Select(each => KeyValuePair.Create(each, (string?)null))];
             var factor = (int?)context.Get(replicas);
             if (changes.Length == 0 && factor is null) throw new UsageException("nothing to change: give --config NAME=VALUE, --delete-config NAME or --replication-factor N");

@@ -19,7 +19,7 @@ internal static class TopicsCreateCommand
         return new Command("create", "Create a topic.") { name, partitions, replicas, configs, ifAbsent }.Does(io, async context =>
         {
             var topic = context.Get(name);
-            var settings = Opt.Pairs("--config", context.Get(configs)).ToDictionary();
+            var settings = Opt.Settings("--config", context.Get(configs));
             var isNew = true;
             try
             {

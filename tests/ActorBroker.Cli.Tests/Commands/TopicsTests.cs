@@ -23,6 +23,21 @@ public sealed class TopicsTests(BrokerFixture broker) : IClassFixture<BrokerFixt
         Assert.DoesNotContain("life", (await broker.RunAsync("topics", "list")).Ok().Output, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("topics create twice --config retention.ms=1111111 --config retention.ms=2222222", "topics describe twice")]
+    [InlineData("topics alter TOPIC --config retention.ms=1111111 --config retention.ms=2222222", "topics describe TOPIC")]
+    [InlineData("groups config g --config share.redelivery.backoff.ms=1111111 share.redelivery.backoff.ms=2222222", "groups config g")]
+    [InlineData("quotas set client-id=twice producer_byte_rate=1111111 producer_byte_rate=2222222", "quotas list --json")]
+    public async Task The_last_value_of_a_repeated_setting_counts(string change, string show)
+    {
+        var topic = await broker.NewTopicAsync();
+
+        (await broker.RunAsync(change.Replace("TOPIC", topic, StringComparison.Ordinal).Split(' '))).Ok();
+
+        var shown = (await broker.RunAsync(show.Replace("TOPIC", topic, StringComparison.Ordinal).Split(' '))).Ok();
+        Assert.Contains("2222222", shown.Output, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Describe_shows_leader_epoch_offsets_and_settings()
     {
