@@ -19,4 +19,7 @@ public enum AppendVerdict
 
     /// <summary>Larger than a whole segment may be.</summary>
     TooLargeForSegment,
+
+    /// <summary>Its sequence numbers belong to other records, such as those of a transaction that has ended.</summary>
+    SequenceReused,
 }

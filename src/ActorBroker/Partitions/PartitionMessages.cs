@@ -39,6 +39,9 @@ public enum AppendError
     Overloaded,
     TimedOut,
     DiskFailed,
+
+    /// <summary>The producer has already used these sequence numbers for other records.</summary>
+    SequenceReused,
 }
 
 /// <summary>Why a read returned nothing.</summary>

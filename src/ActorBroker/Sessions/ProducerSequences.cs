@@ -45,6 +45,13 @@ internal sealed class ProducerSequences
         return false;
     }
 
+    /// <summary>Whether an earlier transactional batch of this epoch was refused for reusing sequence numbers.</summary>
+    /// <remarks>A batch in flight behind it may continue the stored sequence by chance. Its transaction has to be aborted anyway, and
+    /// librdkafka takes a success behind a failed batch for a fatal inconsistency.</remarks>
+    public bool NeedsEpochBump(in SentBatch batch) =>
+        batch.IsTransactional && _partitions.TryGetValue(batch.Partition, out var progress) && progress.IsOf(batch)
+        && progress.HasReusedSequence;
+
     /// <summary>Records the outcome of a batch, and returns the error code for its producer.</summary>
     /// <remarks>A batch in flight behind one that failed with a retriable error is out of order through no fault of the producer. It gets
     /// a retriable error too: after a reconnect, librdkafka 2.0 treats OUT_OF_ORDER_SEQUENCE_NUMBER there as fatal.</remarks>
@@ -57,7 +64,8 @@ internal sealed class ProducerSequences
         }
 
         int? unwritten = error == ErrorCode.None ? null : Math.Min(progress.Unwritten ?? int.MaxValue, batch.Sequence);
-        progress = progress with { Unwritten = unwritten };
+        var isReused = error == ErrorCode.UnknownProducerId && batch.IsTransactional;
+        progress = progress with { Unwritten = unwritten, HasReusedSequence = progress.HasReusedSequence || isReused };
         if (error == ErrorCode.OutOfOrderSequenceNumber && progress.InFlightBehind > 0 && batch.Sequence > progress.Retriable)
         {
             progress = progress with { InFlightBehind = progress.InFlightBehind - 1 };
@@ -88,6 +96,8 @@ internal sealed class ProducerSequences
 
         /// <summary>How many more batches may have been sent before the producer saw that error.</summary>
         public int InFlightBehind { get; init; }
+
+        public bool HasReusedSequence { get; init; }
 
         public bool IsOf(in SentBatch batch) => batch.ProducerId == ProducerId && batch.ProducerEpoch == ProducerEpoch;
     }

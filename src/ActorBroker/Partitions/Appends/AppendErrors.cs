@@ -8,6 +8,7 @@ internal static class AppendErrors
     public static AppendError Of(AppendVerdict verdict) => verdict switch
     {
         AppendVerdict.OutOfOrderSequence => AppendError.OutOfOrderSequence,
+        AppendVerdict.SequenceReused => AppendError.SequenceReused,
         AppendVerdict.InvalidProducerEpoch => AppendError.InvalidProducerEpoch,
         AppendVerdict.OutsideOfTransaction => AppendError.InvalidTransaction,
         AppendVerdict.TooLargeForSegment => AppendError.TooLargeForSegment,

@@ -218,7 +218,16 @@ internal sealed class LeaderRole(
     {
         try
         {
-            return log.Stage(command.Batch.Bytes, Epoch, command.IsAfterUnwritten, command.Held);
+            var result = log.Stage(command.Batch.Bytes, Epoch, command.IsAfterUnwritten, command.Held);
+            if (result.Verdict != AppendVerdict.Duplicate || BatchView.Of(command.Batch).IsControl)
+            {
+                return result;
+            }
+
+            WriteCollected();
+            return Duplicates.Differs(log, result.BaseOffset, BatchView.Of(command.Batch), command.Held)
+                ? new AppendResult(AppendVerdict.SequenceReused, Offset.None, Offset.None, -1)
+                : result;
         }
         catch (LogIOException)
         {

@@ -13,6 +13,7 @@ internal static class ProduceErrors
         AppendError.TooFewInSync => ErrorCode.NotEnoughReplicas,
         AppendError.TooLargeForSegment => ErrorCode.RecordListTooLarge,
         AppendError.OutOfOrderSequence => ErrorCode.OutOfOrderSequenceNumber,
+        AppendError.SequenceReused => ErrorCode.UnknownProducerId,    // clients bump their epoch; out of order is fatal for librdkafka
         AppendError.InvalidProducerEpoch => ErrorCode.InvalidProducerEpoch,
         AppendError.InvalidTransaction => ErrorCode.InvalidTxnState,
         AppendError.UnknownTransactionalId => ErrorCode.InvalidProducerIdMapping,

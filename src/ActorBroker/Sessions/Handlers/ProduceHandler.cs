@@ -96,7 +96,11 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
         protected override void Take(int part, IReply reply)
         {
             var (sent, answer) = _parts[part];
-            if (reply is Appended appended)
+            if (reply is Appended && Request.Sequences.NeedsEpochBump(sent))
+            {
+                Refuse(answer, ErrorCode.UnknownProducerId, sent.Partition.ToString(), ReusedSequence(sent));
+            }
+            else if (reply is Appended appended)
             {
                 answer.BaseOffset = _delayed?.Contains(part) == true ? -1 : appended.BaseOffset.Value;
                 answer.LogAppendTimeMs = appended.LogAppendTime;
@@ -105,7 +109,8 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
             }
             else if (reply is AppendRefused refused)
             {
-                Refuse(answer, Request.Sequences.End(sent, CodeOf(refused, sent)), sent.Partition.ToString());
+                var message = refused.Error == AppendError.SequenceReused ? ReusedSequence(sent) : null;
+                Refuse(answer, Request.Sequences.End(sent, CodeOf(refused, sent)), sent.Partition.ToString(), message);
                 answer.LogStartOffset = refused.LogStart.Value;
             }
         }
@@ -170,6 +175,10 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
             body.TransactionalId is { } id && BatchView.Of(batch).IsTransactional
                 ? new BatchTransaction(id, sent.ProducerId, sent.ProducerEpoch, Request.Header.Version >= FirstVersionThatJoins)
                 : null;
+
+        private static string ReusedSequence(in SentBatch sent) =>
+            $"{sent.Partition}: producer {sent.ProducerId} has reused sequence numbers of epoch {sent.ProducerEpoch} for other records; "
+            + "abort the transaction, if there is one, and bump the epoch or create a new producer";
 
         /// <summary>Clients that know TRANSACTION_ABORTABLE abort their transaction and continue.</summary>
         private ErrorCode CodeOf(AppendRefused refused, in SentBatch sent) => refused switch
