@@ -99,7 +99,8 @@ internal sealed class HostedPartition(TopicPartition name, Guid topicId, TopicSe
         {
             actor.Tell(command);
         }
-        else if (!IsLeaving && Closed is { } log && (log.IsRetentionDue(Settings, nowMs) || log.IsTieringDue(Settings, nowMs)))
+        else if (!IsLeaving && Closed is { } log
+            && (log.IsRetentionDue(Settings, nowMs) || log.IsTieringDue(Settings, nowMs) || log.IsCompactionDue(Settings, nowMs)))
         {
             Route.Tell(command, host);
         }

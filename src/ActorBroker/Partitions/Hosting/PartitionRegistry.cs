@@ -207,7 +207,7 @@ internal sealed class PartitionRegistry(
             host.Parent.Tell(new LeaderElected(name, topicId, node.Id, log.Epoch));
         }
 
-        if (log is null || assigned.Move is not null)
+        if (log is null || assigned.Move is not null || log.MayAwaitCompaction(settings))
         {
             activator.Activate(partition);
         }

@@ -2,6 +2,7 @@ using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Partitions.Reads;
 using ActorBroker.Partitions.Tiering;
+using ActorBroker.Partitions.Upkeep;
 using ActorBroker.Topics;
 
 namespace ActorBroker.Partitions.Passivation;
@@ -27,6 +28,10 @@ internal sealed record PassivatedLog(
     /// <summary>Null if the log was never tiered.</summary>
     public RemoteRoot? Remote { get; init; }
 
+    /// <summary>All that is left to compact. Null if only the open log can tell: closed segments await compaction, the topic was not
+    /// compacted when the log was closed, or an older version closed it.</summary>
+    public UncompactedTail? Uncompacted { get; init; }
+
     /// <summary>The log start that clients see; <see cref="Start"/> is the local one.</summary>
     public Offset WholeStart => Remote?.StartWith(Start) ?? Start;
 
@@ -34,7 +39,7 @@ internal sealed record PassivatedLog(
     public static PassivatedLog New(LeaderEpoch epoch) => new(epoch, Offset.Zero, LeaderEpoch.None, Offset.Zero, -1, 0, 0, IsNew: true);
 
     /// <summary>Of a leader's log, with nothing staged and all of it committed; before it is closed.</summary>
-    public static PassivatedLog Of(PartitionLog log, LeaderEpoch epoch, RemoteRoot? remote)
+    public static PassivatedLog Of(PartitionLog log, LeaderEpoch epoch, RemoteRoot? remote, TopicSettings topic)
     {
         var oldest = log.Oldest;
         return new PassivatedLog(
@@ -42,6 +47,7 @@ internal sealed record PassivatedLog(
         {
             HasWaiting = log.Waiting is not null,
             Remote = remote,
+            Uncompacted = topic.IsCompacted && !UncompactedTail.HasClosedSegments(log) ? UncompactedTail.Of(log) : null,
         };
     }
 
@@ -49,6 +55,12 @@ internal sealed record PassivatedLog(
     public bool IsRetentionDue(TopicSettings topic, long nowMs) =>
         OldestBytes > 0 && Epoch != LeaderEpoch.None && TieringSettings.LocalRetention(topic) is var (age, bytes)
         && (nowMs - OldestMs > age?.TotalMilliseconds || Bytes - OldestBytes >= bytes);
+
+    public bool MayAwaitCompaction(TopicSettings topic) => topic.IsCompacted && Bytes > 0 && Uncompacted is null;
+
+    /// <summary>Also on a follower, because every replica compacts its own log.</summary>
+    public bool IsCompactionDue(TopicSettings topic, long nowMs) =>
+        MayAwaitCompaction(topic) || (topic.IsCompacted && Uncompacted?.IsRollDue(topic, Bytes, nowMs) == true);
 
     /// <summary>Whether this leader has work in the object store, or might have.</summary>
     public bool IsTieringDue(TopicSettings topic, long nowMs) => Epoch != LeaderEpoch.None && Remote switch

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using ActorBroker.Log;
 using ActorBroker.Partitions.Hosting;
+using ActorBroker.Partitions.Upkeep;
 using ActorBroker.Storage;
 using ActorBroker.Topics;
 using Akka.Event;
@@ -11,9 +12,10 @@ namespace ActorBroker.Partitions.Passivation;
 /// The partitions that a node left asleep when it stopped, so that its next start need not open them.
 /// <code>
 /// partitions.asleep   little endian
-///   "ABSLEEP1" | count int32 | entries | CRC-32C of all before uint32
+///   "ABSLEEP2" | count int32 | entries | CRC-32C of all before uint32
 /// entry  topic id 16 | partition int32 | epoch int32 | start int64 | start epoch int32 | end int64 | oldest ms int64 | oldest bytes int64
-///        | bytes int64 | is new byte
+///        | bytes int64 | is new byte | uncompacted bytes int64, -1 if unknown | uncompacted since ms int64
+/// The entries of "ABSLEEP1" end after the is-new byte.
 /// </code>
 /// </summary>
 /// <remarks>Advice, and taken away before anything is done by it: a crash leaves no book. A partition that is woken looks at its own files,
@@ -22,9 +24,11 @@ internal static class PassivatedLogsFile
 {
     private const string Name = "partitions.asleep";
     private const int HeaderBytes = 12;
-    private const int EntryBytes = 69;
+    private const int EntryBytes = 85;
+    private const int FirstEntryBytes = 69;
     private const int CrcBytes = 4;
-    private static ReadOnlySpan<byte> Magic => "ABSLEEP1"u8;
+    private static ReadOnlySpan<byte> Magic => "ABSLEEP2"u8;
+    private static ReadOnlySpan<byte> FirstMagic => "ABSLEEP1"u8;
 
     /// <summary>Reads the book and takes it away, durably. Empty when there is none, when it is damaged, or when it cannot be taken away.</summary>
     public static Dictionary<(Guid Topic, int Partition), PassivatedLog> Take(NodeStorage storage, ILoggingAdapter log)
@@ -93,27 +97,30 @@ internal static class PassivatedLogsFile
         BinaryPrimitives.WriteInt64LittleEndian(to[52..], log.OldestBytes);
         BinaryPrimitives.WriteInt64LittleEndian(to[60..], log.Bytes);
         to[68] = log.IsNew ? (byte)1 : (byte)0;
+        BinaryPrimitives.WriteInt64LittleEndian(to[69..], log.Uncompacted?.Bytes ?? -1);
+        BinaryPrimitives.WriteInt64LittleEndian(to[77..], log.Uncompacted?.SinceMs ?? 0);
     }
 
     internal static bool TryDecode(ReadOnlySpan<byte> bytes, out Dictionary<(Guid Topic, int Partition), PassivatedLog> entries)
     {
         entries = [];
-        if (bytes.Length < HeaderBytes + CrcBytes || !bytes.StartsWith(Magic)
+        var entryBytes = bytes.StartsWith(FirstMagic) ? FirstEntryBytes : EntryBytes;
+        if (bytes.Length < HeaderBytes + CrcBytes || !(bytes.StartsWith(Magic) || bytes.StartsWith(FirstMagic))
             || BinaryPrimitives.ReadUInt32LittleEndian(bytes[^CrcBytes..]) != Crc32C.Of(bytes[..^CrcBytes]))
         {
             return false;
         }
 
         long count = BinaryPrimitives.ReadInt32LittleEndian(bytes[Magic.Length..]);
-        if (count < 0 || bytes.Length != HeaderBytes + (count * EntryBytes) + CrcBytes)
+        if (count < 0 || bytes.Length != HeaderBytes + (count * entryBytes) + CrcBytes)
         {
             return false;
         }
 
         entries.EnsureCapacity((int)count);
-        for (var at = HeaderBytes; at < bytes.Length - CrcBytes; at += EntryBytes)
+        for (var at = HeaderBytes; at < bytes.Length - CrcBytes; at += entryBytes)
         {
-            var entry = bytes.Slice(at, EntryBytes);
+            var entry = bytes.Slice(at, entryBytes);
             entries[(new Guid(entry[..16]), BinaryPrimitives.ReadInt32LittleEndian(entry[16..]))] = new PassivatedLog(
                 new LeaderEpoch(BinaryPrimitives.ReadInt32LittleEndian(entry[20..])),
                 new Offset(BinaryPrimitives.ReadInt64LittleEndian(entry[24..])),
@@ -122,9 +129,17 @@ internal static class PassivatedLogsFile
                 BinaryPrimitives.ReadInt64LittleEndian(entry[44..]),
                 BinaryPrimitives.ReadInt64LittleEndian(entry[52..]),
                 BinaryPrimitives.ReadInt64LittleEndian(entry[60..]),
-                IsNew: entry[68] != 0);
+                IsNew: entry[68] != 0)
+            {
+                Uncompacted = DecodeTail(entry[FirstEntryBytes..]),
+            };
         }
 
         return true;
     }
+
+    private static UncompactedTail? DecodeTail(ReadOnlySpan<byte> bytes) =>
+        !bytes.IsEmpty && BinaryPrimitives.ReadInt64LittleEndian(bytes) is >= 0 and var size
+            ? new UncompactedTail(size, BinaryPrimitives.ReadInt64LittleEndian(bytes[sizeof(long)..]))
+            : null;
 }

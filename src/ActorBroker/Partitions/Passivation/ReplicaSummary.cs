@@ -3,6 +3,7 @@ using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Partitions.Hosting;
 using ActorBroker.Partitions.Tiering;
+using ActorBroker.Partitions.Upkeep;
 using ActorBroker.Raft;
 using ActorBroker.Topics;
 
@@ -12,7 +13,8 @@ namespace ActorBroker.Partitions.Passivation;
 /// All that a passivated replica needs to vote and to answer heartbeats. It is the replica's state in the journal from after its log is
 /// closed until before that log changes again, so it is also valid after a crash.
 /// <code>
-/// summary     incarnation | hard state | Raft log | log | cleaned to | tombstones max | the remote root, if there is one
+/// summary     tail, if known | incarnation | hard state | Raft log | log | cleaned to | tombstones max | the remote root, if there is one
+/// tail        -1, which is no incarnation | uncompacted bytes | since ms
 /// hard state  epoch | count (0 or 1), vote | commit | count, memberships | power cuts | loss epoch | controls
 /// controls    start offset | dropped | count, (offset | epoch)
 /// membership  offset | epoch | count, voters | count, learners
@@ -29,6 +31,8 @@ internal sealed record ReplicaSummary(
 {
     /// <summary>The topic was not compacted when the replica was passivated.</summary>
     public const long NotCompacted = -1;
+
+    private const long TailMark = -1;
 
     /// <summary>The log has never had a record, and needs no folder.</summary>
     public bool IsEmpty => RaftLog.End == 0;
@@ -55,6 +59,7 @@ internal sealed record ReplicaSummary(
     {
         Check.That(Hard is { StartingOver: null, Power.MayLackTail: false });
         var bytes = new List<byte>(capacity: 64);
+        Write(Log.Uncompacted is { } tail ? [TailMark, tail.Bytes, tail.SinceMs] : []);
         Write(Incarnation, Hard.Epoch);
         WriteReplicas(Hard.Vote is { } vote ? [vote] : []);
         Write(Hard.CommitHint, Hard.Memberships.Length);
@@ -108,6 +113,7 @@ internal sealed record ReplicaSummary(
     public static ReplicaSummary Decode(byte[] bytes)
     {
         var at = 0;
+        UncompactedTail? tail = bytes[0] == TailMark + 1 && Long() == TailMark ? new(Long(), Long()) : null;
         var (incarnation, epoch, vote, commit) = (Int(), Int(), Replicas(), Long());
         var memberships = ImmutableArray.CreateBuilder<MembershipAt>(Int());
         while (memberships.Count < memberships.Capacity)
@@ -132,7 +138,7 @@ internal sealed record ReplicaSummary(
 
         var log = new PassivatedLog(new(epoch), new(Long()), new(Int()), new Offset(Long()), Long(), Long(), Long(), IsNew: false);
         var (cleanedTo, tombstonesMax) = (Long(), Long());
-        log = at == bytes.Length ? log : log with { Remote = RemoteRoot.Decode(bytes[at..]) };
+        log = log with { Uncompacted = tail, Remote = at == bytes.Length ? null : RemoteRoot.Decode(bytes[at..]) };
         return new(incarnation, hard, new LogState(start, end, epochs.MoveToImmutable()), log, cleanedTo, tombstonesMax);
 
         ReplicaId[] Replicas()

@@ -401,7 +401,7 @@ internal sealed class Replica : IReplicatedLogHost
             return false;
         }
 
-        var closed = PassivatedLog.Of(Log, Raft.IsLeader ? new LeaderEpoch(Raft.Epoch) : LeaderEpoch.None, Tier.Root);
+        var closed = PassivatedLog.Of(Log, Raft.IsLeader ? new LeaderEpoch(Raft.Epoch) : LeaderEpoch.None, Tier.Root, _actor.Topic);
         var (cleanedTo, tombstonesMax) =
             _actor.Topic.IsCompacted ? (Log.CleanedTo.Value, Upkeep.TombstonesMax.Value) : (ReplicaSummary.NotCompacted, 0);
         var summary = new ReplicaSummary(Raft.Self.Incarnation, Raft.HardState, Raft.LogState, closed, cleanedTo, tombstonesMax);

@@ -409,7 +409,7 @@ internal sealed class LeaderRole(
     {
         StopAppends();
         _readers?.AnswerAll();
-        var closed = PassivatedLog.Of(log, Epoch, tier.Root);
+        var closed = PassivatedLog.Of(log, Epoch, tier.Root, _topic);
         log.Close();
         return closed;
     }

@@ -42,6 +42,8 @@ internal sealed class ManifestJobs(PartitionActor actor, Replica replica, Upload
 
     private PartitionLog Log => replica.Log;
 
+    private long LocalCleanEnd => replica.Upkeep.LocalCleanEnd.Value;
+
     private long NowMs => _clock.GetUtcNow().ToUnixTimeMilliseconds();
 
     public long BytesAfter(Offset uploaded) => uploaded >= Log.Offsets.End ? 0 : Log.BytesFrom(Offset.Max(uploaded, Log.Offsets.Start));
@@ -88,7 +90,8 @@ internal sealed class ManifestJobs(PartitionActor actor, Replica replica, Upload
             && _resources.Compactions.CurrentCount > 0)
         {
             var (pass, keptFrom) = (new RemoteCompaction(EditorOf(committed), actor.Topic, _resources.Cleaning, _clock), KeptFrom.Value);
-            _pass.Start(TierResources.RunAsync(_resources.Compactions, () => pass.RunAsync(keptFrom), cancel));
+            var localCleanEnd = LocalCleanEnd;
+            _pass.Start(TierResources.RunAsync(_resources.Compactions, () => pass.RunAsync(keptFrom, localCleanEnd), cancel));
         }
 
         for (var step = 1; step <= _tasks.Length && !_tasks[_last].IsRunning; step++)
@@ -109,7 +112,8 @@ internal sealed class ManifestJobs(PartitionActor actor, Replica replica, Upload
     private bool IsDue(int kind, RemoteRoot root) => kind switch
     {
         Upload => schedule.Due?.End > root.End,
-        Expiry => !IsCompacting && (IsSweepDue(root) || root.IsExpiryDue(actor.Topic, BytesAfter(root.End), KeptFrom.Value, NowMs)),
+        Expiry => !IsCompacting && (IsSweepDue(root) || root.Summary.MayStartTombstoneRetention(LocalCleanEnd)
+            || root.IsExpiryDue(actor.Topic, BytesAfter(root.End), KeptFrom.Value, NowMs)),
         _ => _compacted is not null,
     };
 
@@ -117,17 +121,28 @@ internal sealed class ManifestJobs(PartitionActor actor, Replica replica, Upload
     private bool IsSweepDue(RemoteRoot root) =>
         NeedsOwnManifest || root.Sweep.IsDue(NowMs) || (_hasFailed && !IsDue(Upload, root) && !IsPassDue(root));
 
-    private bool IsPassDue(RemoteRoot root) => root.Summary.IsCompactionDue(actor.Topic, KeptFrom.Value, NowMs);
+    private bool IsPassDue(RemoteRoot root) => root.Summary.IsCompactionDue(actor.Topic, Math.Min(KeptFrom.Value, LocalCleanEnd), NowMs);
 
     private Task<ManifestWritten>? TryBegin(int kind, RemoteRoot root)
     {
         var (topic, keptFrom, pendingBytes) = (actor.Topic, KeptFrom.Value, BytesAfter(root.End));
+        var localCleanEnd = LocalCleanEnd;
         return kind switch
         {
             Upload => TryUpload(root),
-            Expiry => EditAsync(root, editor => editor.ExpireAsync(topic, pendingBytes, keptFrom)),
+            Expiry => EditAsync(root, ExpireAsync),
             _ => EditAsync(root, _compacted!.ApplyAsync),
         };
+
+        Task ExpireAsync(ManifestEditor editor)
+        {
+            if (editor.Summary.MayStartTombstoneRetention(localCleanEnd))
+            {
+                editor.Summary = editor.Summary with { TombstonesMs = editor.NowMs };
+            }
+
+            return editor.ExpireAsync(topic, pendingBytes, keptFrom);
+        }
     }
 
     /// <summary>Only flushed records are uploaded, so that a power failure cannot give their offsets to others.</summary>

@@ -16,11 +16,12 @@ internal sealed class RemoteCompaction(ManifestEditor editor, TopicSettings topi
     private bool _isChanged;
 
     /// <summary>Writes the new segments, and leaves the manifest to <see cref="CompactedPrefix.ApplyAsync"/>.</summary>
-    public async Task<CompactedPrefix> RunAsync(long keptFrom)
+    /// <param name="localCleanEnd">See <see cref="Upkeep.LogUpkeep.LocalCleanEnd"/>.</param>
+    public async Task<CompactedPrefix> RunAsync(long keptFrom, long localCleanEnd)
     {
         await editor.LoadAsync();
         var (before, segments) = (editor.Summary, await editor.FlattenAsync());
-        var areTombstonesDue = before.AreTombstonesDue(topic, keptFrom, editor.NowMs);
+        var areTombstonesDue = before.AreTombstonesDue(topic, Math.Min(keptFrom, localCleanEnd), editor.NowMs);
         var tombstonesEnd = areTombstonesDue ? before.TombstonesNext : before.TombstonesEnd;
         var cleanedTo = Math.Max(before.CleanedTo, before.Start);
         var compactor = new BatchCompactor((int)Math.Clamp(before.End - cleanedTo, 1, settings.KeysMax), new Offset(tombstonesEnd));
@@ -39,7 +40,9 @@ internal sealed class RemoteCompaction(ManifestEditor editor, TopicSettings topi
             CleanedTo = cleanedTo,
             TombstonesEnd = tombstonesEnd,
             TombstonesNext = keepsWaiting ? before.TombstonesNext : compactor.HasTombstones ? cleanedTo : 0,
-            TombstonesMs = keepsWaiting ? before.TombstonesMs : clock.GetUtcNow().ToUnixTimeMilliseconds(),
+            TombstonesMs = keepsWaiting ? before.TombstonesMs
+                : cleanedTo > localCleanEnd ? RemoteSummary.AwaitsLocalLogs
+                : clock.GetUtcNow().ToUnixTimeMilliseconds(),
         });
     }
 

@@ -19,6 +19,10 @@ internal sealed record RemoteSummary(
     long CleanedTo = 0, long DirtyBytes = 0, long DirtySinceMs = 0, long DirtyNewestMs = 0,
     long TombstonesEnd = 0, long TombstonesNext = 0, long TombstonesMs = 0)
 {
+    /// <summary>As <see cref="TombstonesMs"/>: their time has not begun, because a local log may still serve what they delete.
+    /// It lies in the future, so older nodes keep the tombstones too.</summary>
+    public const long AwaitsLocalLogs = long.MaxValue;
+
     public static RemoteSummary Read(BinaryReader r) => new(
         r.Long(), r.Long(), r.Long(), r.Long(), r.Long(), r.Long(), r.Long(), r.Long(),
         r.Long(), r.Long(), r.Long(), r.Long(), r.Long(), r.Long(), r.Long());
@@ -38,6 +42,10 @@ internal sealed record RemoteSummary(
     /// <param name="keptFrom">Delayed records or the topic's table still need the tombstones from here on.</param>
     public bool AreTombstonesDue(TopicSettings topic, long keptFrom, long nowMs) =>
         TombstonesNext > 0 && TombstonesNext <= keptFrom && nowMs - TombstonesMs >= topic.TombstoneRetention.TotalMilliseconds;
+
+    /// <summary>Whether delete.retention.ms can begin for tombstones that have waited for the local logs.</summary>
+    public bool MayStartTombstoneRetention(long localCleanEnd) =>
+        TombstonesMs == AwaitsLocalLogs && TombstonesNext > 0 && TombstonesNext <= localCleanEnd;
 
     /// <summary>The dirty ratio alone would keep a deleted key in a large log for years, so a day's wait is enough too.</summary>
     public bool IsCompactionDue(TopicSettings topic, long keptFrom, long nowMs)

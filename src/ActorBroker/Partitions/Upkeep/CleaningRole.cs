@@ -20,9 +20,6 @@ internal sealed class CleaningRole(PartitionLog log, PartitionIdentity identity,
     /// <summary>It waits for its turn, or has it.</summary>
     public bool IsActive { get; private set; }
 
-    /// <summary>The log may have something to compact now or later, even if nothing is written to it.</summary>
-    public bool IsNeeded => IsActive || log.HasCleaningAhead;
-
     /// <summary>Releases the cleaner when there is no log to compact.</summary>
     /// <returns>Whether the message was the cleaner's.</returns>
     public static bool Decline(object message, IActorRef cleaner)
@@ -93,9 +90,10 @@ internal sealed class CleaningRole(PartitionLog log, PartitionIdentity identity,
     private void ScheduleRecheck(TopicSettings topic)
     {
         CancelRecheck();
-        TimeSpan[] limits = [topic.CompactionLagMin, topic.CompactionLagMax ?? RecheckMax, topic.TombstoneRetention, RecheckMax];
+        TimeSpan[] limits =
+            [topic.CompactionLagMin, topic.CompactionLagMax ?? RecheckMax, topic.TombstoneRetention, topic.SegmentAge, RecheckMax];
         var shortest = limits.Where(limit => limit > TimeSpan.Zero).Min();
-        if (shortest < RecheckMax && IsNeeded)
+        if (shortest < RecheckMax)
         {
             var delay = shortest / 2 > RecheckMin ? shortest / 2 : RecheckMin;
             _recheck = context.System.Scheduler.ScheduleTellOnceCancelable(delay, _self, CleaningTick.Instance, ActorRefs.NoSender);

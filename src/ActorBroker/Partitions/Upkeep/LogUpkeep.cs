@@ -14,9 +14,12 @@ internal sealed class LogUpkeep(PartitionActor actor, ReplicatedLog raft, Partit
     private CleaningRole? _cleaning;
     private DeliveryRole? _delivery;
 
+    /// <summary>The last <see cref="TombstonesMax"/> that this leader has sent to its followers.</summary>
+    private Offset _announced;
+
     /// <summary>The log has to stay open to be compacted.</summary>
-    public bool IsCompactionPending => actor.Topic.IsCompacted && (_cleaning?.IsNeeded ?? log.HasCleaningAhead)
-        && (tier.Active is null || log.SegmentCount > 1 || IsCompacting);
+    public bool IsCompactionPending =>
+        actor.Topic.IsCompacted && (IsCompacting || UncompactedTail.HasClosedSegments(log) || RemoteTombstonesAwaitFollowers);
 
     public bool IsCompacting => _cleaning is { IsActive: true };
 
@@ -24,8 +27,15 @@ internal sealed class LogUpkeep(PartitionActor actor, ReplicatedLog raft, Partit
 
     /// <summary>Tombstones stay from this offset on: other replicas or the remote tier may still hold what they delete.</summary>
     public Offset TombstonesMax => Offset.Min(
-        actor.HasPeers ? Cleaned.TombstonesMax(raft, log.CleanedTo) : new Offset(long.MaxValue),
-        new Offset(tier.Active?.Summary.TombstonesEnd ?? long.MaxValue));
+        actor.HasPeers ? ReplicasCleanedTo : new Offset(long.MaxValue), new Offset(tier.Active?.Summary.TombstonesEnd ?? long.MaxValue));
+
+    /// <summary>No replica serves a record from its local log that a tombstone before this offset deletes.</summary>
+    public Offset LocalCleanEnd => Offset.Max(log.Offsets.Start, actor.Topic.IsCompacted ? ReplicasCleanedTo : Offset.Zero);
+
+    private Offset ReplicasCleanedTo => actor.HasPeers ? Cleaned.TombstonesMax(raft, log.CleanedTo) : log.CleanedTo;
+
+    private bool RemoteTombstonesAwaitFollowers => raft.IsLeader && tier.Active?.Summary.TombstonesNext is { } next
+        && next <= log.CleanedTo.Value && next > LocalCleanEnd.Value;
 
     /// <summary>Handles the messages of the node's <see cref="CleanerActor"/>.</summary>
     public bool Handle(object message)
@@ -49,11 +59,9 @@ internal sealed class LogUpkeep(PartitionActor actor, ReplicatedLog raft, Partit
     /// <param name="leader">Null on a follower.</param>
     public void AfterMessage(object message, LeaderRole? leader)
     {
-        // A flush follows every segment roll, so it is when a new segment can be compacted.
-        if (message is ApplyRetention or CleaningTick or Flushed && actor.Topic.IsCompacted)
+        if (actor.Topic.IsCompacted)
         {
-            _cleaning ??= new CleaningRole(log, actor.Identity, actor.Logger, actor.ActorContext);
-            _cleaning.Consider(actor.Topic, TombstonesMax, isTime: message is not Flushed);
+            AdvanceCompaction(message, leader);
         }
 
         if (_delivery?.Waiting != log.Waiting)
@@ -77,7 +85,7 @@ internal sealed class LogUpkeep(PartitionActor actor, ReplicatedLog raft, Partit
 
     /// <summary>The leader sends how far all replicas have compacted, and a follower how far it has.</summary>
     public long CompactionOffsetFor(RaftMessage message) =>
-        !actor.Topic.IsCompacted ? 0 : message is AppendRequest ? TombstonesMax.Value : log.CleanedTo.Value;
+        !actor.Topic.IsCompacted ? 0 : message is AppendRequest ? (_announced = TombstonesMax).Value : log.CleanedTo.Value;
 
     public void OnPeerMessage(ReplicaMail received)
     {
@@ -92,5 +100,25 @@ internal sealed class LogUpkeep(PartitionActor actor, ReplicatedLog raft, Partit
         _cleaning?.CancelRecheck();
         _delivery?.End();
         (_cleaning, _delivery) = (null, null);
+    }
+
+    private void AdvanceCompaction(object message, LeaderRole? leader)
+    {
+        // A log that has just been opened may have work left from before. A flush follows every segment roll.
+        var isTime = _cleaning is null || message is ApplyRetention or CleaningTick or Reconfigure;
+        if (isTime || message is Flushed)
+        {
+            _cleaning ??= new CleaningRole(log, actor.Identity, actor.Logger, actor.ActorContext);
+            _cleaning.Consider(actor.Topic, TombstonesMax, isTime);
+        }
+
+        // Replicas exchange their progress only in Raft messages, and a quiesced group sends none.
+        if (leader is not null && actor.HasPeers && raft.IsQuiet && !raft.IsBusy
+            && (_announced < TombstonesMax || (isTime && ReplicasCleanedTo < log.CleanedTo && IsCompactionPending)))
+        {
+            _announced = TombstonesMax;
+            leader.WriteCollected();
+            raft.Wake();
+        }
     }
 }
