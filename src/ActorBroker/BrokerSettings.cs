@@ -89,7 +89,7 @@ public sealed record BrokerSettings(
             FlushThreads: at.At("storage").Count("flush-threads", 1, 64),
             Cleaning: CleanerSettings.Read(at.At("storage")),
             OpenFilesMax: ReadOpenFilesMax(at.At("storage")),
-            Space: DiskSpaceSettings.Read(at.At("storage")),
+            Space: DiskSpaceSettings.Read(at.At("storage")) with { KeepsReserve = at.Text("data-dir").Length > 0 },
             Cluster: ClusterLimits.Read(at.At("cluster")))
         {
             KeepsEvents = at.At("events").Flag("enabled"),

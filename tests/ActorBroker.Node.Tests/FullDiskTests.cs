@@ -28,7 +28,7 @@ public sealed class FullDiskTests : IDisposable
     }
 
     [SkippableFact]
-    public async Task Producers_are_refused_readers_go_on_and_after_a_restart_with_room_nothing_is_missing()
+    public async Task Producers_are_refused_readers_go_on_and_the_replica_recovers_with_room_without_a_restart()
     {
         using var disk = SmallDisk.Mount(megabytes: 8);
         var ledger = new PartitionLedger(new TopicPartition("t", 0));
@@ -50,6 +50,10 @@ public sealed class FullDiskTests : IDisposable
             var topics = await client.AskAsync<MetadataResponse>(new MetadataRequest { Topics = null }, _patience.Token);
             Assert.Equal("t", Assert.Single(topics.Topics).Name);
             await IsSaidAsync("fenced");
+
+            disk.MakeRoom();
+            await Eventually.GetAsync(() => ProduceAsync(client, ledger, 60_000), error => error == ErrorCode.None);
+            await LogCheck.RunAsync(client, ledger, _patience.Token);
             await node.KillAsync(_patience.Token);
         }
 
@@ -57,7 +61,7 @@ public sealed class FullDiskTests : IDisposable
         Assert.Contains("t-0: fenced, takes no more records; what it has can be read", said, StringComparison.Ordinal);
         Assert.Contains(".log: cannot write", said, StringComparison.Ordinal);
         Assert.Contains("No space left on device", said, StringComparison.Ordinal);
-        Assert.Contains("restart the node", said, StringComparison.Ordinal);
+        Assert.Contains("recovers without a restart", said, StringComparison.Ordinal);
 
         await GoesOnWithRoomAsync(disk, ledger);
     }
@@ -84,6 +88,43 @@ public sealed class FullDiskTests : IDisposable
         await IsSaidAsync("producers are served again");
         Assert.DoesNotContain("fenced", await File.ReadAllTextAsync(LogFile), StringComparison.Ordinal);
         await node.KillAsync(_patience.Token);
+    }
+
+    [SkippableFact]
+    public async Task Node_starts_and_applies_retention_on_a_disk_that_another_program_keeps_filling()
+    {
+        const int ReserveBytes = 512 * 1024;
+        _freePercentMin = 25;
+        using var disk = SmallDisk.Mount(megabytes: 8);
+        var ledger = new PartitionLedger(new TopicPartition("t", 0));
+        var startup = Path.Combine(disk.Path, "data", "startup.reserve");
+        using (var node = await StartAsync(disk))
+        {
+            using var client = await KafkaClient.ConnectAsync(_port, _patience.Token);
+            await client.CreateTopicAsync("t", 1, ("segment.bytes", "200000"));
+            for (var i = 0; i < 50; i++)
+            {
+                Assert.Equal(ErrorCode.None, await ProduceAsync(client, ledger, 60_000));
+            }
+
+            await Eventually.TrueAsync(() => new FileInfo(startup) is { Exists: true, Length: ReserveBytes });
+            disk.Fill();
+            await IsSaidAsync("released its reserve of 0.5 MiB for deletions");
+            disk.Fill();
+            await node.KillAsync(_patience.Token);
+        }
+
+        using var restarted = await StartAsync(disk);
+        using var again = await KafkaClient.ConnectAsync(_port, _patience.Token);
+        await LogCheck.RunAsync(again, ledger, _patience.Token);
+        Assert.Equal(ErrorCode.KafkaStorageError, await ProduceAsync(again, ledger, 10));
+        var lower = new IncrementalAlterConfigsRequest
+        {
+            Resources = [new() { ResourceType = 2, ResourceName = "t", Configs = [new() { Name = "retention.bytes", Value = "100000" }] }],
+        };
+        Assert.Equal(0, (await again.AskAsync<IncrementalAlterConfigsResponse>(lower, _patience.Token)).Responses[0].ErrorCode);
+        await Eventually.GetAsync(() => ProduceAsync(again, ledger, 10), error => error == ErrorCode.None);
+        await restarted.KillAsync(_patience.Token);
     }
 
     [SkippableFact]
@@ -201,7 +242,12 @@ public sealed class FullDiskTests : IDisposable
     private Benchmarks.Cluster.NodeProcess NewNode(SmallDisk disk)
     {
         _starts++;
-        return new(["--data", Path.Combine(disk.Path, "data"), "--kafka-port", $"{_port}", "--akka-port", "0", "--http-port", "-1", "--set", $"broker.storage.free-percent-min={_freePercentMin}"], LogFile);
+        string[] arguments =
+        [
+            "--data", Path.Combine(disk.Path, "data"), "--kafka-port", $"{_port}", "--akka-port", "0", "--http-port", "-1",
+            "--set", $"broker.storage.free-percent-min={_freePercentMin}", "--set", "broker.storage.retention-check-interval=1s",
+        ];
+        return new(arguments, LogFile);
     }
 
     private async Task<Benchmarks.Cluster.NodeProcess> StartAsync(SmallDisk disk)

@@ -22,6 +22,10 @@ namespace ActorBroker.Partitions;
 /// actor, which recovers as after a crash.</remarks>
 internal sealed class PartitionActor : UntypedPersistentActor
 {
+    /// <summary>The last event in the journal.</summary>
+    private object? _stored;
+    private bool _isClosing;
+
     public PartitionActor(PartitionIdentity identity)
     {
         (Identity, Topic, Grace) = (identity, identity.Topic, new SlowDiskGrace(identity.Storage.Clock));
@@ -35,6 +39,8 @@ internal sealed class PartitionActor : UntypedPersistentActor
     public IActorContext ActorContext { get; } = Context;
 
     public SlowDiskGrace Grace { get; }
+
+    public SpaceRetry SpaceRetry => field ??= new SpaceRetry(Identity.Storage);
 
     public ILoggingAdapter Logger => Log;
 
@@ -70,6 +76,7 @@ internal sealed class PartitionActor : UntypedPersistentActor
         Persist(stored, _ =>
         {
             Grace.OnWaitEnded(began);
+            _stored = stored;
             DurableTerm = Math.Max(DurableTerm, Decode(stored).Epoch);
             try
             {
@@ -96,6 +103,13 @@ internal sealed class PartitionActor : UntypedPersistentActor
         Enter(new RecoveringState(this, stored) { CampaignsAtOnce = true }).Restart(assignment with { Passivated = null }, isCompacting);
     }
 
+    /// <summary>Leaves <see cref="FailedState"/>, and recovers from what is stored, as after a crash of the process.</summary>
+    public void RecoverAgain(Assign assignment, bool wasCompacting)
+    {
+        Abandon();
+        EnterRecovering().Restart(assignment with { Suspended = null }, wasCompacting);    // a role from its passivation is out of date
+    }
+
     /// <summary>A log that cannot be closed cleanly is only abandoned, because recovery repairs it.</summary>
     public void TryClose(Action close)
     {
@@ -118,17 +132,10 @@ internal sealed class PartitionActor : UntypedPersistentActor
 
     protected override void OnRecover(object message)
     {
-        if (message is ReplicaState or TermStarted)
+        if (message is ReplicaState or TermStarted or PassivatedState)
         {
-            var stored = Decode(message);
-            DurableTerm = Math.Max(DurableTerm, stored.Epoch);
-            Enter(new RecoveringState(this, stored));
-        }
-        else if (message is PassivatedState passivated)
-        {
-            var summary = ReplicaSummary.Decode(passivated.Bytes);
-            DurableTerm = Math.Max(DurableTerm, summary.Hard.Epoch);
-            Enter(new RecoveringState(this, ReplicaState.Of(Identity.TopicId, summary.Incarnation, summary.Hard)) { Summary = summary });
+            _stored = message;
+            EnterRecovering();
         }
         else if (message is RecoveryCompleted)
         {
@@ -138,6 +145,7 @@ internal sealed class PartitionActor : UntypedPersistentActor
 
     protected override void OnCommand(object message)
     {
+        _isClosing |= message is ClosePartition;
         try
         {
             if (message is Assign { IsGroup: false } assignment && DropsPeers(assignment))
@@ -178,6 +186,19 @@ internal sealed class PartitionActor : UntypedPersistentActor
     protected override void OnPersistFailure(Exception cause, object @event, long sequenceNr) =>
         Log.Error("{0}: hard state was not written: {1}", Identity.Name, cause.Message);
 
+    /// <summary>The journal rejects a write to a full disk, which unlike a failure leaves the actor running.</summary>
+    protected override void OnPersistRejected(Exception cause, object @event, long sequenceNr)
+    {
+        if (!_isClosing && State is not StoppedState && cause is LogIOException failure)
+        {
+            Fail(failure);
+            return;
+        }
+
+        OnPersistFailure(cause, @event, sequenceNr);
+        Stop();
+    }
+
     protected override void OnRecoveryFailure(Exception reason, object? message = null) =>
         Log.Error("{0}: hard state cannot be read: {1}", Identity.Name, reason.Message);
 
@@ -196,11 +217,21 @@ internal sealed class PartitionActor : UntypedPersistentActor
     private static bool IsIgnorable(object message) =>
         message is TransactionChecked or CompleteFetch or AbandonFetch or RoomFree or DrainTick or FlushTick or Flushed or FlushFailed
             or ApplyRetention or CleaningTick or DeliveryTick or DeadLettersWritten or Assign or ReplicaTick or HandOverLeadership
-            or CleaningCancelled or TierTick;
+            or CleaningCancelled or TierTick or SpaceTick or LeaveFullDisk;
 
     /// <summary>A group of one stores only its term, because the journal keeps the state of every passivated partition in memory.</summary>
     private ReplicaState Decode(object stored) =>
         stored is TermStarted term ? ReplicaStart.OfSole(Identity.TopicId, Identity.Node, term) : (ReplicaState)stored;
+
+    private RecoveringState EnterRecovering()
+    {
+        var summary = _stored is PassivatedState passivated ? ReplicaSummary.Decode(passivated.Bytes) : null;
+        var stored = summary is not null ? ReplicaState.Of(Identity.TopicId, summary.Incarnation, summary.Hard)
+            : _stored is null ? null
+            : Decode(_stored);
+        DurableTerm = Math.Max(DurableTerm, stored?.Epoch ?? 0);
+        return Enter(new RecoveringState(this, stored) { Summary = summary });
+    }
 
     private void HandleByDefault(object message)
     {

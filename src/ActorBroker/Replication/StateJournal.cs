@@ -42,11 +42,20 @@ public sealed class StateJournal : AsyncWriteJournal
 
     protected override async Task<IImmutableList<Exception>> WriteMessagesAsync(IEnumerable<AtomicWrite> messages, CancellationToken cancellationToken)
     {
-        var events = messages.SelectMany(write => (IEnumerable<IPersistentRepresentation>)write.Payload).Select(EventOf).ToArray();
+        var writes = messages.ToArray();
+        var events = writes.SelectMany(write => (IEnumerable<IPersistentRepresentation>)write.Payload).Select(EventOf).ToArray();
         var write = new WriteEvents(events, NewAnswer<bool>());
         _self.Tell(write);
-        await write.Done.Task.ConfigureAwait(false);
-        return null!;    // all were taken
+        try
+        {
+            await write.Done.Task.ConfigureAwait(false);
+            return null!;    // all were taken
+        }
+        catch (LogIOException cause) when (DiskErrors.IsDiskFull(cause) && NodeStorage.PartitionOf(events[0].Id) is not null)
+        {
+            // A failure would stop the partition's actor, which has to wait for free space and delete its data on request.
+            return ImmutableList.CreateRange(writes.Select(Exception (_) => cause));
+        }
     }
 
     protected override Task DeleteMessagesToAsync(string persistenceId, long toSequenceNr, CancellationToken cancellationToken) =>

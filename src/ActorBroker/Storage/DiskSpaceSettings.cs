@@ -5,6 +5,11 @@ namespace ActorBroker.Storage;
 /// <summary>broker.storage.free-* – documented in reference.conf, where the defaults are.</summary>
 public sealed record DiskSpaceSettings(long FreeBytesMin, int FreePercentMin, TimeSpan CheckInterval)
 {
+    private const long ReserveBytesMax = 32 * ByteSizes.MiB;
+
+    /// <summary>False for a temporary data folder, which no node starts on again.</summary>
+    internal bool KeepsReserve { get; init; } = true;
+
     public static DiskSpaceSettings Read(SettingsReader at)
     {
         ArgumentNullException.ThrowIfNull(at);
@@ -17,4 +22,7 @@ public sealed record DiskSpaceSettings(long FreeBytesMin, int FreePercentMin, Ti
     /// <summary>With less free bytes than this producers are refused.</summary>
     /// <param name="total">Size of the disk in bytes.</param>
     public long MarkOf(long total) => Math.Min(FreeBytesMin, (long)(total / 100.0 * FreePercentMin));
+
+    /// <summary>The size of each <see cref="DiskReserve"/>.</summary>
+    internal long ReserveOf(long total) => KeepsReserve ? Math.Min(MarkOf(total) / 4, ReserveBytesMax) : 0;
 }

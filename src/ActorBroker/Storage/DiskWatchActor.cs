@@ -8,31 +8,36 @@ using Akka.Event;
 namespace ActorBroker.Storage;
 
 /// <summary>Looks at intervals how much room is left on the disk with the data folder, and says in <see cref="NodeStorage.Space"/> whether producers may go on.</summary>
+/// <remarks>It also builds the reserves while there is room, and releases the one for deletions when the disk is full.</remarks>
 internal sealed class DiskWatchActor : ReceiveActor, IWithTimers
 {
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly NodeStorage _storage;
     private readonly DiskSpaceSettings _settings;
     private readonly EventTrail? _events;
+    private readonly DiskReserve _forDeletion;
+    private readonly DiskReserve _forStartup;
+    private readonly Action _checkNow;
+    private bool _hasReserveFailed;
 
     public DiskWatchActor(NodeStorage storage, DiskSpaceSettings settings, EventTrail? events)
     {
         (_storage, _settings, _events) = (storage, settings, events);
-        Receive<CheckTick>(_ => Check());
+        (_forDeletion, _forStartup) = (DiskReserve.ForDeletion(storage), DiskReserve.ForStartup(storage));
+        var self = Self;
+        _checkNow = () => self.Tell(new CheckTick(IsPeriodic: false), ActorRefs.NoSender);
+        Receive<CheckTick>(tick => Check(mayReserve: tick.IsPeriodic));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
     protected override void PreStart()
     {
-        if (_settings.MarkOf(long.MaxValue) > 0)
-        {
-            Self.Tell(new CheckTick());
-            Timers.StartPeriodicTimer(nameof(CheckTick), new CheckTick(), _settings.CheckInterval);
-        }
+        _checkNow();
+        Timers.StartPeriodicTimer(nameof(CheckTick), new CheckTick(IsPeriodic: true), _settings.CheckInterval);
     }
 
-    private void Check()
+    private void Check(bool mayReserve)
     {
         long total, free;
         try
@@ -46,14 +51,51 @@ internal sealed class DiskWatchActor : ReceiveActor, IWithTimers
 
         var mark = _settings.MarkOf(total);
         var enough = mark + (mark / 4);    // a little more than the mark, or it would go to and fro
+        free = AdjustReserves(total, free, spare: mayReserve ? free - enough : 0);
+        UpdateShortage(total, free, mark, enough);
+        _storage.Space.OnMeasured(free, mark, _checkNow);
+    }
+
+    /// <returns>The free bytes afterwards.</returns>
+    private long AdjustReserves(long total, long free, long spare)
+    {
+        try
+        {
+            if (_forDeletion.Bytes is var released && free < released / 2 && spare <= 0)
+            {
+                _forDeletion.Release();
+                _log.Warning("The disk with {0} is full: released its reserve of {1} for deletions", _storage.DataFolder, Size(released));
+                return free + released;
+            }
+
+            var wanted = _settings.ReserveOf(total);
+            var taken = _forDeletion.Approach(wanted, spare);
+            taken += _forStartup.Approach(wanted, spare - taken);
+            _hasReserveFailed &= taken == 0;
+            return free - taken;
+        }
+        catch (LogIOException cause)
+        {
+            if (!_hasReserveFailed)
+            {
+                _log.Warning("Could not reserve disk space for deletions and startup, will retry: {0}", cause.Message);
+            }
+
+            _hasReserveFailed = true;
+            return free;
+        }
+    }
+
+    private void UpdateShortage(long total, long free, long mark, long enough)
+    {
         var isShort = _storage.Space.Shortage is not null;
         if (!isShort && free < mark)
         {
             _storage.Space.Shortage = $"the node's disk has less than {Size(mark)} left, and takes no more records until {Size(enough)} are free";
             _log.Warning(
                 "The disk with {0} has {1} left of {2}, and {3} is the minimum (broker.storage.free-bytes-min, free-percent-min): "
-                + "producers are refused until {4} are free. Consumers are not affected. Free disk space, or keep less: retention.ms and "
-                + "retention.bytes can be changed now",
+                + "producers are refused until {4} are free, and this node's followers fall behind. Consumers are not affected. "
+                + "Free disk space, or keep less: retention.ms and retention.bytes can be changed now",
                 _storage.DataFolder, Size(free), Size(total), Size(mark), Size(enough));
             Tell("refuses producers", $"its disk has {Size(free)} left, and {Size(mark)} is the minimum");
         }
@@ -72,5 +114,5 @@ internal sealed class DiskWatchActor : ReceiveActor, IWithTimers
         ? string.Create(CultureInfo.InvariantCulture, $"{(double)bytes / ByteSizes.GiB:0.#} GiB")
         : string.Create(CultureInfo.InvariantCulture, $"{(double)bytes / ByteSizes.MiB:0.#} MiB");
 
-    private sealed record CheckTick;
+    private sealed record CheckTick(bool IsPeriodic) : IDeadLetterSuppression;
 }

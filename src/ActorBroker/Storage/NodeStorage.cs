@@ -54,11 +54,12 @@ public sealed class NodeStorage(ILogFiles files, string dataFolder, TimeProvider
             ? Path.Combine(PartitionsFolder, persistenceId[PartitionIdPrefix.Length..persistenceId.LastIndexOf(TopicMark)])
             : Path.Combine(DataFolder, persistenceId);
 
-    /// <summary>Gives the folders that an earlier version made the names that they have now. Before any of them is used.</summary>
+    /// <summary>Makes room for the start on a full disk, and renames the folders of earlier versions. Before any of them is used.</summary>
     /// <exception cref="Log.LogIOException">The disk refused.</exception>
     public void TakeOver()
     {
         const string MetadataBefore = OwnNames.ClusterMetadata + "-0";
+        DiskReserve.ReleaseForStartup(this);
         var isChanged = false;
         foreach (var name in Files.ListFolders(PartitionsFolder))
         {

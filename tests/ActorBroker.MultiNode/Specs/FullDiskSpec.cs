@@ -16,6 +16,7 @@ public sealed class FullDiskSpec(ITestOutputHelper output)
         await Cluster.RunAsync(3, output, async cluster =>
         {
             cluster[1].DataFolder = Path.Combine(disk.Path, "data");
+            cluster[1].Config = "broker.storage.free-percent-min = 0";    // so that its writes fail
             await cluster.StartAsync();
             await cluster.AwaitVotersAsync(1, 2, 3);
             await using var load = await ReplicatedLoad.StartAsync(cluster, output, replicas: 3);
@@ -25,7 +26,7 @@ public sealed class FullDiskSpec(ITestOutputHelper output)
                 disk.Fill();
                 return load.AwaitInSyncAsync(2, except: 1);
             });
-            Assert.Matches("orders-.: fenced, .*No space left on device.*Free disk space, .*restart the node", cluster[1].Process.Tail());
+            Assert.Matches("orders-.: fenced, .*No space left on device.*recovers without a restart", cluster[1].Process.Tail());
 
             await load.GoThroughAsync("topics are created until node 1 has no room for metadata", () => CreateTopicsAsync(cluster));
             Assert.DoesNotContain(await ReplicatedLoad.PartitionsAsync(cluster[1]), partition => partition.Leader == new NodeId(1));

@@ -42,11 +42,13 @@ internal static class GroupPlan
     /// <summary>Who leads best when the leader does not any more.</summary>
     /// <param name="partition">Its number: where several could, partitions in turn go to one and to the other.</param>
     /// <param name="to">That node, and no other; null: any.</param>
+    /// <param name="mayLead">Excludes nodes; null excludes none.</param>
     /// <returns>Null: nobody could.</returns>
-    public static ReplicaId? Successor(ReplicatedLog leader, PartitionMove? move, int partition, NodeId? to)
+    public static ReplicaId? Successor(ReplicatedLog leader, PartitionMove? move, int partition, NodeId? to, Func<int, bool>? mayLead = null)
     {
         var leaving = move is { To: var coming } && coming == NodeId.None ? move.From : NodeId.None;
         var voters = leader.Followers.Where(each => leader.Membership.IsVoter(each.Id) && each.Id.Node != leaving.Value && (to is null || each.Id.Node == to.Value.Value)).ToArray();
+        voters = mayLead is null ? voters : Array.FindAll(voters, each => mayLead(each.Id.Node));
         return voters.Length == 0 ? null : voters.MaxBy(each => (each.State == ProgressState.Replicate, each.DurableEnd, (each.Id.Node + partition) % 2)).Id;
     }
 
