@@ -35,12 +35,6 @@ public sealed class OldDataSpec(ITestOutputHelper output)
     [Fact]
     public Task A_format_4_cluster_keeps_its_members_and_offsets() => Cluster.RunAsync(3, output, async cluster =>
     {
-        if (Environment.GetEnvironmentVariable("ACTORBROKER_REGENERATE") == "format-4")
-        {
-            await Format4Data.WriteAsync(cluster);
-            return;
-        }
-
         Unpack(Format4Data.Name, cluster);
         await cluster.StartAsync();
         await cluster.AwaitImagesAsync(image => image.IsWhole(3), "three nodes");
