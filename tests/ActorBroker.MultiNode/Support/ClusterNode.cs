@@ -13,9 +13,9 @@ internal sealed class ClusterNode
 {
     private readonly Cluster _cluster;
     private readonly string _configFile;
-    private readonly int _listeningPort = FreePorts.Take();
-    private readonly int _peersPort = FreePorts.Take();
-    private readonly int _shownPeersPort;
+    private int _listeningPort = FreePorts.Take();
+    private int _peersPort = FreePorts.Take();
+    private int _shownPeersPort;
 
     /// <param name="role">Also the name of its folder.</param>
     public ClusterNode(Cluster cluster, int id, string role, string folder)
@@ -40,13 +40,13 @@ internal sealed class ClusterNode
     /// <summary>What the conductor calls it.</summary>
     public string Role { get; }
 
-    public int KafkaPort { get; } = FreePorts.Take();
+    public int KafkaPort { get; private set; } = FreePorts.Take();
 
     /// <summary>For a listener that <see cref="Config"/> may give it.</summary>
     public int SparePort { get; } = FreePorts.Take();
 
     /// <summary>Where others find it: at <see cref="Cluster.Links"/>.</summary>
-    public int AkkaPort { get; }
+    public int AkkaPort { get; private set; }
 
     public string AkkaAddress => FormattableString.Invariant($"akka.tcp://ActorBroker@127.0.0.1:{AkkaPort}");
 
@@ -73,6 +73,16 @@ internal sealed class ClusterNode
 
     /// <summary>The process runs, and is not stopped.</summary>
     public bool IsUp => Process.IsRunning && !Process.IsPaused;
+
+    /// <summary>Exchanges all ports with another node; neither may be running. Link faults stay with the ports.</summary>
+    public void SwapAddressWith(ClusterNode other)
+    {
+        (KafkaPort, other.KafkaPort) = (other.KafkaPort, KafkaPort);
+        (AkkaPort, other.AkkaPort) = (other.AkkaPort, AkkaPort);
+        (_listeningPort, other._listeningPort) = (other._listeningPort, _listeningPort);
+        (_peersPort, other._peersPort) = (other._peersPort, _peersPort);
+        (_shownPeersPort, other._shownPeersPort) = (other._shownPeersPort, _shownPeersPort);
+    }
 
     public void Launch()
     {
