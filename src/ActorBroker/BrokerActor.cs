@@ -161,7 +161,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         Receive<ControllerStarted>(OnControllerStarted);
         Receive<ImagePublished>(_ => OnImage(_image.Current));
         Receive<NodeRejected>(OnRejected);
-        Receive<ControllerStopped>(stopped => OnControllerStopped(stopped.Reason));
+        Receive<ControllerStopped>(stopped => OnControllerStopped(stopped.Reason, stopped.AwaitsSpace));
         Receive<Terminated>(ended => NodeFailure.Of(Context.System).StopNode(ended.ActorRef, cause: null));
         Receive<NodeFailed>(OnFailed);
         Receive<LeaderElected>(OnLeaderElected);
@@ -202,6 +202,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
 
     private void OnControllerStarted(ControllerStarted started)
     {
+        _isControllerGone = false;
         if (_started is not null)
         {
             return;    // the controller was restarted; everything else has gone on
@@ -483,7 +484,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         Context.Stop(Self);
     }
 
-    private void OnControllerStopped(string reason)
+    private void OnControllerStopped(string reason, bool awaitsSpace)
     {
         _isControllerGone = true;
         if (_stopClient is not null)
@@ -494,8 +495,9 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
 
         _log.Error(
             "The controller stopped, {0}. This node refuses metadata changes. It still replicates its partitions, and "
-            + "transfers their leadership where it can. Free disk space, or fix the disk, and restart the node",
-            reason);
+            + "transfers their leadership where it can. {1}",
+            reason,
+            awaitsSpace ? "Free disk space: the controller then recovers without a restart" : "Fix the disk, and restart the node");
         _refusal ??= reason;
         RefuseIfHopeless();
     }

@@ -112,14 +112,13 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
     protected override void OnPersistFailure(Exception cause, object @event, long sequenceNr)
     {
         _hasFailed = true;
-        Context.Parent.Tell(new ControllerFailed(cause.Message));
-        _context.Log.Error(
-            cause, "The metadata's hard state was not written: the controller stops, this node cannot change topics until it is restarted");
+        Context.Parent.Tell(new ControllerFailed(cause));
+        _context.Log.Error(cause, "The metadata's hard state was not written: the controller stops, and this node cannot change topics");
     }
 
     protected override void OnRecoveryFailure(Exception reason, object? message = null)
     {
-        Context.Parent.Tell(new ControllerFailed(reason.Message));
+        Context.Parent.Tell(new ControllerFailed(reason));
         _context.Log.Error(reason, "The metadata's hard state cannot be read: {0}", reason.Message);
     }
 
@@ -197,9 +196,20 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
 
     private void OnRegistered(ClusterImage image)
     {
+        var before = _node.Published.Current;
         _node.Published.Publish(image);
         _node.Broker.Tell(new ControllerStarted(image));    // before any partition can report that it leads
-        _hosting.Begin(image);
+        if (before.Version == 0)
+        {
+            _hosting.Begin(image);
+        }
+        else
+        {
+            // The partitions have outlived an earlier controller, and may belong to topics that were deleted since.
+            _hosting.Resume();
+            _hosting.Applied(before, image, events: null);
+        }
+
         _router.ImageMoved(image.Version);
     }
 

@@ -15,10 +15,10 @@ internal sealed record ControllerTick;
 internal sealed record SendReports;
 
 /// <summary>Event: the controller is about to stop, because its own state could not be read or written.</summary>
-internal sealed record ControllerFailed(string Reason);
+internal sealed record ControllerFailed(Exception Cause);
 
 /// <summary>Event to the supervisor: the controller has taken the next command, and will answer it even if it stops.</summary>
 internal sealed record CommandTaken;
 
-/// <summary>Event: the controller has stopped until the node restarts.</summary>
-internal sealed record ControllerStopped(string Reason);
+/// <summary>Event: the controller has stopped until the node restarts, or until its full disk has free space.</summary>
+internal sealed record ControllerStopped(string Reason, bool AwaitsSpace);

@@ -1,3 +1,5 @@
+using ActorBroker.Membership;
+using ActorBroker.Partitions.States;
 using ActorBroker.Replication;
 using ActorBroker.Storage;
 using Akka.Actor;
@@ -6,8 +8,9 @@ using Akka.Event;
 namespace ActorBroker.Controller;
 
 /// <summary>Holds the path that other nodes address through Akka.Remote, so that ticket requests reach the transport whatever happens to
-/// the <see cref="ControllerActor"/>. Replaces a failed one with a <see cref="StoppedControllerActor"/>.</summary>
-internal sealed class ControllerSupervisorActor : ReceiveActor
+/// the <see cref="ControllerActor"/>. Replaces a failed one with a <see cref="StoppedControllerActor"/>, and starts it again
+/// if it failed on a full disk that has free space again.</summary>
+internal sealed class ControllerSupervisorActor : ReceiveActor, IWithTimers
 {
     private const string Dispatcher = "broker.control-dispatcher";
 
@@ -18,20 +21,26 @@ internal sealed class ControllerSupervisorActor : ReceiveActor
 
     /// <summary>The commands in the controller's mailbox, which Akka discards if the controller stops.</summary>
     private readonly Queue<Envelope> _queued = [];
+    private readonly SpaceRetry _retry;
     private IActorRef _controller;
-    private string _failure = "see the log above";
+    private Exception? _failure;
+    private bool _isRecovering;
+    private bool _isLeaving;
 
     public ControllerSupervisorActor(ControllerSettings settings, LocalNode node)
     {
-        var props = Akka.Actor.Props.Create(() => new ControllerActor(settings, node));
-        _controller = Context.Watch(Context.ActorOf(props.WithDispatcher(Dispatcher), "metadata"));
+        _retry = new SpaceRetry(node.Storage);
+        _controller = Start(settings, node);
 
         Receive<AskPeerTicket>(node.Transport.Forward);
         Receive<PeerTicket>(node.Transport.Forward);
-        Receive<ControllerFailed>(failed => _failure = failed.Reason);
+        Receive<ControllerFailed>(failed => _failure = failed.Cause);
+        Receive<SpaceTick>(_ => OnSpaceTick(node));
+        Receive<Terminated>(_ => _isRecovering, _ => Recover(settings, node));
+        Receive<LeaveCluster>(leave => OnLeave(leave, node));
         Receive<Terminated>(
             _ => node.Published.Substitute is not null, ended => NodeFailure.Of(Context.System).StopNode(ended.ActorRef, cause: null));
-        Receive<Terminated>(_ => Replace(settings, node, $"the node's metadata cannot be read or written: {_failure}"));
+        Receive<Terminated>(_ => Replace(settings, node));
         Receive<CommandTaken>(taken => { _queued.TryDequeue(out _); });
         Receive<IControllerCommand>(command => Submit(command, command));
         Receive<RetriedCommand>(retried => Submit(retried, retried.Command));
@@ -55,16 +64,67 @@ internal sealed class ControllerSupervisorActor : ReceiveActor
         }
     }
 
+    public ITimerScheduler Timers { get; set; } = null!;
+
     public static Props Props(ControllerSettings settings, LocalNode node) =>
         Akka.Actor.Props.Create(() => new ControllerSupervisorActor(settings, node)).WithDispatcher(Dispatcher);
 
-    protected override SupervisorStrategy SupervisorStrategy() => NodeSupervision.Strategy(_log, cause => _failure = cause.Message);
+    protected override SupervisorStrategy SupervisorStrategy() => NodeSupervision.Strategy(_log, cause => _failure = cause);
 
-    private void Replace(ControllerSettings settings, LocalNode node, string reason)
+    private static IActorRef Start(ControllerSettings settings, LocalNode node)
     {
+        var props = Akka.Actor.Props.Create(() => new ControllerActor(settings, node));
+        return Context.Watch(Context.ActorOf(props.WithDispatcher(Dispatcher), "metadata"));
+    }
+
+    private void OnLeave(LeaveCluster leave, LocalNode node)
+    {
+        _isLeaving = true;
+        if (_isRecovering)
+        {
+            node.Broker.Tell(new ClusterLeft());
+        }
+
+        _controller.Forward(leave);
+    }
+
+    /// <summary>The substitute stops first, because both would publish images and claim the transport.</summary>
+    private void OnSpaceTick(LocalNode node)
+    {
+        if (_isLeaving || !_retry.TryBegin())
+        {
+            Timers.StartSingleTimer(nameof(SpaceTick), new SpaceTick(), _retry.Delay);
+            return;
+        }
+
+        _log.Info("The disk has free space again: restarting the controller");
+        node.Published.Substitute = null;
+        _controller.Tell(PoisonPill.Instance);
+        (_controller, _isRecovering) = (ActorRefs.Nobody, true);
+    }
+
+    private void Recover(ControllerSettings settings, LocalNode node)
+    {
+        (_controller, _isRecovering, _failure) = (Start(settings, node), false, null);
+        foreach (var command in _queued)
+        {
+            _controller.Tell(command.Message, command.Sender);
+        }
+    }
+
+    private void Replace(ControllerSettings settings, LocalNode node)
+    {
+        var reason = $"the node's metadata cannot be read or written: {_failure?.Message ?? "see the log above"}";
+        var awaitsSpace = DiskErrors.IsDiskFull(_failure);
+        if (awaitsSpace)
+        {
+            _retry.OnFailure();
+            Timers.StartSingleTimer(nameof(SpaceTick), new SpaceTick(), _retry.Delay);
+        }
+
         _controller = Context.ActorOf(Akka.Actor.Props.Create(() => new StoppedControllerActor(settings, node, reason)), "stopped");
         node.Published.Substitute = Context.Watch(_controller);
-        node.Broker.Tell(new ControllerStopped(reason));
+        node.Broker.Tell(new ControllerStopped(reason, awaitsSpace));
         while (_queued.TryDequeue(out var command))
         {
             _controller.Tell(command.Message, command.Sender);

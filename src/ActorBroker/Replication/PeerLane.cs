@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
+using ActorBroker.Storage;
 using Akka.Actor;
 
 namespace ActorBroker.Replication;
@@ -80,6 +81,9 @@ internal sealed class PeerLane
 
     /// <summary>There is something to send, and nothing under way that would do it.</summary>
     public bool MustOpen => !IsOpen && !_isOpening && !IsEmpty;
+
+    /// <summary>This node's, which each heartbeat reports. Older nodes ignore that field.</summary>
+    public DiskSpace? Space { get; init; }
 
     private bool IsEmpty => _letters.IsEmpty && _mails.IsEmpty && _heartbeat is null;
 
@@ -278,6 +282,7 @@ internal sealed class PeerLane
         if (hasHeartbeat)
         {
             (body.SenderNumber, body.ReceiverNumber) = _heartbeat!.Session;
+            body.DiskPressure = (sbyte)(Space?.Pressure ?? DiskPressure.None);
         }
 
         _heartbeat = null;

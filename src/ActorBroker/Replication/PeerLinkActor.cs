@@ -1,4 +1,5 @@
 using ActorBroker.Raft;
+using ActorBroker.Storage;
 using Akka.Actor;
 using Akka.Serialization;
 
@@ -33,8 +34,9 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
     public PeerLinkActor(PeerIdentity self, int node, SerializerWithStringManifest serializer, TimeProvider clock)
     {
         (_node, _serializer) = (node, serializer);
-        _short = new PeerLane(self, node, Self, clock);
-        _records = new PeerLane(self, node, Self, clock);
+        var space = Context.System.GetExtension<NodeStorage>()?.Space;
+        _short = new PeerLane(self, node, Self, clock) { Space = space };
+        _records = new PeerLane(self, node, Self, clock) { Space = space };
     }
 
     public ITimerScheduler Timers { get; set; } = null!;

@@ -1,9 +1,11 @@
+using ActorBroker.Kafka;
 using ActorBroker.Messages;
 using ActorBroker.Partitions;
+using ActorBroker.Storage;
 
 namespace ActorBroker.Sessions;
 
-/// <summary>Refuses records while the node's disk is nearly full (broker.storage.free-bytes-min).</summary>
+/// <summary>Refuses records while the node's disk, or those of a partition's majority, are nearly full (broker.storage.free-bytes-min).</summary>
 internal static class FullDisk
 {
     /// <summary>Why a partition takes no records now; null: it does. Where other nodes have it as well, one of them is to lead it.</summary>
@@ -11,14 +13,36 @@ internal static class FullDisk
     {
         if (node.Storage.Space.Shortage is not { } shortage)
         {
-            return null;
+            return node.Storage.Space.HasShortPeers ? WhyNoMajority(node, partition) : null;
         }
 
         if (node.Metadata.Current.Partition(partition) is { Replicas.Length: > 1 })
         {
-            route.Actor.Tell(new HandOverLeadership(), Akka.Actor.ActorRefs.NoSender);
+            route.Actor.Tell(LeaveFullDisk.Instance, Akka.Actor.ActorRefs.NoSender);
         }
 
         return $"{partition}: {shortage}";
+    }
+
+    /// <summary>The retriable error for <see cref="WhyRefused"/>. Without a majority, looking for another leader would not help.</summary>
+    public static ErrorCode ErrorOf(NodeServices node, TopicPartition partition) =>
+        WhyNoMajority(node, partition) is null ? ErrorCode.KafkaStorageError : ErrorCode.NotEnoughReplicas;
+
+    /// <summary>Records that no majority can store would only fill this node's disk, and time out.</summary>
+    private static string? WhyNoMajority(NodeServices node, TopicPartition partition)
+    {
+        var image = node.Metadata.Current;
+        var replicas = image.Partition(partition)?.Replicas ?? [];
+        var (available, full) = (0, NodeId.None);
+        foreach (var replica in replicas)
+        {
+            var hasSpace = node.Storage.Space.PressureOf(replica.Value) == DiskPressure.None;
+            available += hasSpace && image.IsOnline(replica) ? 1 : 0;
+            full = hasSpace ? full : replica;
+        }
+
+        return full == NodeId.None || available > replicas.Length / 2 ? null
+            : $"{partition}: only {available} of {replicas.Length} replicas can take records, because the disk of node {full} is nearly "
+                + "full. Free disk space there, or lower retention.ms or retention.bytes";
     }
 }

@@ -1,6 +1,9 @@
 using System.Globalization;
+using ActorBroker.Client;
+using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.MultiNode.Support;
+using ActorBroker.Tests.Support;
 using Xunit.Abstractions;
 
 namespace ActorBroker.MultiNode.Specs;
@@ -31,14 +34,56 @@ public sealed class FullDiskSpec(ITestOutputHelper output)
             await load.GoThroughAsync("topics are created until node 1 has no room for metadata", () => CreateTopicsAsync(cluster));
             Assert.DoesNotContain(await ReplicatedLoad.PartitionsAsync(cluster[1]), partition => partition.Leader == new NodeId(1));
 
-            await load.GoThroughAsync("node 1 is started again with room", async () =>
+            await load.GoThroughAsync("node 1 has room again", async () =>
             {
                 disk.MakeRoom();
-                await cluster.RestartAsync(1);
                 await load.AwaitInSyncAsync(3);
             });
+            await cluster.AwaitAllAsync(
+                async node => node.Id != 1 || await node.TryCreateTopicAsync($"after-{Guid.NewGuid():N}", replicas: 3) is null,
+                "the controller of node 1 works again");
             await cluster.AwaitSameImagesAsync();
             await load.VerifyAsync();
+        });
+    }
+
+    [SkippableFact]
+    public async Task Replication_stops_before_a_small_disk_is_full_and_resumes_when_retention_has_freed_it()
+    {
+        const string Topic = "bulk", Settings = "broker.storage { free-percent-min = 20, retention-check-interval = 1s }";
+        using var disk = SmallDisk.Mount(megabytes: 64);
+        await Cluster.RunAsync(3, output, async cluster =>
+        {
+            (cluster[1].DataFolder, cluster[1].Config) = (Path.Combine(disk.Path, "data"), Settings);
+            cluster[2].Config = cluster[3].Config = "broker.storage.retention-check-interval = 1s";
+            await cluster.StartAsync();
+            await cluster.AwaitVotersAsync(1, 2, 3);
+            using var admin = cluster[2].Admin();
+            await admin.CreateTopicAsync(new NewTopic(Topic, 1, 3, new Dictionary<string, string> { ["segment.bytes"] = "4000000" }));
+
+            var batch = new BatchWriter();
+            batch.Add(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), NullableBytes.Null, new byte[500_000]);
+            for (var i = 0; i < 160; i++)
+            {
+                await AwaitAsync("a record is acknowledged", async () =>
+                {
+                    var leader = (await DescribeAsync()).Leader;
+                    await using var client = await cluster[Math.Max(leader.Value, 1)].ConnectAsync();
+                    return (await client.ProduceBatchAsync(Topic, 0, batch.ToArray())).ErrorCode == 0;
+                });
+            }
+
+            await AwaitAsync("node 1 leaves the ISR", async () => (await DescribeAsync()).InSync.Length == 2);
+            Assert.InRange(new DriveInfo(disk.Path).AvailableFreeSpace, 2_000_000, 16_000_000);
+
+            await admin.AlterConfigsAsync(Topic, new Dictionary<string, string> { ["retention.bytes"] = "8000000" });
+            await AwaitAsync("node 1 is in sync again", async () => (await DescribeAsync()).InSync.Length == 3);
+            Assert.DoesNotContain("No space left", cluster[1].Process.Tail(), StringComparison.Ordinal);
+
+            Task AwaitAsync(string what, Func<Task<bool>> condition) =>
+                cluster.AwaitAllAsync(async node => node.Id != 2 || await condition(), what);
+
+            async Task<PartitionDescription> DescribeAsync() => (await admin.DescribeTopicsAsync([Topic]))[0].Partitions[0];
         });
     }
 

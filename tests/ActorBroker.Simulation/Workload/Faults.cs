@@ -13,6 +13,7 @@ namespace ActorBroker.Simulation.Workload;
 internal sealed class Faults(VirtualWorld world, VirtualNetwork network, IReadOnlyList<Node> nodes, bool isFlushed, bool mayLoseFolder,
     Func<Task<int>> countVotes, Func<NodeId, Task> remove)
 {
+    private const int DiskBytes = 1 << 30;
     private static readonly TimeSpan BetweenMax = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan LengthMax = TimeSpan.FromSeconds(4);
 
@@ -196,13 +197,13 @@ internal sealed class Faults(VirtualWorld world, VirtualNetwork network, IReadOn
         machine?.Resume();
     }
 
-    /// <summary>Somebody makes room, and starts the node again.</summary>
+    /// <summary>Another program takes all free space for a while. The node has to recover without a restart.</summary>
     private async Task FullDiskAsync(Node node)
     {
-        node.Disk.BytesMax = 0;
+        node.Disk.Size = DiskBytes;
+        node.Disk.BytesMax = node.Disk.BytesUsed + (world.Random.Next(2) * world.Random.Next(DiskBytes / 50));
         await world.Pause(world.UpTo(LengthMax));
         node.Disk.BytesMax = long.MaxValue;
-        await KillAsync(node);
     }
 
     private async Task SlowDiskAsync(Node node)

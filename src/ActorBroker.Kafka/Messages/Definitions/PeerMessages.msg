@@ -15,6 +15,7 @@ request PeerMessagesRequest key=30003 versions=0-3 flexible=0+
   SenderNumber int64 2+
   ReceiverNumber int64 2+
   NeedsNoAnswer bool 2+
+  DiskPressure int8 3+ tag=5:3+ default=0
 
 response PeerMessagesResponse key=30003 versions=0-3 flexible=0+
   ErrorCode int16 0+

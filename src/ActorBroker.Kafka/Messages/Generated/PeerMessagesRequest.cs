@@ -28,6 +28,8 @@ public sealed class PeerMessagesRequest : IRequest
 
     public bool NeedsNoAnswer { get; set; }
 
+    public sbyte DiskPressure { get; set; }
+
     public static PeerMessagesRequest Read(ref WireReader reader, short version)
     {
         if (version < 0 || version > 3)
@@ -90,7 +92,22 @@ public sealed class PeerMessagesRequest : IRequest
             message.NeedsNoAnswer = reader.ReadBool();
         }
 
-        reader.SkipTags();
+        var tags = reader.ReadTagCount();
+        var tag = -1;
+        for (var i = 0; i < tags && reader.Error == WireError.None; i++)
+        {
+            tag = reader.ReadTag(tag, out var end);
+            switch (tag)
+            {
+                case 5 when version >= 3:
+                    message.DiskPressure = reader.ReadInt8();
+                    reader.ExpectAt(end);
+                    break;
+                default:
+                    reader.SkipTo(end);
+                    break;
+            }
+        }
 
         return message;
     }
@@ -127,7 +144,21 @@ public sealed class PeerMessagesRequest : IRequest
             writer.WriteBool(NeedsNoAnswer);
         }
 
-        writer.WriteUnsignedVarInt(0);
+        var tags = 0u;
+        if (version >= 3 && DiskPressure != 0)
+        {
+            tags++;
+        }
+
+        writer.WriteUnsignedVarInt(tags);
+        if (version >= 3 && DiskPressure != 0)
+        {
+            writer.WriteTag(5, (Message: this, Version: version), static (inner, state) =>
+            {
+                inner.WriteInt8(state.Message.DiskPressure);
+            });
+        }
+
 
     }
 

@@ -7,6 +7,7 @@ using ActorBroker.Partitions.Tiering;
 using ActorBroker.Partitions.Upkeep;
 using ActorBroker.Raft;
 using ActorBroker.Replication;
+using ActorBroker.Storage;
 using ActorBroker.Topics;
 using Akka.Actor;
 using Akka.Event;
@@ -159,6 +160,9 @@ internal sealed class Replica : IReplicatedLogHost
             case HandOverLeadership command:
                 TransferLeadership(command.To);
                 return true;
+            case LeaveFullDisk:
+                TransferLeadership(to: null, needsSpace: true);
+                return true;
             case Passivate when _actor.HasPeers:
                 return TryPassivate();
             case ClosePartition:
@@ -221,9 +225,12 @@ internal sealed class Replica : IReplicatedLogHost
     }
 
     /// <param name="to">Null for the most suitable voter.</param>
-    public void TransferLeadership(NodeId? to) => Drive(raft =>
+    /// <param name="needsSpace">Without it, a node that is short of disk space may take over from a leader that has to leave.</param>
+    public void TransferLeadership(NodeId? to, bool needsSpace = false) => Drive(raft =>
     {
-        if (GroupPlan.Successor(raft, Assignment.Move, Identity.Name.Partition, to) is { } successor)
+        var (space, mustLeave) = (Identity.Storage.Space, !needsSpace && (to is null || Assignment.IsDrained));
+        Func<int, bool>? mayLead = mustLeave ? null : node => space.PressureOf(node) == DiskPressure.None;
+        if (GroupPlan.Successor(raft, Assignment.Move, Identity.Name.Partition, to, mayLead) is { } successor)
         {
             raft.Transfer(successor);
         }
@@ -252,7 +259,8 @@ internal sealed class Replica : IReplicatedLogHost
     });
 
     int IReplicatedLogHost.LimitRecords(ReplicaId to, int bytes) =>
-        IsCatchingUp(to) ? Identity.Pace.Limit(bytes, Identity.Name.Partition, Identity.Node, new NodeId(to.Node), _actor.Topic) : bytes;
+        !FollowerSpace.MaySend(Raft, to, Identity) ? 0
+        : IsCatchingUp(to) ? Identity.Pace.Limit(bytes, Identity.Name.Partition, Identity.Node, new NodeId(to.Node), _actor.Topic) : bytes;
 
     void IReplicatedLogHost.Send(RaftMessage message, BatchLease? records)
     {
@@ -334,6 +342,7 @@ internal sealed class Replica : IReplicatedLogHost
     {
         State.BeforeRaftInput();
         if (Raft.IsBusy || received.Session != SessionWith(received.Message.From) || received.Session == PeerSession.None
+            || (received.Records is { } records && !Identity.Storage.Space.TryTake(records.Length))
             || !Tier.TryAccept(received, Raft.Epoch))
         {
             received.Records?.Dispose();    // the sender retries

@@ -247,11 +247,14 @@ internal sealed class LeaderRole(
         }
 
         replica.ProposeStaged();
+        var written = 0L;
         foreach (var batch in _collected)
         {
+            written += batch.Length;
             batch.Dispose();
         }
 
+        identity.Storage.Space.OnWritten(written);
         _collected.Clear();
         _collectedBytes = 0;
         flushes.AfterWrite(_topic);

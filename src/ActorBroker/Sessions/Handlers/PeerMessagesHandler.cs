@@ -1,6 +1,7 @@
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Replication;
+using ActorBroker.Storage;
 using Akka.Actor;
 
 namespace ActorBroker.Sessions.Handlers;
@@ -25,6 +26,8 @@ internal sealed class PeerMessagesHandler() : RequestHandler<PeerMessagesRequest
 
         if (body.SenderNumber != 0)
         {
+            var pressure = Math.Clamp(body.DiskPressure, (sbyte)DiskPressure.None, (sbyte)DiskPressure.Critical);
+            request.Node.Storage.Space.SetPressureOf(peer, (DiskPressure)pressure);
             peers.Replicas.Deliver(new PeerHeartbeat(peer, new PeerSession(body.ReceiverNumber, body.SenderNumber)));
         }
 

@@ -222,7 +222,7 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
             message = FullDisk.WhyRefused(Request.Node, partition, route);
             if (message is not null)
             {
-                return ErrorCode.KafkaStorageError;
+                return FullDisk.ErrorOf(Request.Node, partition);
             }
 
             if (records is not { Length: > 0 } bytes)
