@@ -85,7 +85,8 @@ public sealed class PartitionLog : IDisposable
 
     /// <summary>What retention looks at first: the oldest segment's largest timestamp, in milliseconds since 1970, and its size; null when it
     /// holds nothing.</summary>
-    public (long NewestMs, long Bytes)? Oldest => _segments.First.SizeInBytes == 0 ? null : (Retention.NewestMs(_segments.First), _segments.First.SizeInBytes);
+    public (long NewestMs, long Bytes)? Oldest =>
+        _segments.First.SizeInBytes == 0 ? null : (Retention.NewestMs(_segments, 0, Time()), _segments.First.SizeInBytes);
 
     /// <summary>Idempotent and transactional producers that are remembered.</summary>
     public IEnumerable<KnownProducer> Producers => _producers.All.Select(each => new KnownProducer(each.ProducerId, each.Epoch, each.LastSequence, each.LastWriteMs, each.TransactionStart));
@@ -134,13 +135,13 @@ public sealed class PartitionLog : IDisposable
         Check.That(epoch >= _stagedEpoch && epoch != LeaderEpoch.None);
         var view = BatchView.Trust(batch.Span);
         if (batch.Length > Settings.SegmentBytes || before?.Length > Settings.SegmentBytes) return AppendResult.Refused(AppendVerdict.TooLargeForSegment);
-        var nowMs = NowMs();
-        var verdict = _producers.Judge(view, isAfterUnwritten, nowMs, Settings.ProducerExpiry, out var original);
+        var time = Time();
+        var verdict = _producers.Judge(view, isAfterUnwritten, time.DeletionMs, Settings.ProducerExpiry, out var original);
         if (verdict == AppendVerdict.Duplicate) return new AppendResult(verdict, original.BaseOffset, original.LastOffset, original.Timestamp);
         if (verdict != AppendVerdict.Appended) return AppendResult.Refused(verdict);
         if (before is not null) Stage(before, epoch);
         BatchView.Stamp(batch.Span, _stagedEnd, epoch);
-        return Take(batch, view, nowMs);
+        return Take(batch, view, time);
     }
 
     /// <summary>As <see cref="Stage"/>, for a batch from the leader's log: offsets and epoch are kept, sequence numbers are the leader's
@@ -152,7 +153,7 @@ public sealed class PartitionLog : IDisposable
         var view = BatchView.Trust(batch.Span);
         Check.That(view.BaseOffset == _stagedEnd);
         Check.That(view.Epoch >= _stagedEpoch);
-        return Take(batch, view, NowMs());
+        return Take(batch, view, Time());
     }
 
     /// <summary>Writes everything staged: one write per segment it goes to. Readable afterwards, durable after a flush.</summary>
@@ -544,7 +545,7 @@ public sealed class PartitionLog : IDisposable
         _segments.Active.FlushIndexes();
         _epochs.Save();
         _flushes.WritePoint();
-        _producers.Expire(NowMs(), Settings.ProducerExpiry);
+        _producers.Expire(Time().DeletionMs, Settings.ProducerExpiry);
         _snapshots.WriteDurably(_producers, Offsets.End);
         SealedSegments.Write(_files, Folder, _segments);
         var active = _segments.Active;
@@ -556,13 +557,13 @@ public sealed class PartitionLog : IDisposable
 
     /// <summary>Batches that hold or release records go when the markers of transactions do.</summary>
     private CleaningPlan? PlanCleaning(CleaningRules rules) => CleaningPlan.Of(
-        _segments, Marks, LastStable, Waiting?.Kept < rules.TombstonesMax ? rules with { TombstonesMax = Waiting.Kept } : rules, NowMs());
+        _segments, Marks, LastStable, Waiting?.Kept < rules.TombstonesMax ? rules with { TombstonesMax = Waiting.Kept } : rules, Time());
 
-    private AppendResult Take(ReadOnlyMemory<byte> batch, BatchView view, long nowMs)
+    private AppendResult Take(ReadOnlyMemory<byte> batch, BatchView view, UpkeepTime time)
     {
         Check.That(view.BaseOffset == _stagedEnd);
         if (view.IsControl) WaitingRecords.Expect(this, _files, _clock, view);
-        _producers.Note(view, nowMs, Settings);
+        _producers.Note(view, time, Settings);
         _epochs.Assign(view.Epoch, view.BaseOffset);
         var staged = new StagedBatch(batch, view.BaseOffset, view.LastOffset, view.MaxTimestamp);
         _staged.Add(staged);
@@ -574,7 +575,7 @@ public sealed class PartitionLog : IDisposable
     {
         var kept = Waiting is null ? end : Offset.Max(Waiting.Kept, Offsets.Start);    // a follower's lags behind its leader's
         end = Offset.Min(Offset.Min(end, Offsets.HighWatermark), kept);
-        return Retention.CountExpired(_segments, Offsets.Start, age, bytes, end, NowMs());
+        return Retention.CountExpired(_segments, Offsets.Start, age, bytes, end, Time());
     }
 
     /// <summary>Epochs first: a replica that forgets that of its last record votes for candidates that lack committed records.</summary>
@@ -601,7 +602,7 @@ public sealed class PartitionLog : IDisposable
     {
         if (firstKept > _segments.First.BaseOffset && _snapshots.HasOnlyUncommittedFrom(firstKept, Offsets.HighWatermark))
         {
-            var producers = ProducerReplay.At(firstKept, _segments, _snapshots, _producers.Aborted, NowMs(), Settings);
+            var producers = ProducerReplay.At(firstKept, _segments, _snapshots, _producers.Aborted, Time(), Settings);
             _snapshots.WriteEarlier(producers, firstKept);
         }
     }
@@ -620,7 +621,7 @@ public sealed class PartitionLog : IDisposable
     {
         Check.That(_stagedEnd == Offsets.End);
         _flushes.Rolled();
-        _producers.Expire(NowMs(), Settings.ProducerExpiry);
+        _producers.Expire(Time().DeletionMs, Settings.ProducerExpiry);
         _producers.Aborted?.DeleteBefore(Offsets.Start);
         _snapshots.Write(_producers, Offsets.End);
     }
@@ -686,5 +687,7 @@ public sealed class PartitionLog : IDisposable
         if (!HasFailedToAppend) EnsureUsable();
     }
 
-    private long NowMs() => _clock.GetUtcNow().ToUnixTimeMilliseconds();
+    private UpkeepTime Time() => UpkeepTime.Of(_clock);
+
+    private long NowMs() => Time().NowMs;
 }

@@ -39,13 +39,15 @@ internal sealed class CleanMarks(ILogFiles files, string folder)
     }
 
     /// <summary>Everything before this offset was compacted at least so long ago.</summary>
-    public Offset CleanFor(TimeSpan time, long nowMs)
+    public Offset CleanFor(TimeSpan time, UpkeepTime now)
     {
         Load();
         var end = Offset.Zero;
-        foreach (var (to, atMs) in _moments)
+        for (var i = 0; i < _moments.Count; i++)
         {
-            if (nowMs - atMs >= time.TotalMilliseconds) end = Offset.Max(end, to);
+            // One that was dated by a clock that has been corrected since counts from now.
+            var (to, atMs) = _moments[i] = now.IsFuture(_moments[i].AtMs) ? (_moments[i].To, now.NowMs) : _moments[i];
+            if (now.DeletionMs - atMs >= time.TotalMilliseconds) end = Offset.Max(end, to);
         }
 
         return end;

@@ -8,12 +8,12 @@ internal readonly record struct CleaningPlan(Offset From, Offset To, Offset Tomb
 {
     /// <param name="stable">Nothing from here on is certain to stay: it is not committed, or belongs to an open transaction.</param>
     /// <returns>Null: nothing is worth it.</returns>
-    public static CleaningPlan? Of(SegmentList segments, CleanMarks marks, Offset stable, CleaningRules rules, long nowMs)
+    public static CleaningPlan? Of(SegmentList segments, CleanMarks marks, Offset stable, CleaningRules rules, UpkeepTime time)
     {
         var from = Offset.Max(marks.To, segments.First.BaseOffset);
-        var dirty = DirtyPart.Of(segments, from, stable, rules, nowMs);
-        var tombstonesEnd = Offset.Min(marks.CleanFor(rules.TombstoneRetention, nowMs), rules.TombstonesMax);
-        return dirty.IsWorthIt(rules, nowMs) ? new CleaningPlan(from, dirty.End, tombstonesEnd)
+        var dirty = DirtyPart.Of(segments, from, stable, rules, time);
+        var tombstonesEnd = Offset.Min(marks.CleanFor(rules.TombstoneRetention, time), rules.TombstonesMax);
+        return dirty.IsWorthIt(rules, time.DeletionMs) ? new CleaningPlan(from, dirty.End, tombstonesEnd)
             : marks.FirstTombstone != Offset.None && marks.FirstTombstone < tombstonesEnd ? new CleaningPlan(from, from, tombstonesEnd)
             : null;
     }

@@ -4,10 +4,10 @@ namespace ActorBroker.Log;
 /// <param name="End">Where it ends: no segment that grows, that is not durable or committed, or has records that are too young.</param>
 /// <param name="Bytes">Of the segments with such records.</param>
 /// <param name="CleanBytes">Of those before.</param>
-/// <param name="OldestMs">Time of its first record; −1: unknown.</param>
+/// <param name="OldestMs">Time of its first record, or of the first segment if that record has no usable one; −1: it is empty.</param>
 internal readonly record struct DirtyPart(Offset End, long Bytes, long CleanBytes, long OldestMs)
 {
-    public static DirtyPart Of(SegmentList segments, Offset from, Offset committed, CleaningRules rules, long nowMs)
+    public static DirtyPart Of(SegmentList segments, Offset from, Offset committed, CleaningRules rules, UpkeepTime time)
     {
         var part = new DirtyPart(from, 0, 0, -1);
         for (var i = 0; i < segments.Count - 1; i++)
@@ -20,8 +20,11 @@ internal readonly record struct DirtyPart(Offset End, long Bytes, long CleanByte
                 continue;
             }
 
-            if (rules.LagMin > TimeSpan.Zero && nowMs - Retention.NewestMs(segment) < rules.LagMin.TotalMilliseconds) break;
-            part = new DirtyPart(segment.End, part.Bytes + segment.SizeInBytes, part.CleanBytes, part.Bytes == 0 ? segment.FirstTimestamp() : part.OldestMs);
+            if (rules.LagMin > TimeSpan.Zero && time.DeletionMs - Retention.NewestMs(segments, i, time) < rules.LagMin.TotalMilliseconds) break;
+            var oldestMs = part.Bytes > 0 ? part.OldestMs
+                : segment.FirstTimestamp() is >= 0 and var first && !time.IsFuture(first) ? first
+                : Retention.NewestMs(segments, i, time);
+            part = new DirtyPart(segment.End, part.Bytes + segment.SizeInBytes, part.CleanBytes, oldestMs);
         }
 
         return part;

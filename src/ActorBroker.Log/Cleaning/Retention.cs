@@ -8,7 +8,7 @@ internal static class Retention
     /// <param name="age">Segments whose largest timestamp is longer ago may go; null: age does not matter.</param>
     /// <param name="bytes">As long as this much is left, the oldest segment may go; null: size does not matter.</param>
     /// <param name="highWatermark">Only segments wholly below may go.</param>
-    public static int CountExpired(SegmentList segments, Offset start, TimeSpan? age, long? bytes, Offset highWatermark, long nowMs)
+    public static int CountExpired(SegmentList segments, Offset start, TimeSpan? age, long? bytes, Offset highWatermark, UpkeepTime time)
     {
         Check.That(bytes is null or >= 0);
         var left = segments.SizeInBytes;
@@ -18,19 +18,39 @@ internal static class Retention
             if (segment.SizeInBytes == 0 || segment.End > highWatermark) return i;
             var isBelowStart = segment.End <= start;
             var isTooMuch = left - segment.SizeInBytes >= bytes;
-            if (!isBelowStart && !isTooMuch && !IsTooOld(segment, age, nowMs)) return i;
+            if (!isBelowStart && !isTooMuch && !IsTooOld(segments, i, age, time)) return i;
             left -= segment.SizeInBytes;
         }
 
         return segments.Count;
     }
 
-    /// <summary>Its largest timestamp; when its records have none, the time of its last write; 0 where compaction has left no records.</summary>
-    public static long NewestMs(Segment segment) => segment.MaxTimestamp >= 0 ? segment.MaxTimestamp : segment.HasBatchWithoutTime ? segment.LastWriteMs : 0;
+    /// <summary>The time from which a segment's age counts: its largest timestamp, or its last write if the records have none or one
+    /// lies in the future. It is 0 where compaction has left no records.</summary>
+    /// <remarks>Nothing of this is stored, so a clock that is behind for a while cannot make right timestamps look old afterwards.</remarks>
+    public static long NewestMs(SegmentList segments, int index, UpkeepTime time)
+    {
+        var segment = segments[index];
+        return time.IsFuture(segment.MaxTimestamp) ? Math.Max(segment.MaxPastTimestamp(time), WrittenMs(segments, index, time))
+            : segment.MaxTimestamp >= 0 ? segment.MaxTimestamp
+            : segment.HasBatchWithoutTime ? WrittenMs(segments, index, time)
+            : 0;
+    }
 
     /// <summary>Records without a time may be as young as the last write, and keep those beside them.</summary>
-    private static bool IsTooOld(Segment segment, TimeSpan? age, long nowMs) =>
+    private static bool IsTooOld(SegmentList segments, int index, TimeSpan? age, UpkeepTime time) =>
         age is { TotalMilliseconds: var ageMs }
-        && nowMs - NewestMs(segment) > ageMs
-        && (nowMs - segment.LastWriteMs > ageMs || !segment.HasBatchWithoutTime);
+        && time.DeletionMs - NewestMs(segments, index, time) > ageMs
+        && (time.DeletionMs - WrittenMs(segments, index, time) > ageMs || !segments[index].HasBatchWithoutTime);
+
+    /// <summary>If the clock was ahead at a segment's last write, that of a later segment bounds it.</summary>
+    private static long WrittenMs(SegmentList segments, int index, UpkeepTime time)
+    {
+        while (index < segments.Count - 1 && time.IsFuture(segments[index].LastWriteMs(time)))
+        {
+            index++;
+        }
+
+        return segments[index].LastWriteMs(time);
+    }
 }

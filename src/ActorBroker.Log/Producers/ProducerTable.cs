@@ -52,18 +52,18 @@ internal sealed class ProducerTable(AbortedTransactions? aborted = null)
 
     /// <summary>Remembers a batch that has its offsets: one just staged, or one found in the log.</summary>
     /// <param name="batch">Of any kind; those without a producer id leave no trace.</param>
-    /// <param name="nowMs">The clock's time: expiry does not trust the producers' clocks.</param>
-    public void Note(BatchView batch, long nowMs, LogSettings settings)
+    /// <param name="time">The clock's: expiry does not trust the producers' clocks.</param>
+    public void Note(BatchView batch, UpkeepTime time, LogSettings settings)
     {
         if (batch.ProducerId < 0) return;
         if (!_producers.TryGetValue(batch.ProducerId, out var state))
         {
-            MakeRoom(nowMs, settings);
+            MakeRoom(time.DeletionMs, settings);
             state = new ProducerState(batch.ProducerId, batch.ProducerEpoch);
             _producers.Add(batch.ProducerId, state);
         }
 
-        state.LastWriteMs = nowMs;
+        state.LastWriteMs = time.NowMs;
         var start = state.TransactionStart;
         if (batch.IsControl)
         {

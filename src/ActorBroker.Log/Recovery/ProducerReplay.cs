@@ -18,17 +18,17 @@ internal static class ProducerReplay
     {
         var from = StartAfter(snapshots.Load(producers, end, unusable), segments, producers);
         producers.Aborted?.TruncateTo(from);
-        var nowMs = clock.GetUtcNow().ToUnixTimeMilliseconds();
-        Replay(segments, producers, from, end, lastWriteMs ?? nowMs, settings);
-        producers.Expire(nowMs, settings.ProducerExpiry);
+        var time = UpkeepTime.Of(clock);
+        Replay(segments, producers, from, end, time with { NowMs = lastWriteMs ?? time.NowMs }, settings);
+        producers.Expire(time.DeletionMs, settings.ProducerExpiry);
     }
 
     /// <summary>The producers as of an earlier offset. Changes neither the log's table nor its files.</summary>
     public static ProducerTable At(
-        Offset end, SegmentList segments, SnapshotStore snapshots, AbortedTransactions? aborted, long nowMs, LogSettings settings)
+        Offset end, SegmentList segments, SnapshotStore snapshots, AbortedTransactions? aborted, UpkeepTime time, LogSettings settings)
     {
         var producers = new ProducerTable();
-        Replay(segments, producers, StartAfter(snapshots.Read(producers, end, aborted), segments, producers), end, nowMs, settings);
+        Replay(segments, producers, StartAfter(snapshots.Read(producers, end, aborted), segments, producers), end, time, settings);
         return producers;
     }
 
@@ -44,7 +44,7 @@ internal static class ProducerReplay
         return Offset.Max(snapshot, segments.First.BaseOffset);
     }
 
-    private static void Replay(SegmentList segments, ProducerTable producers, Offset from, Offset end, long writtenMs, LogSettings settings)
+    private static void Replay(SegmentList segments, ProducerTable producers, Offset from, Offset end, UpkeepTime written, LogSettings settings)
     {
         while (from < end)
         {
@@ -54,7 +54,7 @@ internal static class ProducerReplay
             {
                 if (walk.Current.BaseOffset < from) continue;
                 if (walk.Current is { IsControl: true, IsTransactional: true } && !walk.ReadWhole()) break;
-                producers.Note(walk.Current, writtenMs, settings);
+                producers.Note(walk.Current, written, settings);
             }
 
             if (walk.Problem is { } problem) throw new LogCorruptException(segment.Path, walk.Position, problem);

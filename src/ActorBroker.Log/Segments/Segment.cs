@@ -19,6 +19,7 @@ internal sealed class Segment : IDisposable
     private long? _firstTimestamp;
     private long? _lastWriteMs;
     private bool? _hasBatchWithoutTime;
+    private PastTimestamps? _past;
     private long _maxTimestamp = -1;
     private Offset _maxTimestampUpTo = Offset.None;
     private long _bytesSinceEntry;
@@ -54,9 +55,6 @@ internal sealed class Segment : IDisposable
     public int SizeInBytes { get; private set; }
 
     public long OpenedAtMs { get; }
-
-    /// <summary>The clock's time when the last batch was written; after a restart, what the disk says.</summary>
-    public long LastWriteMs => _lastWriteMs ??= Log.LastWriteMs;
 
     /// <summary>Whether there is a batch that does not say how young its records are. The first answer may cost a walk over all headers.</summary>
     public bool HasBatchWithoutTime => _hasBatchWithoutTime ??= FindBatchWithoutTime();
@@ -110,6 +108,12 @@ internal sealed class Segment : IDisposable
         }
     }
 
+    /// <summary>The clock's time when the last batch was written; after a restart, what the disk says.</summary>
+    public long LastWriteMs(UpkeepTime time) => _lastWriteMs ??= Math.Max(Log.LastWriteMs, time.FileTimeMinMs);
+
+    /// <summary>The largest timestamp of a batch that is not in the future, or −1. The first answer costs a walk over all headers.</summary>
+    public long MaxPastTimestamp(UpkeepTime time) => (_past ??= new PastTimestamps(this)).Max(time);
+
     /// <summary>Whether <paramref name="batch"/> must go to a new segment. Kafka's rules: size, age by the records' own time where they
     /// have one, full index, an offset too far from the base.</summary>
     /// <param name="batch">The next batch.</param>
@@ -125,8 +129,18 @@ internal sealed class Segment : IDisposable
         // One entry more is kept free for the one that sealing adds.
         if ((Times.Count + waiting.Length + 2L) * TimeIndex.EntryBytes > settings.IndexBytesMax) return true;
         var first = SizeInBytes > 0 ? FirstTimestamp() : waiting[0].MaxTimestamp;
-        var age = first >= 0 && batch.MaxTimestamp >= 0 ? batch.MaxTimestamp - first : nowMs - OpenedAtMs;
-        return age > settings.SegmentAge.TotalMilliseconds;
+        return AgeMs(first, batch.MaxTimestamp, nowMs) > settings.SegmentAge.TotalMilliseconds;
+    }
+
+    /// <summary>The clock decides where timestamps are missing, fall far back, or lie in the future. A segment that begins in the
+    /// future ends at the first batch that does not.</summary>
+    private long AgeMs(long first, long next, long nowMs)
+    {
+        var (byClock, futureMs) = (nowMs - OpenedAtMs, nowMs + UpkeepTime.AheadMaxMs);
+        return first < 0 || next < 0 ? byClock
+            : first > futureMs ? next > futureMs ? Math.Max(next - first, byClock) : long.MaxValue
+            : next < first - UpkeepTime.AheadMaxMs || next > futureMs ? byClock
+            : next - first;
     }
 
     /// <summary>Produce path 5/7. Writes whole batches at the end: one write, then sparse index entries.</summary>
@@ -284,6 +298,7 @@ internal sealed class Segment : IDisposable
         Times.TruncateTo(end);
         (SizeInBytes, End, FlushedBytes) = (position, end, position);
         (_firstTimestamp, _knowsTimes, _timesMayBeIncomplete, _bytesSinceEntry) = (null, false, true, 0);
+        _past = null;
         Unseal();
     }
 

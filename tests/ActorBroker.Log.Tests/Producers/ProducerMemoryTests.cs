@@ -159,7 +159,7 @@ public sealed class ProducerMemoryTests
         {
             var batch = Produced(i, 0, 0);
             Assert.Equal(BatchError.None, BatchView.Read(batch, int.MaxValue, out var view));
-            table.Note(view, 1000, Small);
+            table.Note(view, new UpkeepTime(1000, 1000, 0), Small);
         }
 
         var bytes = ProducerSnapshot.Encode(table, At(9));

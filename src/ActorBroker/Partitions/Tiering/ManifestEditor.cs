@@ -1,3 +1,4 @@
+using ActorBroker.Log;
 using ActorBroker.Objects;
 using ActorBroker.Raft;
 using ActorBroker.Topics;
@@ -6,7 +7,8 @@ namespace ActorBroker.Partitions.Tiering;
 
 /// <summary>Builds the next manifest from the committed one. It deletes nothing: that waits until the result is committed.</summary>
 /// <remarks>Owner: the one background job that a partition runs at a time.</remarks>
-internal sealed class ManifestEditor(RemoteObjects objects, RemoteRoot root, Func<ObjectId> nextId, long nowMs, CancellationToken cancel)
+internal sealed class ManifestEditor(
+    RemoteObjects objects, RemoteRoot root, Func<ObjectId> nextId, long nowMs, CancellationToken cancel, long? deletionMs = null)
 {
     public const int PageSegments = 256;
 
@@ -20,11 +22,29 @@ internal sealed class ManifestEditor(RemoteObjects objects, RemoteRoot root, Fun
 
     public long NowMs => nowMs;
 
+    /// <summary>See <see cref="UpkeepTime.DeletionMs"/>.</summary>
+    public long DeletionMs => deletionMs ?? nowMs;
+
+    private UpkeepTime Time => new(nowMs, DeletionMs, 0);
+
     public CancellationToken Cancel => cancel;
 
     public RemoteSummary Summary { get; set; } = root.Summary with { Start = root.Start, End = root.End.Value };
 
     public ObjectId NextId() => nextId();
+
+    /// <summary>The time from which an extent's age counts. The upload stands in for a future timestamp, and the next extent for an
+    /// upload that was dated in the future.</summary>
+    /// <param name="page">The entries of its page, if it is in one.</param>
+    /// <remarks>Extents keep their timestamps, so a clock that is behind for a while cannot make them look old afterwards.</remarks>
+    public long DateOf(RemoteExtent extent, IEnumerable<RemoteExtent>? page = null)
+    {
+        var time = Time;
+        return !time.IsFuture(extent.NewestMs) ? extent.NewestMs
+            : (page ?? []).Concat(_pages).Concat(_segments).Where(each => each.Base >= extent.End).Prepend(extent)
+                .Select(each => time.IsFuture(each.NewestMs) ? each.Id.Stamp : each.NewestMs)
+                .FirstOrDefault(date => !time.IsFuture(date), extent.NewestMs);
+    }
 
     public async Task LoadAsync()
     {
@@ -63,7 +83,7 @@ internal sealed class ManifestEditor(RemoteObjects objects, RemoteRoot root, Fun
     {
         Check.That(segment.Base == Summary.End && segment.End > segment.Base);
         _segments.Add(segment);
-        Summary = Summary.DirtyBytes > 0 ? Summary : Summary with { DirtySinceMs = nowMs, DirtyNewestMs = segment.NewestMs };
+        Summary = Summary.DirtyBytes > 0 ? Summary : Summary with { DirtySinceMs = nowMs, DirtyNewestMs = DateOf(segment) };
         Summary = Summary with { End = segment.End, DirtyBytes = Summary.DirtyBytes + segment.Bytes };
     }
 
@@ -97,13 +117,13 @@ internal sealed class ManifestEditor(RemoteObjects objects, RemoteRoot root, Fun
         else if (_pages.Count > 0)
         {
             _pages[0] = RemoteExtent.OfPage(_pages[0].Id, _pages[0].Length, first);
-            NoteOldest(first[0]);
+            NoteOldest(first[0], first);
         }
 
         List<RemoteExtent> DropExpired(List<RemoteExtent> extents)
         {
             var count = 0;
-            for (; count < extents.Count && IsExpired(extents[count]); count++)
+            for (; count < extents.Count && IsExpired(extents[count], extents); count++)
             {
                 total -= extents[count].Bytes;
                 Summary = Summary with { Start = Math.Max(Summary.Start, extents[count].End) };
@@ -114,8 +134,8 @@ internal sealed class ManifestEditor(RemoteObjects objects, RemoteRoot root, Fun
             return dropped;
         }
 
-        bool IsExpired(RemoteExtent extent) => extent.End <= Summary.Start
-            || (extent.End <= startMax && RemoteSummary.IsExpired(topic, extent.NewestMs, total - extent.Bytes, nowMs));
+        bool IsExpired(RemoteExtent extent, List<RemoteExtent> others) => extent.End <= Summary.Start
+            || (extent.End <= startMax && RemoteSummary.IsExpired(topic, DateOf(extent, others), total - extent.Bytes, DeletionMs));
     }
 
     /// <summary>Writes the manifest last, so that its name sorts after those of all its objects.</summary>
@@ -142,6 +162,9 @@ internal sealed class ManifestEditor(RemoteObjects objects, RemoteRoot root, Fun
         {
             Bytes = all.Sum(each => each.Bytes),
             MaxTimestamp = all.Select(each => each.MaxTimestamp).DefaultIfEmpty(-1).Max(),
+            DirtySinceMs = NotFuture(Summary.DirtySinceMs),
+            DirtyNewestMs = NotFuture(Summary.DirtyNewestMs),
+            TombstonesMs = Summary.TombstonesMs == RemoteSummary.AwaitsLocalLogs ? Summary.TombstonesMs : NotFuture(Summary.TombstonesMs),
         };
         var manifest = new RemoteManifest(summary, [.. _epochs], [.. _pages], [.. _segments]);
         var bytes = manifest.Encode();
@@ -151,8 +174,11 @@ internal sealed class ManifestEditor(RemoteObjects objects, RemoteRoot root, Fun
         return new ManifestWritten(name, summary, _garbage, _needsSweep);
     }
 
-    private void NoteOldest(RemoteExtent segment) =>
-        Summary = Summary with { OldestEnd = segment.End, OldestBytes = segment.Bytes, OldestMs = segment.NewestMs };
+    /// <summary>A wait that begins in the future would never end.</summary>
+    private long NotFuture(long sinceMs) => Time.IsFuture(sinceMs) ? nowMs : sinceMs;
+
+    private void NoteOldest(RemoteExtent segment, List<RemoteExtent>? page = null) =>
+        Summary = Summary with { OldestEnd = segment.End, OldestBytes = segment.Bytes, OldestMs = DateOf(segment, page) };
 }
 
 /// <param name="Garbage">The segments and pages that only the previous manifest lists.</param>

@@ -46,6 +46,8 @@ internal sealed class ManifestJobs(PartitionActor actor, Replica replica, Upload
 
     private long NowMs => _clock.GetUtcNow().ToUnixTimeMilliseconds();
 
+    private long DeletionMs => UpkeepTime.Of(_clock).DeletionMs;
+
     public long BytesAfter(Offset uploaded) => uploaded >= Log.Offsets.End ? 0 : Log.BytesFrom(Offset.Max(uploaded, Log.Offsets.Start));
 
     public bool IsAnyDue(RemoteRoot root) => IsDue(Upload, root) || IsDue(Expiry, root) || IsPassDue(root);
@@ -113,7 +115,7 @@ internal sealed class ManifestJobs(PartitionActor actor, Replica replica, Upload
     {
         Upload => schedule.Due?.End > root.End,
         Expiry => !IsCompacting && (IsSweepDue(root) || root.Summary.MayStartTombstoneRetention(LocalCleanEnd)
-            || root.IsExpiryDue(actor.Topic, BytesAfter(root.End), KeptFrom.Value, NowMs)),
+            || root.IsExpiryDue(actor.Topic, BytesAfter(root.End), KeptFrom.Value, DeletionMs)),
         _ => _compacted is not null,
     };
 
@@ -121,7 +123,8 @@ internal sealed class ManifestJobs(PartitionActor actor, Replica replica, Upload
     private bool IsSweepDue(RemoteRoot root) =>
         NeedsOwnManifest || root.Sweep.IsDue(NowMs) || (_hasFailed && !IsDue(Upload, root) && !IsPassDue(root));
 
-    private bool IsPassDue(RemoteRoot root) => root.Summary.IsCompactionDue(actor.Topic, Math.Min(KeptFrom.Value, LocalCleanEnd), NowMs);
+    private bool IsPassDue(RemoteRoot root) =>
+        root.Summary.IsCompactionDue(actor.Topic, Math.Min(KeptFrom.Value, LocalCleanEnd), DeletionMs);
 
     private Task<ManifestWritten>? TryBegin(int kind, RemoteRoot root)
     {
@@ -192,7 +195,8 @@ internal sealed class ManifestJobs(PartitionActor actor, Replica replica, Upload
         }, cancel);
     }
 
-    private ManifestEditor EditorOf(RemoteRoot root) => new(replica.Tier.Objects, root, () => IdAfter(root.Manifest.Id), NowMs, cancel);
+    private ManifestEditor EditorOf(RemoteRoot root) =>
+        new(replica.Tier.Objects, root, () => IdAfter(root.Manifest.Id), NowMs, cancel, DeletionMs);
 
     /// <summary>An upload and a compaction pass may call this at the same time.</summary>
     private ObjectId IdAfter(ObjectId manifest)

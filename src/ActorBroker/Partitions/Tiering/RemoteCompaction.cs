@@ -21,7 +21,7 @@ internal sealed class RemoteCompaction(ManifestEditor editor, TopicSettings topi
     {
         await editor.LoadAsync();
         var (before, segments) = (editor.Summary, await editor.FlattenAsync());
-        var areTombstonesDue = before.AreTombstonesDue(topic, Math.Min(keptFrom, localCleanEnd), editor.NowMs);
+        var areTombstonesDue = before.AreTombstonesDue(topic, Math.Min(keptFrom, localCleanEnd), editor.DeletionMs);
         var tombstonesEnd = areTombstonesDue ? before.TombstonesNext : before.TombstonesEnd;
         var cleanedTo = Math.Max(before.CleanedTo, before.Start);
         var compactor = new BatchCompactor((int)Math.Clamp(before.End - cleanedTo, 1, settings.KeysMax), new Offset(tombstonesEnd));
@@ -49,7 +49,7 @@ internal sealed class RemoteCompaction(ManifestEditor editor, TopicSettings topi
     private async Task<long> MapAsync(BatchCompactor compactor, List<RemoteExtent> segments, long from)
     {
         var dirty = segments.FindAll(each => each.End > from);
-        foreach (var segment in dirty.TakeWhile(each => RemoteSummary.IsCompactable(topic, each.NewestMs, editor.NowMs)))
+        foreach (var segment in dirty.TakeWhile(each => RemoteSummary.IsCompactable(topic, editor.DateOf(each), editor.DeletionMs)))
         {
             var aborted = await DownloadAsync(segment);
             from = compactor.Map(_read.WrittenSpan, new Offset(from), new Offset(segment.End), aborted).Value;
@@ -140,7 +140,7 @@ internal sealed record CompactedPrefix(int Replaced, IReadOnlyList<RemoteExtent>
             CleanedTo = Progress.CleanedTo,
             DirtyBytes = dirty.Sum(each => each.Bytes),
             DirtySinceMs = Progress.CleanedTo < Progress.End ? editor.Summary.DirtySinceMs : editor.NowMs,
-            DirtyNewestMs = dirty.FirstOrDefault().NewestMs,
+            DirtyNewestMs = editor.DateOf(dirty.FirstOrDefault()),
             TombstonesEnd = Progress.TombstonesEnd,
             TombstonesNext = Progress.TombstonesNext,
             TombstonesMs = Progress.TombstonesMs,

@@ -20,6 +20,10 @@ internal sealed record RemoteRoot(
     /// <summary>Where the next upload begins.</summary>
     public Offset End => new(Math.Max(Start, Summary.End));
 
+    /// <summary>An earlier version has put a future timestamp into the summary. A new manifest replaces it with the upload time.</summary>
+    private bool WaitsForFutureRecord =>
+        Summary.OldestBytes > 0 && Math.Max(Summary.OldestMs, Summary.DirtyNewestMs) > Manifest.Id.Stamp + UpkeepTime.AheadMaxMs;
+
     public static RemoteRoot New(int epoch, long start) => new(epoch, 0, epoch, start, 0, false, false, default, new RemoteSummary());
 
     public static RemoteRoot? Decode(byte[] bytes) => RemoteCoding.Decode(bytes, r => new RemoteRoot(
@@ -50,7 +54,7 @@ internal sealed record RemoteRoot(
     /// <param name="pendingBytes">Not uploaded yet. Records in both tiers count once.</param>
     /// <param name="startMax">Delayed records or the topic's table still need the records from here on.</param>
     public bool IsExpiryDue(TopicSettings topic, long pendingBytes, long startMax, long nowMs) =>
-        (Start > Summary.Start && (Manifest != default || topic.Tiering.Uploads))
+        (Start > Summary.Start && (Manifest != default || topic.Tiering.Uploads)) || WaitsForFutureRecord
         || (Summary.OldestBytes > 0 && (Summary.OldestEnd <= Start || (Summary.OldestEnd <= startMax
             && RemoteSummary.IsExpired(topic, Summary.OldestMs, Summary.Bytes + pendingBytes - Summary.OldestBytes, nowMs))));
 }

@@ -73,6 +73,63 @@ public sealed class ManifestTests : IDisposable
         Assert.False(root.IsExpiryDue(topic, 0, 300, 1000));
     }
 
+    /// <param name="count">Enough for pages, or not.</param>
+    /// <param name="isUploadFuture">The node's own clock was ahead too.</param>
+    [Theory]
+    [InlineData(10, false)]
+    [InlineData(10, true)]
+    [InlineData(600, false)]
+    [InlineData(600, true)]
+    public async Task A_future_timestamp_does_not_stop_retention(int count, bool isUploadFuture)
+    {
+        const long Future = 1L << 45;
+        var topic = Defaults with { RetentionAge = TimeSpan.FromMilliseconds(1000 - count + 5) };
+        var root = await EditAsync(RemoteRoot.New(1, 0), editor =>
+        {
+            editor.Append(new RemoteExtent(isUploadFuture ? new(1, Future, 0) : editor.NextId(), 20, 0, 1, 10, Future, Future));
+            for (var i = 1; i < count; i++)
+            {
+                editor.Append(new RemoteExtent(editor.NextId(), 20, i, i + 1, 10, i, i));
+            }
+
+            return Task.CompletedTask;
+        });
+        Assert.InRange(root.Summary.DirtyNewestMs, 0, 1000);
+        Assert.False(root.IsExpiryDue(Defaults, 0, long.MaxValue, 1000));
+        Assert.True(root.IsExpiryDue(topic, 0, long.MaxValue, 1000));
+
+        for (var jobs = 0; root.IsExpiryDue(topic, 0, long.MaxValue, 1000); jobs++)
+        {
+            Assert.InRange(jobs, 0, 1);    // the first job ends with the page of that segment
+            root = await EditAsync(root, editor => editor.ExpireAsync(topic, 0, long.MaxValue));
+        }
+
+        Assert.Equal(count - 5, root.Start);
+    }
+
+    [Fact]
+    public async Task A_future_timestamp_in_the_summary_of_an_earlier_version_is_replaced_once()
+    {
+        var root = await FillAsync(10);
+        root = root with { Summary = root.Summary with { OldestMs = long.MaxValue, DirtyNewestMs = long.MaxValue } };
+        Assert.True(root.IsExpiryDue(Defaults, 0, long.MaxValue, 1000));
+
+        root = await EditAsync(root, editor => editor.ExpireAsync(Defaults, 0, long.MaxValue));
+
+        Assert.Equal((0, false), (root.Start, root.IsExpiryDue(Defaults, 0, long.MaxValue, 1000)));
+    }
+
+    [Fact]
+    public async Task Retention_waits_for_the_deletion_time()
+    {
+        var editor = new ManifestEditor(Objects(), await FillAsync(10), () => new(1, ++_stamp, 0), 1L << 45, default, deletionMs: 1000);
+        await editor.LoadAsync();
+
+        await editor.ExpireAsync(Defaults, 0, long.MaxValue);
+
+        Assert.Equal(0, editor.Summary.Start);
+    }
+
     /// <summary>These bytes are in users' buckets and data directories: never change them.</summary>
     [Fact]
     public void Version_1_is_read_and_written()
