@@ -24,6 +24,10 @@ tests:
         values: "90x60"
       - series: 'actorbroker_object_store_upload_lag_seconds{job="actorbroker", instance="one"}'
         values: "0+60x60"
+      - series: 'actorbroker_clock_suspect{job="actorbroker", instance="one"}'
+        values: "0x20 1x39"
+      - series: 'actorbroker_clock_suspect{job="actorbroker", instance="two"}'
+        values: "0x60"
       - series: 'actorbroker_object_store_lost{job="actorbroker", instance="one"}'
         values: "0x20 1x39"
       - series: 'actorbroker_memory_waiting{job="actorbroker", instance="one", pool="replies"}'
@@ -54,6 +58,8 @@ tests:
           - labels: '{alertname="BrokerDiskNearlyFull", instance="one"}'
             value: 1
           - labels: '{alertname="BrokerUploadsLag", instance="one"}'
+            value: 1
+          - labels: '{alertname="BrokerClockSuspect", instance="one"}'
             value: 1
           - labels: '{alertname="BrokerObjectLost", instance="one"}'
             value: 1

@@ -72,6 +72,14 @@ groups:
           summary: "Uploads of {{ $labels.instance }} to the object store fail or lag"
           description: "Its disk fills, and a restore would lose more. `actorbroker doctor` names the cause."
 
+      - alert: BrokerClockSuspect
+        expr: actorbroker_clock_suspect > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The clock of {{ $labels.instance }} is skewed or has jumped"
+          description: "Check its time synchronization. A single node accepts a jump after broker.clock.jump-delay; see `actorbroker doctor`."
+
       - alert: BrokerObjectLost
         expr: actorbroker_object_store_lost > 0
         for: 1m

@@ -46,7 +46,9 @@ internal static class ConnectCommand
         using var catalog = settings.TableCatalog is { } external ? new ExternalCatalog(external) : null;
         var tables = store is null ? null
             : new TableSite(store, Environment.ProcessorCount) { AfterCommit = catalog is null ? null : catalog.PublishAsync };
-        var connect = TableConnector.AddTo(settings.ToOptions(), tables);
+        var clock = new ClusterClock(TimeProvider.System, new ClockState(ClockSettings.Read(new SettingsReader(config, "broker.clock"))));
+        using var following = clock.FollowAlone();
+        var connect = TableConnector.AddTo(settings.ToOptions() with { Clock = clock }, tables);
         await using (var client = new OwnClient(config, bootstrap, "connect"))
         await using (ConnectWorker.Start(client.System, connect))
         {

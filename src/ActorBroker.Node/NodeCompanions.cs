@@ -12,7 +12,11 @@ internal sealed class NodeCompanions : IAsyncDisposable
     public NodeCompanions(BrokerNode node, NodeHttpServer? health, ConnectSettings connect)
     {
         _health = health;
-        _client = new OwnClient(node.System.Settings.Config, node.Advertised[0].ToString(), $"node-{node.NodeId}") { Shortcut = node.Bootstrap };
+        _client = new OwnClient(node.System.Settings.Config, node.Advertised[0].ToString(), $"node-{node.NodeId}")
+        {
+            Shortcut = node.Bootstrap,
+            Clock = node.Services.Clock as Storage.ClusterClock ?? TimeProvider.System,
+        };
         _worker = new NodeWorker(node, _client, connect);
         _apis = new NodeApis(node, _client, connect.Group);
         health?.Apis = _apis;

@@ -39,7 +39,7 @@ internal sealed class NodeWorker : IAsyncDisposable
             AfterCommit = _catalog is null ? null : _catalog.PublishAsync,
             WhyUnusable = () => node.Bucket.IsShared || node.Metadata.Current.Nodes.Count <= 1 ? null : NodeBucket.NotShared,
         };
-        var options = settings.ToOptions() with { Worker = $"node {node.NodeId}" };
+        var options = settings.ToOptions() with { Worker = $"node {node.NodeId}", Clock = client.Clock };
         return ConnectWorker.Start(client.System, TableConnector.AddTo(options, tables));
     }
 

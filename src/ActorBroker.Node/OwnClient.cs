@@ -27,6 +27,9 @@ internal sealed class OwnClient(Config config, string bootstrap, string name) : 
     /// <summary>Dialled in place of the contact point: what a node advertises may not lead to it from within its container.</summary>
     public string? Shortcut { get; init; }
 
+    /// <summary>Dates the records that it writes.</summary>
+    public TimeProvider Clock { get; init; } = TimeProvider.System;
+
     /// <exception cref="ObjectDisposedException">The program ends.</exception>
     public ActorSystem System
     {
@@ -56,8 +59,9 @@ internal sealed class OwnClient(Config config, string bootstrap, string name) : 
         }
     }
 
-    private ClientSetup Setup() =>
-        Shortcut is not null && BrokerAddress.Parse(Shortcut) is { } near ? new(new ShortcutNetwork(new ClientSetup().Network, BrokerAddress.Parse(bootstrap), near)) : new();
+    private ClientSetup Setup() => Shortcut is not null && BrokerAddress.Parse(Shortcut) is { } near
+        ? new(new ShortcutNetwork(new ClientSetup().Network, BrokerAddress.Parse(bootstrap), near), Clock)
+        : new(clock: Clock);
 
     private Config Settings()
     {

@@ -57,6 +57,8 @@ public sealed record BrokerSettings(
 
     internal ObjectStoreSettings ObjectStore { get => field ?? ObjectStoreSettings.Default; init; }
 
+    internal ClockSettings Clock { get; init; } = null!;
+
     /// <exception cref="SettingsException">A setting cannot be used.</exception>
     public static BrokerSettings Read(Config config)
     {
@@ -92,6 +94,7 @@ public sealed record BrokerSettings(
             Space: DiskSpaceSettings.Read(at.At("storage")) with { KeepsReserve = at.Text("data-dir").Length > 0 },
             Cluster: ClusterLimits.Read(at.At("cluster")))
         {
+            Clock = ClockSettings.Read(at.At("clock")),
             KeepsEvents = at.At("events").Flag("enabled"),
             ObjectStore = ObjectStoreSettings.Read(at.At("object-store")),
         };

@@ -130,6 +130,8 @@ internal sealed class NodeReadings(
 
     public ObjectStoreReadings ObjectStore => node.Storage.Bucket.Readings();
 
+    public ClockReadings Clock => Storage.ClusterClock.ReadingsOf(node.Clock);
+
     public int? OpenFiles => (node.Storage.Files as DiskFiles)?.OpenFileCount;
 
     private IEnumerable<(string Group, TopicPartition Partition, CommittedOffset Offset)> Committed

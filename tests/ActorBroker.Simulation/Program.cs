@@ -47,6 +47,8 @@ internal static class Program
         ["tiered-links"] = (seed, nodes, trace) => new LinkedClusters(seed, nodes, trace) { IsTiered = true },
         ["tiered-shares"] = (seed, nodes, trace) => new ShareGroups(seed, nodes, trace) { IsTiered = true },
         ["tiered-deletions"] = (seed, nodes, trace) => new RecordDeletions(seed, nodes, trace) { IsTiered = true },
+        ["clock-jumps"] = (seed, nodes, trace) => new ClockJumps(seed, nodes, trace),
+        ["tiered-clock-jumps"] = (seed, nodes, trace) => new ClockJumps(seed, nodes, trace) { IsTiered = true },
         ["stale-markers"] = (seed, nodes, trace) => new StaleMarkers(seed, nodes, trace),
         ["controller-failure"] = (seed, nodes, trace) => new ControllerFailure(seed, nodes, trace),
         ["long-timeouts"] = (seed, nodes, trace) => new LongTimeouts(seed, nodes, trace),

@@ -40,6 +40,8 @@ internal sealed class TableWriter : IDisposable
 
     private long NowMs => _clock.GetUtcNow().ToUnixTimeMilliseconds();
 
+    private long DeletionMs => Log.UpkeepTime.Of(_clock).DeletionMs;
+
     public static TableWriter Create(TableSite site, TableOptions options, TimeProvider clock)
     {
         var id = site.NewId();
@@ -86,7 +88,7 @@ internal sealed class TableWriter : IDisposable
         }
     }
 
-    public bool HasExpiredSnapshots(TimeSpan retention) => Metadata.HasExpired(NowMs - (long)retention.TotalMilliseconds);
+    public bool HasExpiredSnapshots(TimeSpan retention) => Metadata.HasExpired(DeletionMs - (long)retention.TotalMilliseconds);
 
     /// <summary>Writes the next version's metadata, with a snapshot if anything was written or merged.</summary>
     public async Task<TableCommit> PrepareAsync(TimeSpan snapshotRetention, CancellationToken ct)
@@ -100,7 +102,7 @@ internal sealed class TableWriter : IDisposable
             Metadata.AddSnapshot(id, await _files.WriteAsync(Metadata, id, hasPromotions, ct), summary);
         }
 
-        Metadata.Expire(NowMs - (long)snapshotRetention.TotalMilliseconds);
+        Metadata.Expire(DeletionMs - (long)snapshotRetention.TotalMilliseconds);
         var bytes = Metadata.ToBytes();
         var url = await Folder.AddAsync(TableFolder.Metadata, ".metadata.json", new MemoryStream(bytes), ct);
         (_hasRecords, _hasMerges, Folder.NextVersion) = (false, false, Folder.NextVersion + 1);

@@ -510,7 +510,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
     {
         OnTick();    // after a clock jump, member ids that have already expired would protect their group's offsets
         _shares.ForgetDeletedTopics();
-        foreach (var (group, positions, alsoGroup) in _store.Expired(_metadata.Current, WallNow).ToArray())
+        foreach (var (group, positions, alsoGroup) in _store.Expired(_metadata.Current, UpkeepTime.Of(Clock).DeletionMs).ToArray())
         {
             Delete(group, positions, alsoGroup, _ => { });
         }

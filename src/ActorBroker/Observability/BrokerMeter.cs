@@ -28,6 +28,7 @@ internal sealed class BrokerMeter : IDisposable
         ShowGroups(node);
         ShareInstruments.Show(_meter, node);
         ObjectStoreInstruments.Show(_meter, node);
+        ClockInstruments.Show(_meter, node);
         ShowCluster(node);
         ShowResources(node);
     }

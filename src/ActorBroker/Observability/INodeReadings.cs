@@ -49,6 +49,8 @@ internal interface INodeReadings : IShareReadings
     int? OpenFiles { get; }
 
     ObjectStoreReadings ObjectStore { get; }
+
+    ClockReadings Clock { get; }
 }
 
 /// <param name="Led">This node leads them.</param>

@@ -394,7 +394,7 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
     /// <summary>Forgets ids that nobody has used for long.</summary>
     private void OnExpire()
     {
-        var now = WallNow;
+        var now = UpkeepTime.Of(Clock).DeletionMs;
         foreach (var entry in _entries.Values.Where(each => !each.IsStoring && !NeedsTicks(each) && now - each.State.UpdatedAt > _settings.IdExpiry.TotalMilliseconds).ToArray())
         {
             entry.IsStoring = true;

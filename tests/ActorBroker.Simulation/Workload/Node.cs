@@ -52,6 +52,17 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
     /// <summary>Nobody starts it, as its new machine is not there yet.</summary>
     public bool IsAwaited { get; set; }
 
+    /// <summary>By so much its machine's time of day is ahead, also after a restart.</summary>
+    public TimeSpan ClockStep
+    {
+        get;
+        set
+        {
+            field = value;
+            Machine?.ClockStep = value;
+        }
+    }
+
     /// <summary>Does nothing while it is up.</summary>
     public void Start()
     {
@@ -65,7 +76,7 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
         var read = BrokerSettings.Read(config);
         var machine = Machine.Start(
             world, $"{Host}.{++_lives}", NodeConfig.SystemName, config, typeof(RemoteProvider).AssemblyQualifiedName!, _ => [new RemoteSetup(world, network, Host)]);
-        Machine = machine;
+        (Machine, machine.ClockStep) = (machine, ClockStep);
         network.Up(Host, machine);
         Disk.Clock = machine.Clock;
         _lies ??= new LyingDisk(Disk, DataFolder, lie);

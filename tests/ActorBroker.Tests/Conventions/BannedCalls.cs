@@ -24,7 +24,7 @@ public static class BannedCalls
 
     public static readonly IReadOnlyList<Ban> InSources =
     [
-        new("time of day", @"\.GetUtcNow\(", "GetTimestamp and GetElapsedTime for a duration: somebody may set the wall clock, and it would end early or never",
+        new("time of day", @"\.GetUtcNow\(", "GetTimestamp for a duration, and UpkeepTime for a deletion: the time of day can jump",
             new Allowance("src/ActorBroker.Log/", "records and segments are dated, and outlive the node"),
             new Allowance("src/ActorBroker.Client/Producing/", "records are dated"),
             new Allowance("src/ActorBroker.Client/DeadLetters/", "records are dated"),
@@ -32,6 +32,7 @@ public static class BannedCalls
             new Allowance("src/ActorBroker.Query/", "compares with the dates of records and cached files"),
             new Allowance(Node + "Http/CatalogTokens.cs", "other nodes check a token's expiry"),
             new Allowance("src/ActorBroker.Objects/MemoryObjectStore.cs", "objects are dated"),
+            new Allowance(Broker + "Storage/ClockState.cs", "reads the machine's clock, to check it"),
             new Allowance(Broker + "Restore/", "snapshots are dated, and outlive the cluster"),
             new Allowance("src/Samples/Retries/ConfluentByHand.cs", "shows what it takes where no broker keeps the time"),
             new Allowance(Connect, "records, statuses and signatures are dated"),

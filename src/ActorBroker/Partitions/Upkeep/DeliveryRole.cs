@@ -1,5 +1,6 @@
 using ActorBroker.Log;
 using ActorBroker.Partitions.States;
+using ActorBroker.Storage;
 using ActorBroker.Topics;
 using Akka.Actor;
 using Akka.Event;
@@ -39,7 +40,7 @@ internal sealed class DeliveryRole(WaitingRecords waiting, PartitionIdentity ide
 
     private TimeSpan Now => _clock.GetElapsedTime(0, _clock.GetTimestamp());
 
-    private long WallMs => _clock.GetUtcNow().ToUnixTimeMilliseconds();
+    private long WallMs => ClusterClock.DueMsOf(_clock);
 
     /// <summary>Does what there is to do after a message was dealt with, its own among them.</summary>
     /// <param name="leader">Null: this replica follows.</param>

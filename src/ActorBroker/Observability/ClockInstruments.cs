@@ -1,0 +1,28 @@
+using System.Diagnostics.Metrics;
+
+namespace ActorBroker.Observability;
+
+/// <param name="Skew">How far the machine's clock is ahead of the time that the node trusts.</param>
+/// <param name="DeletionLag">How far the time for deletions is behind the time for new timestamps.</param>
+/// <param name="Problem">Names the node; null while all is well.</param>
+internal sealed record ClockReadings(TimeSpan Skew, TimeSpan DeletionLag, string? Problem)
+{
+    public static readonly ClockReadings None = new(TimeSpan.Zero, TimeSpan.Zero, null);
+}
+
+/// <summary>The metrics of a node's clock.</summary>
+internal static class ClockInstruments
+{
+    public static void Show(Meter meter, INodeReadings node)
+    {
+        Gauge("skew", "s", "How far this machine's clock is ahead of the cluster's time; negative if it is behind.",
+            clock => clock.Skew.TotalSeconds);
+        Gauge("deletion_lag", "s", "How much later than configured this node deletes by age, because it doubts the time.",
+            clock => clock.DeletionLag.TotalSeconds);
+        Gauge("suspect", "{clock}", "1 while this node's clock is skewed, has jumped or cannot be confirmed, else 0.",
+            clock => clock.Problem is null ? 0 : 1);
+
+        void Gauge(string name, string unit, string description, Func<ClockReadings, double> value) =>
+            meter.CreateObservableGauge($"actorbroker.clock.{name}", () => value(node.Clock), unit, description);
+    }
+}

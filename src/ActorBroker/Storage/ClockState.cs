@@ -1,0 +1,155 @@
+using ActorBroker.Log;
+
+namespace ActorBroker.Storage;
+
+/// <summary>Both of a machine's clocks at one moment, in milliseconds.</summary>
+/// <param name="WallMs">The time of day, which can jump.</param>
+/// <param name="MonotonicMs">Elapsed time, which stands still while the machine is suspended.</param>
+internal readonly record struct MachineTime(long WallMs, long MonotonicMs)
+{
+    /// <summary>Stays the same until the time of day jumps.</summary>
+    public long Offset => WallMs - MonotonicMs;
+
+    public static MachineTime Of(TimeProvider machine) =>
+        new(machine.GetUtcNow().ToUnixTimeMilliseconds(), (long)machine.GetElapsedTime(0).TotalMilliseconds);
+}
+
+internal enum ClockMode
+{
+    /// <summary>The node has started or resumed, and has not compared its clock since.</summary>
+    Unconfirmed,
+
+    /// <summary>No other node can report its time: there is none, or the cluster still has older nodes.</summary>
+    Alone,
+
+    /// <summary>A majority of the nodes has reported its clocks.</summary>
+    Majority,
+}
+
+/// <summary>A jump of a lone node's clock that the node does not trust yet.</summary>
+/// <param name="ByMs">Negative for a jump back; 0 if there is no jump.</param>
+/// <param name="WaitedMs">The node's running time since the jump.</param>
+internal readonly record struct ClockJump(long ByMs, long WaitedMs);
+
+/// <summary>One node's clocks as another node has measured them. Each is an offset from the measuring node's monotonic clock.</summary>
+/// <param name="Machine">The machine's time of day.</param>
+/// <param name="Estimate">Its <see cref="ClockState.Estimate"/>, once that is confirmed.</param>
+/// <param name="Supported">Its <see cref="ClockState.Supported"/>.</param>
+internal readonly record struct ClockSample(long Machine, long? Estimate = null, long? Supported = null);
+
+/// <summary>What a node believes about the time of day, and the rules that change it. Pure.</summary>
+/// <remarks>Times are kept as offsets from the monotonic clock, so a jump of the time of day changes nothing until these rules accept it.
+/// The machine's time of day is used as it is while it stays close to them.</remarks>
+internal sealed record ClockState(ClockSettings Settings)
+{
+    /// <summary>A lone node follows a smaller step of its clock at once.</summary>
+    public const long StepMaxMs = TimeSpan.MillisecondsPerMinute;
+
+    /// <summary>A lone node cannot tell downtime from a jump, and takes this much for downtime.</summary>
+    public const long DowntimeMaxMs = TimeSpan.MillisecondsPerHour;
+
+    /// <summary>Elapsed time counts for this long after an update. A monotonic clock can jump too, when a virtual machine resumes.</summary>
+    private const long ValidMs = TimeSpan.MillisecondsPerMinute;
+
+    public ClockMode Mode { get; init; }
+
+    /// <summary>The monotonic time of the last update.</summary>
+    public long UpdatedMs { get; init; }
+
+    /// <summary>The offset of the time that the node believes; null before the first update of a new data directory.</summary>
+    public long? Estimate { get; init; }
+
+    /// <summary>The offset of a time that a majority's clocks have reached; null if none was heard since the node was alone.</summary>
+    public long? Supported { get; init; }
+
+    public ClockJump Jump { get; init; }
+
+    /// <summary>See <see cref="UpkeepTime.FileTimeMinMs"/>.</summary>
+    public long FileTimeMinMs { get; init; }
+
+    private long ToleranceMs => Mode == ClockMode.Alone ? StepMaxMs : (long)Settings.SkewMax.TotalMilliseconds;
+
+    /// <summary>Unless a majority says otherwise, the later of two candidates dates new data, and the earlier one deletes old data.</summary>
+    public UpkeepTime Read(MachineTime time)
+    {
+        if (Estimate is not { } estimate)
+        {
+            return new UpkeepTime(time.WallMs, 0, FileTimeMinMs);
+        }
+
+        var counted = Math.Min(time.MonotonicMs, UpdatedMs + ValidMs);
+        var (now, deletion) = (Snap(counted + estimate, time.WallMs), Snap(counted + (Supported ?? estimate), time.WallMs));
+        return Mode == ClockMode.Majority && counted == time.MonotonicMs
+            ? new UpkeepTime(now, Math.Min(now, deletion), FileTimeMinMs)
+            : new UpkeepTime(Math.Max(now, time.WallMs), Math.Min(deletion, time.WallMs), FileTimeMinMs);
+    }
+
+    /// <summary>Counts the time since the last update. Precedes each other update.</summary>
+    public ClockState Advance(MachineTime time)
+    {
+        var (elapsed, read) = (time.MonotonicMs - UpdatedMs, Read(time));
+        var doubtful = Math.Max(0, elapsed - ValidMs);
+        return this with
+        {
+            Mode = doubtful > 0 ? ClockMode.Unconfirmed : Mode,
+            UpdatedMs = time.MonotonicMs,
+            Estimate = Estimate - doubtful,
+            Supported = Supported - doubtful,
+            Jump = Jump.ByMs == 0 ? default : Jump with { WaitedMs = Jump.WaitedMs + elapsed - doubtful },
+            FileTimeMinMs = time.WallMs < read.NowMs - StepMaxMs ? read.NowMs : Math.Min(FileTimeMinMs, read.NowMs),
+        };
+    }
+
+    /// <summary>Follows the machine's clock, and a jump of it once that has lasted for <see cref="ClockSettings.JumpDelay"/>.</summary>
+    public ClockState Alone(MachineTime time)
+    {
+        var alone = this with { Mode = ClockMode.Alone, Supported = null, Estimate = time.Offset, Jump = default };
+        if ((Supported ?? Estimate) is not { } trusted)
+        {
+            return alone;
+        }
+
+        var by = time.Offset - trusted;
+        var forwardMax = Mode == ClockMode.Unconfirmed && Jump.ByMs == 0 ? DowntimeMaxMs : StepMaxMs;
+        if (by >= -StepMaxMs && by <= forwardMax)
+        {
+            return alone;
+        }
+
+        // Only the part that has lasted is accepted: a further jump waits for its own turn.
+        var jump = Math.Sign(by) != Math.Sign(Jump.ByMs) ? new ClockJump(by, 0)
+            : Math.Abs(by) < Math.Abs(Jump.ByMs) ? Jump with { ByMs = by }
+            : Jump;
+        return jump.WaitedMs >= Settings.JumpDelay.TotalMilliseconds
+            ? (alone with { Estimate = trusted + jump.ByMs }).Alone(time)
+            : alone with { Estimate = trusted, Jump = jump };
+    }
+
+    /// <summary>Moves the time as little as possible into the range that a majority supports. Without a majority nothing changes.</summary>
+    /// <param name="peers">The responses to one round of requests.</param>
+    /// <param name="nodeCount">The nodes of which a majority is needed, with this one.</param>
+    public ClockState Compare(MachineTime time, IReadOnlyCollection<ClockSample> peers, int nodeCount)
+    {
+        long[] clocks = [.. peers.Select(peer => peer.Machine).Append(time.Offset).Order()];
+        var majority = (Math.Max(nodeCount, clocks.Length) / 2) + 1;
+        if (clocks.Length < majority)
+        {
+            return this;
+        }
+
+        // A majority has reached the first, and a majority has not passed the second. Both are the median if all of an odd number respond.
+        var (earliest, latest) = (clocks[^majority], clocks[majority - 1]);
+        var estimate = Mode == ClockMode.Unconfirmed ? peers.Select(peer => peer.Estimate).Append(Estimate).Max() : Estimate;
+        var supported = peers.Select(peer => Mode == ClockMode.Majority ? null : peer.Supported).Append(Supported).Max();
+        var deletion = Math.Clamp(supported ?? earliest, earliest, latest);
+        return this with
+        {
+            Mode = ClockMode.Majority,
+            Estimate = Math.Clamp(estimate ?? latest, deletion, latest),
+            Supported = deletion,
+            Jump = default,
+        };
+    }
+
+    private long Snap(long believedMs, long wallMs) => Math.Abs(believedMs - wallMs) <= ToleranceMs ? wallMs : believedMs;
+}
