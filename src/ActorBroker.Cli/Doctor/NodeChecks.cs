@@ -62,6 +62,11 @@ internal static class NodeChecks
             yield return uploads;
         }
 
+        if (figures.ClockProblem is { } clock)
+        {
+            yield return new(Warning, "clock", id, clock, "check the time synchronization (NTP) of the machines, and look again", "doctor");
+        }
+
         foreach (var lost in OfLostObjects(figures))
         {
             yield return lost;

@@ -31,6 +31,7 @@ public static class FiguresAdmin
             new PositionFigures(each.GroupId, new TopicPartition(each.Topic, each.PartitionIndex), each.CommittedOffset))])
     {
         ObjectStoreProblem = figures.ObjectStoreProblem,
+        ClockProblem = figures.ClockProblem,
     };
 
     private static ReplicaFigures[] ReplicasOf(DescribeClusterResponse.TopicData topic) =>
@@ -56,6 +57,9 @@ public sealed record NodeFigures(
 {
     /// <summary>Why the node's uploads or snapshots fail; null while they succeed.</summary>
     public string? ObjectStoreProblem { get; init; }
+
+    /// <summary>Why the node doubts its clock, such as skew or a jump; null while it trusts it.</summary>
+    public string? ClockProblem { get; init; }
 }
 
 /// <param name="IsFull">So little is free that producers are refused.</param>

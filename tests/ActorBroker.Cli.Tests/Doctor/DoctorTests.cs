@@ -138,6 +138,7 @@ public sealed class DoctorTests
         Assert.Equal("disk-full: cluster drain 1 --wait", Check(well.With(Figures(free: 1, bytes: 10))));
         Assert.Equal("storage-error: cluster drain 1 --wait", Check(well.With(Figures(free: 500, isFenced: true))));
         Assert.Equal("object-store: doctor", Check(well.With(Figures(free: 500) with { ObjectStoreProblem = "403" })));
+        Assert.Equal("clock: doctor", Check(well.With(Figures(free: 500) with { ClockProblem = "the clock of node 1 is 6 s ahead" })));
         ReplicaFigures late = new() { UploadLag = TimeSpan.FromMinutes(6) };
         Assert.Equal("upload-lag: top", Check(well.With(Figures(free: 500) with { Topics = [new("t", 0, 0, 0, 0, [late])] })));
         ReplicaFigures lost = new() { LostObject = "the object does not exist" };

@@ -46,3 +46,4 @@ response DescribeClusterResponse key=60 versions=0-2 flexible=0+
       PartitionIndex int32 0+
       CommittedOffset int64 0+
     ObjectStoreProblem string 0+ null=0+ tag=0:0+ default=null
+    ClockProblem string 0+ null=0+ tag=1:0+ default=null

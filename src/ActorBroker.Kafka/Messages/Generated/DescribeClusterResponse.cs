@@ -214,6 +214,8 @@ public sealed class DescribeClusterResponse : IResponse
 
         public string? ObjectStoreProblem { get; set; }
 
+        public string? ClockProblem { get; set; }
+
         public static FiguresData Read(ref WireReader reader, short version)
         {
             var message = new FiguresData();
@@ -272,6 +274,10 @@ public sealed class DescribeClusterResponse : IResponse
                         message.ObjectStoreProblem = reader.ReadNullableString(true);
                         reader.ExpectAt(end);
                         break;
+                    case 1:
+                        message.ClockProblem = reader.ReadNullableString(true);
+                        reader.ExpectAt(end);
+                        break;
                     default:
                         reader.SkipTo(end);
                         break;
@@ -309,12 +315,25 @@ public sealed class DescribeClusterResponse : IResponse
                 tags++;
             }
 
+            if (ClockProblem is not null)
+            {
+                tags++;
+            }
+
             writer.WriteUnsignedVarInt(tags);
             if (ObjectStoreProblem is not null)
             {
                 writer.WriteTag(0, (Message: this, Version: version), static (inner, state) =>
                 {
                     inner.WriteNullableString(state.Message.ObjectStoreProblem, true);
+                });
+            }
+
+            if (ClockProblem is not null)
+            {
+                writer.WriteTag(1, (Message: this, Version: version), static (inner, state) =>
+                {
+                    inner.WriteNullableString(state.Message.ClockProblem, true);
                 });
             }
 

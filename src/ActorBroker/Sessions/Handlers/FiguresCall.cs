@@ -22,6 +22,7 @@ internal sealed class FiguresCall(PendingRequest request, DescribeClusterRespons
         (_figures.Connections, _figures.IsDiskFull) = (node.Limits.Connections, node.Storage.Space.Shortage is not null);
         var missingStore = node.Storage.Bucket.IsShared ? null : StoreRules.WhyStoreIsNeeded(node.TopicDefaults, node.Metadata.Current);
         _figures.ObjectStoreProblem = missingStore ?? node.Storage.Bucket.Readings().Problem;
+        _figures.ClockProblem = Storage.ClusterClock.ReadingsOf(node.Clock).Problem;
         AddTopics(node);
         AddPositions(node);
         Ask(0, node.Host, new MeasureDisk(Request.Part(0)));
