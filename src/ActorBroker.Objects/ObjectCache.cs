@@ -33,6 +33,9 @@ internal sealed class ObjectCache(IObjectStore store, ILogFiles files, string fo
     /// <summary>Writes and deletes the files. Null does that inline, as the simulation requires.</summary>
     public BlockingCalls? DiskThreads { get; init; }
 
+    /// <summary>While false, reads bypass the cache, so that it does not fill the disk.</summary>
+    public Func<bool>? HasDiskSpace { get; init; }
+
     /// <summary>Disk space that is in use, or reserved for downloads.</summary>
     public long Bytes => _chunks.Bytes;
 
@@ -47,6 +50,12 @@ internal sealed class ObjectCache(IObjectStore store, ILogFiles files, string fo
         if (position < 0 || end > source.Length)
         {
             throw ObjectStoreException.Damaged(store, source.Name, $"bytes {position} to {end} are outside its length of {source.Length}");
+        }
+
+        if (HasDiskSpace?.Invoke() == false)
+        {
+            await ReadExactlyAsync(source, position, into, ct).ConfigureAwait(false);
+            return;
         }
 
         var first = position - (position % settings.ChunkBytes);

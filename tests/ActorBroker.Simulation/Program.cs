@@ -35,6 +35,7 @@ internal static class Program
         ["time-limits"] = (seed, nodes, trace) => new TimeLimits(seed, nodes, trace),
         ["growth"] = (seed, nodes, trace) => new ClusterGrowth(seed, nodes, trace),
         ["slow-disks"] = (seed, nodes, trace) => new SlowDisks(seed, nodes, trace),
+        ["full-disks"] = (seed, nodes, trace) => new FullDisks(seed, nodes, trace),
         ["idle-replicas"] = (seed, nodes, trace) => new IdleReplicas(seed, nodes, trace),
         ["missed-changes"] = (seed, nodes, trace) => new MissedChanges(seed, nodes, trace),
         ["slow-opens"] = (seed, nodes, trace) => new SlowOpens(seed, nodes, trace),

@@ -8,6 +8,6 @@ internal enum DiskPressure : sbyte
     /// <summary>Below the threshold. Its replicas get only internal topics, and records that cannot be committed without them.</summary>
     Low = 1,
 
-    /// <summary>Below a quarter of the threshold. Its replicas take no records: the rest is for metadata, votes and deletions.</summary>
+    /// <summary>Below half the size of a reserve. Its replicas take no records: the rest is for metadata, votes and deletions.</summary>
     Critical = 2,
 }

@@ -19,6 +19,9 @@ internal sealed class DiskReserve(ILogFiles files, string path)
 
     public long Bytes => _bytes ??= ReadLength();
 
+    /// <param name="mark">The free bytes below which producers are refused.</param>
+    public static long SizeFor(long mark) => Math.Min(mark / 4, 32 * ByteSizes.MiB);
+
     public static DiskReserve ForDeletion(NodeStorage storage) => new(storage.Files, Path.Combine(storage.DataFolder, DeletionName));
 
     public static DiskReserve ForStartup(NodeStorage storage) => new(storage.Files, Path.Combine(storage.DataFolder, StartupName));

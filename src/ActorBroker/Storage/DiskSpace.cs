@@ -82,7 +82,8 @@ public sealed class DiskSpace
     /// <param name="check">Called at most once, when writes have probably crossed the next limit.</param>
     internal void OnMeasured(long free, long mark, Action check)
     {
-        var floor = mark / 4;
+        // Half of a released reserve is above the floor, so that records which were in flight can still be committed.
+        var floor = DiskReserve.SizeFor(mark) / 2;
         Volatile.Write(ref _check, check);
         Volatile.Write(ref _floor, floor);
         Volatile.Write(ref _recoveryBytes, mark == 0 ? ByteSizes.MiB : Math.Clamp(mark / 8, 16 * ByteSizes.KiB, ByteSizes.MiB));

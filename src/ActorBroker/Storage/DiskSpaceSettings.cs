@@ -5,8 +5,6 @@ namespace ActorBroker.Storage;
 /// <summary>broker.storage.free-* – documented in reference.conf, where the defaults are.</summary>
 public sealed record DiskSpaceSettings(long FreeBytesMin, int FreePercentMin, TimeSpan CheckInterval)
 {
-    private const long ReserveBytesMax = 32 * ByteSizes.MiB;
-
     /// <summary>False for a temporary data folder, which no node starts on again.</summary>
     internal bool KeepsReserve { get; init; } = true;
 
@@ -24,5 +22,5 @@ public sealed record DiskSpaceSettings(long FreeBytesMin, int FreePercentMin, Ti
     public long MarkOf(long total) => Math.Min(FreeBytesMin, (long)(total / 100.0 * FreePercentMin));
 
     /// <summary>The size of each <see cref="DiskReserve"/>.</summary>
-    internal long ReserveOf(long total) => KeepsReserve ? Math.Min(MarkOf(total) / 4, ReserveBytesMax) : 0;
+    internal long ReserveOf(long total) => KeepsReserve ? DiskReserve.SizeFor(MarkOf(total)) : 0;
 }

@@ -61,7 +61,7 @@ internal sealed class DiskWatchActor : ReceiveActor, IWithTimers
     {
         try
         {
-            if (_forDeletion.Bytes is var released && free < released / 2 && spare <= 0)
+            if (_forDeletion.Bytes is var released && free < released / 4)
             {
                 _forDeletion.Release();
                 _log.Warning("The disk with {0} is full: released its reserve of {1} for deletions", _storage.DataFolder, Size(released));

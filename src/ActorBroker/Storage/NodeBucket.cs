@@ -23,6 +23,7 @@ internal sealed class NodeBucket : IDisposable
         Cache = new ObjectCache(Store, files, Path.Combine(dataFolder, "object-cache"), settings.Cache)
         {
             DiskThreads = store is MemoryObjectStore || files is not DiskFiles ? null : new(),
+            HasDiskSpace = () => Space?.Shortage is null,
         };
         Uploads = new UploadLag(clock);
     }
@@ -42,6 +43,9 @@ internal sealed class NodeBucket : IDisposable
 
     /// <summary>Null before <see cref="Fence"/>.</summary>
     public PrefixOwnership? Ownership { get; private set; }
+
+    /// <summary>Of the disk that the cache is on.</summary>
+    public DiskSpace? Space { get; set; }
 
     public ObjectCache Cache { get; }
 

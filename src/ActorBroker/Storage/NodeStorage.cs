@@ -20,7 +20,7 @@ public sealed class NodeStorage(ILogFiles files, string dataFolder, TimeProvider
     internal NodeBucket Bucket
     {
         get => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(ObjectStoreSettings.Default, Files, DataFolder, Clock));
-        init;
+        init => (field, value.Space) = (value, Space);
     }
 
     /// <summary>Folder whose children are the partitions' folders.</summary>

@@ -37,6 +37,7 @@ internal sealed class FullDisks(int seed, int nodeCount, Trace trace) : ClusterS
 
         await FillByReplicationAsync(small);
         await RunShortOnAMajorityAsync();
+        await CommitOffsetsOnFullDisksAsync();
         await FillUnderLoadAsync([AnyNode]);
         await FillUnderLoadAsync(Nodes);
         await DeleteOnFullDisksAsync();
@@ -105,6 +106,31 @@ internal sealed class FullDisks(int seed, int nodeCount, Trace trace) : ClusterS
         await transaction.CommitAsync();
         await RequireAsync("the transaction's marker commits", () => figures.HighWatermark > end);
         await MakeRoomAsync("the majority has space again");
+    }
+
+    /// <summary>Internal topics outlast producers, but leave the last bytes to deletions.</summary>
+    private async Task CommitOffsetsOnFullDisksAsync()
+    {
+        var partition = new TopicPartition(Steady, 0);
+        await CommitAsync();
+        Array.ForEach(Nodes, node => Fill(node, leaving: Mark / 2));
+        await World.Pause(TimeSpan.FromSeconds(2));
+        await CommitAsync();
+
+        var coordinator = Nodes.MaxBy(node => node.Directory.Routes.Where(route => route.Key.Topic == "__consumer_offsets")
+            .Sum(route => route.Value.Role == Partitions.PartitionRole.Leader ? route.Value.Figures!.End : 0))!;
+        Fill(coordinator, leaving: Mark / 10);
+        await World.Pause(TimeSpan.FromSeconds(2));
+        var bytes = OffsetBytes(coordinator);
+        await CommitAsync();
+        Require("another node takes over the offsets of a node whose disk is nearly full", OffsetBytes(coordinator) == bytes);
+        await MakeRoomAsync("the coordinators have space again");
+
+        Task CommitAsync() =>
+            Client.Admin.AlterGroupOffsetsAsync("group", new Dictionary<TopicPartition, Offset> { [partition] = Offset.Zero });
+
+        static long OffsetBytes(Node node) =>
+            node.Directory.Routes.Where(route => route.Key.Topic == "__consumer_offsets").Sum(route => route.Value.Figures!.Bytes);
     }
 
     /// <summary>Without any free byte, whatever is released: segments, votes and the metadata log all fail to be written.</summary>

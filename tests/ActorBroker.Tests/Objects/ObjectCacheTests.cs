@@ -39,6 +39,21 @@ public sealed class ObjectCacheTests : IDisposable
     }
 
     [Fact]
+    public async Task Cache_writes_nothing_while_the_disk_is_short_of_space()
+    {
+        using var cache = new ObjectCache(_store, new DiskFiles(isDurable: false), Folder, new(16 * Chunk, Chunk, 4 * Chunk, 8))
+        {
+            HasDiskSpace = () => false,
+        };
+        var read = new byte[2 * Chunk];
+
+        await cache.ReadAsync(First, 7, read, ReadAhead.Then([]), default);
+
+        Assert.Equal(Content[7..(7 + read.Length)], read);
+        Assert.Equal((1, false), (_store.Requests, Directory.Exists(Folder)));
+    }
+
+    [Fact]
     public async Task Read_ahead_continues_into_the_next_object()
     {
         await VerifyAsync(First, 39 * Chunk, 10, ReadAhead.Then([Second]));

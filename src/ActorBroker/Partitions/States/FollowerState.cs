@@ -2,6 +2,7 @@ using ActorBroker.Cluster;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Partitions.Replicas;
+using ActorBroker.Partitions.Upkeep;
 using ActorBroker.Raft;
 using ActorBroker.Replication;
 using Akka.Actor;
@@ -34,7 +35,16 @@ internal sealed class FollowerState(PartitionActor actor, Replica replica, NodeI
 
     private PartitionIdentity Identity => actor.Identity;
 
-    public bool Handle(object message, IActorRef sender) => replica.Handle(message, sender) || _reads?.Serve(message, sender) == true;
+    public bool Handle(object message, IActorRef sender)
+    {
+        if (message is ApplyRetention && Raft.IsLeader)
+        {
+            // Its followers may have no space for the inherited log until they have deleted older records.
+            LocalRetention.Apply(Raft, replica.Log, replica.Tier, actor.Topic, Identity);
+        }
+
+        return replica.Handle(message, sender) || _reads?.Serve(message, sender) == true;
+    }
 
     public void AfterMessage(object message) => replica.Upkeep.AfterMessage(message, leader: null);
 

@@ -8,6 +8,7 @@ using ActorBroker.Partitions.Tiering;
 using ActorBroker.Partitions.Upkeep;
 using ActorBroker.Raft;
 using ActorBroker.Replication;
+using ActorBroker.Storage;
 using ActorBroker.Topics;
 using Akka.Actor;
 
@@ -56,7 +57,7 @@ internal sealed class LeaderRole(
         && (_readers?.Count ?? 0) + _unconfirmedOffsets.Count == 0 && log.FirstOpenTransaction == Offset.None && log.Waiting is null;
 
     /// <summary>What it is given now will be written.</summary>
-    public bool TakesReleases => TakesProposals && !_topic.Link.IsLinked && Tiering?.ServesClients != false;
+    public bool TakesReleases => TakesProposals && !_topic.Link.IsLinked && Tiering?.ServesClients != false && !IsDiskCritical;
 
     /// <summary>Serves consumers. Made when the first comes.</summary>
     public ReaderRole Readers => _readers ??= new ReaderRole(replica, log, tier, identity, WriteCollected, self);
@@ -68,6 +69,9 @@ internal sealed class LeaderRole(
 
     private bool IsUnderMinInSync => Voters - OutOfSync < InSyncMin;
 
+    /// <summary>Sessions refuse producers long before. This also stops offset commits, transaction markers and delayed records.</summary>
+    private bool IsDiskCritical => identity.Storage.Space.Pressure == DiskPressure.Critical;
+
     private int AcksCount => _written.Count + _committed.Count + (_starts?.Count ?? 0);
 
     /// <summary>Collects the appends that already wait, so that one write and one flush serve them all.</summary>
@@ -77,6 +81,11 @@ internal sealed class LeaderRole(
         {
             command.Batch.Dispose();
             Refuse(command, error, producer);
+            if (IsDiskCritical && Voters > 1)
+            {
+                self.Tell(LeaveFullDisk.Instance, self);
+            }
+
             return;
         }
 
@@ -383,10 +392,8 @@ internal sealed class LeaderRole(
     public void OnApplyRetention()
     {
         WriteCollected();
-        if (!_isStopped && tier.Active is null && !_topic.Link.IsLinked && (_topic.AgeMax is not null || _topic.BytesMax is not null)
-            && log.ApplyRetention(_topic.AgeMax, _topic.BytesMax, _topic.Table.KeptFrom(identity.TopicId, identity.Name.Partition)) > 0)
+        if (!_isStopped && LocalRetention.Apply(replica, log, tier, _topic, identity))
         {
-            replica.StartMoved();
             _readers?.Wake();
         }
     }
@@ -502,7 +509,7 @@ internal sealed class LeaderRole(
         _isStopped || !replica.TakesProposals || LeaderEpochs.Compare(command.CurrentEpoch, Epoch) is not null ? AppendError.NotLeader
         : (command.Copy?.Source ?? "") != _topic.Link.Source ? AppendError.NotLeader    // the retry meets the session's check
         : _collected.Count + AcksCount >= _settings.AppendsPendingMax ? AppendError.Overloaded
-        : IsUnderMinInSync && command.Acks == Acks.All ? AppendError.TooFewInSync
+        : IsDiskCritical || (IsUnderMinInSync && command.Acks == Acks.All) ? AppendError.TooFewInSync
         : command.Copy is not null ? null
         : Voters > 1 && !command.IsAfterUnwritten && _unknown.SendsAway(BatchView.Of(command.Batch)) ? AppendError.NotLeader    // the one answer that every client repeats in order
         : null;
