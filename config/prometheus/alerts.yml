@@ -39,7 +39,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $value }} partitions of {{ $labels.instance }} are fenced after a storage error"
-          description: "/health and the node's log name them and the error. Free disk space, or fix the disk, and restart the node."
+          description: "/health and the node's log name them and the error. After a full disk, free space: they recover by themselves. Otherwise fix the disk, and restart the node."
 
       - alert: BrokerPartitionsUnderReplicated
         expr: sum by (job) (actorbroker_partition_under_replicated) > 0

@@ -293,7 +293,7 @@ internal sealed class Segment : IDisposable
         Check.That(BaseOffset <= end && end <= End);
         Check.That(position >= 0 && position <= SizeInBytes);
         Log.SetLength(position);
-        Log.Flush();
+        FailedFlush.FlushOrMark(_files, Log);
         Index.TruncateTo(end);
         Times.TruncateTo(end);
         (SizeInBytes, End, FlushedBytes) = (position, end, position);

@@ -10,6 +10,7 @@ public sealed class FailedFlushTests
 
     [Theory]
     [InlineData("flush")]
+    [InlineData("truncation")]
     [InlineData("recovery")]
     public void Records_that_recovery_keeps_after_a_failed_flush_survive_a_power_failure(string failing)
     {
