@@ -4,7 +4,7 @@ namespace ActorBroker.Log;
 
 /// <summary>An empty file that tells the next recovery that a flush of this log has failed.</summary>
 /// <remarks>After a failed fsync the page cache may show bytes that are not on the disk, and the next fsync succeeds without writing them,
-/// also in another process. Recovery therefore writes them again. The marker need not be durable: a reboot empties that cache too.</remarks>
+/// also in another process. Recovery therefore writes them again. The marker need not be durable: a reboot empties the cache.</remarks>
 internal static class FailedFlush
 {
     public const string FileName = "flush.failed";

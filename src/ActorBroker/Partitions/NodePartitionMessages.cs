@@ -48,7 +48,7 @@ public sealed record MeasureDisk(RequestId Id) : IPartitionMessage;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DiskMeasured(RequestId Id, long Total, long Usable, bool HasFailed) : IPartitionMessage, IReply;
 
-/// <summary>Event: the partition's disk failed or its files are damaged; it refuses everything with a storage error until it has recovered.</summary>
+/// <summary>Event: the partition's disk failed or its files are damaged; it answers with storage errors until it recovers.</summary>
 /// <param name="IsReadable">Everything but reading.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PartitionFenced(TopicPartition Partition, string Reason, bool IsReadable);

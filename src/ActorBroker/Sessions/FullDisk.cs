@@ -5,7 +5,7 @@ using ActorBroker.Storage;
 
 namespace ActorBroker.Sessions;
 
-/// <summary>Refuses records while the node's disk, or those of a partition's majority, are nearly full (broker.storage.free-bytes-min).</summary>
+/// <summary>Refuses records while this node or a partition's majority is short of disk space (broker.storage.free-bytes-min).</summary>
 internal static class FullDisk
 {
     /// <summary>Why a partition takes no records now; null: it does. Where other nodes have it as well, one of them is to lead it.</summary>

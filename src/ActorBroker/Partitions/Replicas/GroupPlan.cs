@@ -44,7 +44,8 @@ internal static class GroupPlan
     /// <param name="to">That node, and no other; null: any.</param>
     /// <param name="mayLead">Excludes nodes; null excludes none.</param>
     /// <returns>Null: nobody could.</returns>
-    public static ReplicaId? Successor(ReplicatedLog leader, PartitionMove? move, int partition, NodeId? to, Func<int, bool>? mayLead = null)
+    public static ReplicaId? Successor(
+        ReplicatedLog leader, PartitionMove? move, int partition, NodeId? to, Func<int, bool>? mayLead = null)
     {
         var leaving = move is { To: var coming } && coming == NodeId.None ? move.From : NodeId.None;
         var voters = leader.Followers.Where(each => leader.Membership.IsVoter(each.Id) && each.Id.Node != leaving.Value && (to is null || each.Id.Node == to.Value.Value)).ToArray();
