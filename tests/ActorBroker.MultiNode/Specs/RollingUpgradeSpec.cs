@@ -7,20 +7,23 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.MultiNode.Specs;
 
-/// <summary>A cluster of release 1.0.0 becomes one of this version, while clients write and read all the time.</summary>
+/// <summary>A cluster of each earlier release becomes one of this version, while clients write and read all the time.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class RollingUpgradeSpec(ITestOutputHelper output)
 {
-    /// <summary>Path of the earlier version's <c>actorbroker-node.dll</c>.</summary>
+    /// <summary>The paths of the earlier versions' <c>actorbroker-node.dll</c>, separated as in <c>PATH</c>.</summary>
     private const string EarlierNode = "ACTORBROKER_EARLIER_NODE";
 
     private static readonly TopicPartition Read = new("orders", 1);
 
-    [Fact]
-    public async Task Nodes_are_replaced_one_by_one_and_clients_notice_nothing()
+    public static TheoryData<string> EarlierNodes => [.. (Environment.GetEnvironmentVariable(EarlierNode) ?? "").Split(Path.PathSeparator)];
+
+    [Theory]
+    [MemberData(nameof(EarlierNodes))]
+    public async Task Nodes_are_replaced_one_by_one_and_clients_notice_nothing(string earlier)
     {
-        var earlier = Environment.GetEnvironmentVariable(EarlierNode);
-        Assert.True(earlier is not null, $"there is no released node: run .ci/upgrade, which builds one and names it in {EarlierNode}");
+        output.WriteLine($"upgrading from {earlier}");
+        Assert.True(File.Exists(earlier), $"there is no released node: run .ci/upgrade, which builds one and names it in {EarlierNode}");
         await Cluster.RunAsync(3, output, async cluster =>
         {
             cluster.KeepsEvents = true;
