@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using ActorBroker.Replication;
 using ActorBroker.Restore;
 using ActorBroker.Tests.Shares;
 using ActorBroker.Tests.Support;
@@ -66,6 +67,17 @@ public sealed class ActorFailureTests
 
         await node.Ended.WaitAsync(Patience);
         Assert.Contains("/user/broker/janitor", node.Failure, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_exception_in_the_journal_stops_the_node()
+    {
+        await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { Set = ["akka.loglevel=OFF"] });
+
+        Akka.Persistence.Persistence.Instance.Apply(node.System).JournalFor("").Tell(new WritePassivatedStates(null!));
+
+        await node.Ended.WaitAsync(Patience);
+        Assert.Contains("broker.journal failed", node.Failure, StringComparison.Ordinal);
     }
 
     [Fact]

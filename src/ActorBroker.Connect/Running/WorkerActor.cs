@@ -45,6 +45,11 @@ internal sealed class WorkerActor : ReceiveActor, IWithTimers, IDisposable
 
     protected override void PostStop() => _end.Cancel();
 
+    /// <summary>After a restart, the previous instance's consumer reports its end, which must not undo this one's assignment.</summary>
+    protected override bool AroundReceive(Receive receive, object message) => message is OfInstance sent
+        ? sent.End != _end.Token || base.AroundReceive(receive, sent.Message)
+        : base.AroundReceive(receive, message);
+
     /// <summary>A connector that has stopped is made anew, as long as it is wanted.</summary>
     protected override SupervisorStrategy SupervisorStrategy() => Akka.Actor.SupervisorStrategy.StoppingStrategy;
 
@@ -80,7 +85,7 @@ internal sealed class WorkerActor : ReceiveActor, IWithTimers, IDisposable
 
         Task Tell(object message)
         {
-            self.Tell(message);
+            self.Tell(new OfInstance(message, ct));
             return Task.CompletedTask;
         }
     }
@@ -94,8 +99,12 @@ internal sealed class WorkerActor : ReceiveActor, IWithTimers, IDisposable
 
     private void OnJoin()
     {
-        _membership = BeMemberAsync(_site, Self, _end.Token);
-        _membership.PipeTo(Self, success: () => new Left("its consumer has ended"), failure: cause => new Left(cause.Message));
+        var end = _end.Token;
+        _membership = BeMemberAsync(_site, Self, end);
+        _membership.PipeTo(
+            Self,
+            success: () => new OfInstance(new Left("its consumer has ended"), end),
+            failure: cause => new OfInstance(new Left(cause.Message), end));
     }
 
     private void OnLeft(Left left)
@@ -116,8 +125,11 @@ internal sealed class WorkerActor : ReceiveActor, IWithTimers, IDisposable
         else if (!_isListing)
         {
             _isListing = true;
-            ListAsync(_site.Catalog, owned, _end.Token)
-                .PipeTo(Self, success: all => new Listed(all, ""), failure: cause => new Listed(null, cause.Message));
+            var end = _end.Token;
+            ListAsync(_site.Catalog, owned, end).PipeTo(
+                Self,
+                success: all => new OfInstance(new Listed(all, ""), end),
+                failure: cause => new OfInstance(new Listed(null, cause.Message), end));
         }
     }
 
@@ -184,13 +196,16 @@ internal sealed class WorkerActor : ReceiveActor, IWithTimers, IDisposable
 
     private sealed record Work(ConnectorDescription Connector, ConnectorTask Task);
 
+    /// <param name="End">Identifies the instance of the actor that the message is for.</param>
+    private sealed record OfInstance(object Message, CancellationToken End) : IDeadLetterSuppression;
+
     private sealed record Join;
 
     private sealed record Changed : IDeadLetterSuppression;
 
     private sealed record Assigned(ImmutableArray<TopicPartition> Partitions);
 
-    private sealed record Listed(IReadOnlyDictionary<string, Work>? Connectors, string Trouble) : IDeadLetterSuppression;
+    private sealed record Listed(IReadOnlyDictionary<string, Work>? Connectors, string Trouble);
 
-    private sealed record Left(string Reason) : IDeadLetterSuppression;
+    private sealed record Left(string Reason);
 }

@@ -63,6 +63,20 @@ public sealed class StateJournal : AsyncWriteJournal
 
     protected override bool ReceivePluginInternal(object message)
     {
+        try
+        {
+            return Handle(message);
+        }
+        catch (Exception cause)
+        {
+            // Akka would restart the journal, and the writers would wait for the answers that it has lost.
+            NodeFailure.Of(Context.System).StopNode(_self, cause);
+            return true;
+        }
+    }
+
+    private bool Handle(object message)
+    {
         switch (message)
         {
             case WriteEvents write:

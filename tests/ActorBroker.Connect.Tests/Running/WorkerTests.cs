@@ -7,6 +7,7 @@ using ActorBroker.Connect.Running;
 using ActorBroker.Connect.Testing;
 using ActorBroker.Kafka;
 using ActorBroker.Samples.Connectors;
+using Akka.Actor;
 
 namespace ActorBroker.Connect.Tests.Running;
 
@@ -43,6 +44,27 @@ public sealed class WorkerTests
         }
 
         await bed.StatusAsync(broken, status => status is { State: ConnectorState.Failing, Failures: > 1 });
+    }
+
+    [Fact]
+    public async Task A_worker_runs_its_connectors_again_after_an_exception_and_they_may_have_the_names_of_actors()
+    {
+        await using var bed = await StartAsync();
+        await bed.CreateAsync("run", "numbers", "topic=flush", "count=300");
+        await bed.ReadAsync("flush", 1);
+        var worker = (await bed.System.ActorSelection("/user/*/run").ResolveOne(ConnectBed.Patience)).Path.Parent;
+        var connectorEnded = (await bed.System.ActorSelection(worker / "run").ResolveOne(ConnectBed.Patience)).WatchAsync();
+
+        bed.System.ActorSelection(worker).Tell(new PartitionsRevoked(default, AreLost: false));    // a default array throws when it is read
+
+        await connectorEnded.WaitAsync(ConnectBed.Patience);
+        string[] names = ["descriptions", "status", "resources", "positions", "run-1", "flush-0"];
+        await Task.WhenAll(names.Select(name => bed.CreateAsync(name, "numbers", $"topic={name}", "count=3")));
+        foreach (var (topic, count) in names.Select(name => (name, 3)).Append(("flush", 300)))
+        {
+            var values = (await bed.ReadAsync(topic, count)).Select(record => record.Value);
+            Assert.Equal(Enumerable.Range(0, count).Select(n => $$"""{"number":{{n}}}"""), values);
+        }
     }
 
     [Fact]
