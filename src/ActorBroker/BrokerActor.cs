@@ -62,6 +62,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
     private static readonly TimeSpan LeadersPatience = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan LeadershipsInterval = TimeSpan.FromSeconds(3);
     private readonly BrokerSettings _settings;
+    private readonly int _process;
     private readonly NodeServices _services;
     private readonly PublishedImage _image;
     private readonly NodeFaults? _faults;
@@ -89,7 +90,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
 
     public BrokerActor(BrokerSettings settings, NodeStorage storage, IReadOnlyList<IClientListener> listeners, NodeImage node, NodeViews views, NodeSurroundings world)
     {
-        _settings = settings;
+        (_settings, _process) = (settings, ProcessId.From(world.NewId()));
         var (image, directory, faults, meter) = views;
         (_image, _faults, _views) = (image, faults, views);
         BucketActor.Fence(storage.Bucket, image, settings.NodeId, Self);
@@ -100,7 +101,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         var (defaults, partitionSettings, cleaning, flushThreads) = (settings.TopicDefaults, settings.Partition, settings.Cleaning, settings.FlushThreads);
         Func<NodeId, NodeThrottle?> throttleOf = node => ThrottleOf(node, image);
         var peers = new ReplicaPeers(_image);
-        var watch = Context.ActorOf(PeerWatchActor.Props(peers, world.NewId, settings.Partition.Timing.MissedNodeHeartbeatsMax), "peers");
+        var watch = Context.ActorOf(PeerWatchActor.Props(peers, _process, settings.Partition.Timing.MissedNodeHeartbeatsMax), "peers");
         var partitions = Context.ActorOf(
             Props.Create(() => new PartitionHostActor(self, defaults, partitionSettings, cleaning, flushThreads, disk, directory, throttleOf, peers, watch)), "partitions");
         _partitions = partitions;
@@ -150,6 +151,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
             node, _settings.TopicDefaults, _settings.DefaultPartitions, _settings.DefaultReplicas, _settings.PartitionsMax,
             _settings.PartitionsTotalMax, _settings.Cluster, world.NewId, world.Random, _events)
         {
+            Process = _process,
             Timing = _settings.Partition.Timing,
             HasSharedStore = local.Storage.Bucket.IsShared,
         };
@@ -350,7 +352,8 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
 
     /// <summary>Whether everybody knows that this node leads a partition, or that it does not: others lead it, or too few of them are there to elect anybody.</summary>
     private bool IsKnown(ClusterImage image, TopicPartition name, LeaderEpoch? epoch) =>
-        image.Partition(name) is not { } partition || partition.Leader != _settings.NodeId || partition.IsLeaderless || (epoch is { } elected && partition.Epoch >= elected)
+        image.Partition(name) is not { } partition || partition.Leader != _settings.NodeId || partition.HasEmptiedMajority
+        || (epoch is { } elected && partition.Epoch >= elected)
         || partition.Replicas.Count(replica => replica == _settings.NodeId || image.IsOnline(replica)) <= partition.Replicas.Length / 2;
 
     private static NodeThrottle? ThrottleOf(NodeId node, PublishedImage image) => image.Current.Nodes.GetValueOrDefault(node)?.Throttle;

@@ -40,6 +40,9 @@ public sealed record ClusterImage(
     /// <summary>The version of the latest <see cref="ClusterUpgraded"/>; 0 until all nodes have version 9. It never decreases.</summary>
     internal int ClusterVersion { get; init; }
 
+    /// <summary>How often <see cref="IsrResets"/> have happened. An ISR report counts only if its sender has seen them all.</summary>
+    internal long IsrResetCount { get; init; }
+
     /// <summary>The cluster's id as clients see it: 22 characters.</summary>
     public string ClusterIdText => TextOf(ClusterId);
 
@@ -159,6 +162,9 @@ public sealed record NodeImage(
     bool IsGivenUp = false)
 {
     public bool IsOnline => Status != NodeStatus.Offline;
+
+    /// <summary>The <see cref="Replication.ProcessId"/> of its latest <see cref="NodeStarted"/>; 0 if there was none.</summary>
+    internal int Process { get; init; }
 
     /// <summary>It is away, or about to be, and nobody has said that it does not come back.</summary>
     public bool IsAwaited => Status != NodeStatus.Online && !IsDrained && !IsGivenUp;

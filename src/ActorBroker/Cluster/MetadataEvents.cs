@@ -151,11 +151,24 @@ public sealed record StoredCluster(
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal int ClusterVersion { get; init; }
+
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal long IsrResetCount { get; init; }
+
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal EmptiedReplica[]? Emptied { get; init; }
 }
 
 /// <summary>A node of a <see cref="StoredCluster"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StoredNode(NodeRegistered Registration, NodeStatusChanged Status, NodeThrottle? Throttle = null);
+public sealed record StoredNode(NodeRegistered Registration, NodeStatusChanged Status, NodeThrottle? Throttle = null)
+{
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal int Process { get; init; }
+}
 
 /// <summary>A topic of a <see cref="StoredCluster"/>.</summary>
 /// <param name="Leaders">One node per partition.</param>

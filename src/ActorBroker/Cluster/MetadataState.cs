@@ -48,13 +48,19 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
 
     public static readonly MetadataState Empty = new(ClusterImage.Empty, 0, 1);
 
+    private bool KeepsIsr => Image.Supports(IsrResets.Since);
+
     public static MetadataState From(StoredCluster snapshot, long version)
     {
         var topics = snapshot.Topics.Select(Restored).ToArray();
         var nodes = ImmutableDictionary.CreateBuilder<NodeId, NodeImage>();
         foreach (var node in snapshot.Nodes)
         {
-            nodes[new NodeId(node.Registration.Node)] = WithStatus(ImageOf(node.Registration), node.Status) with { Throttle = node.Throttle };
+            nodes[new NodeId(node.Registration.Node)] = WithStatus(ImageOf(node.Registration), node.Status) with
+            {
+                Throttle = node.Throttle,
+                Process = node.Process,
+            };
         }
 
         var image = new ClusterImage(
@@ -70,8 +76,10 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
             Access = snapshot.Access is { } rules ? new AccessBook([.. rules]) : AccessBook.Empty,
             GroupConfigs = (snapshot.Groups ?? []).ToImmutableDictionary(config => config.Group),
             ClusterVersion = snapshot.ClusterVersion,
+            IsrResetCount = snapshot.IsrResetCount,
         };
-        return new MetadataState(image, snapshot.ProducerIdsEnd, snapshot.MoveNumbersEnd, snapshot.DeletedEpochsEnd) { GivenUpFolders = [.. snapshot.GivenUpFolders ?? []] };
+        var state = new MetadataState(image, snapshot.ProducerIdsEnd, snapshot.MoveNumbersEnd, snapshot.DeletedEpochsEnd);
+        return state.WithEmptied(snapshot.Emptied ?? []) with { GivenUpFolders = [.. snapshot.GivenUpFolders ?? []] };
     }
 
     public StoredCluster ToSnapshot() => new(
@@ -84,6 +92,8 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
     {
         Groups = Image.GroupConfigs.IsEmpty ? null : [.. Image.GroupConfigs.Values],
         ClusterVersion = Image.ClusterVersion,
+        IsrResetCount = Image.IsrResetCount,
+        Emptied = Image.Topics.Values.SelectMany(Emptied).ToArray() is [_, ..] emptied ? emptied : null,
     };
 
     /// <summary>The state after the events of one record.</summary>
@@ -99,8 +109,12 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
         ClusterCreated created => Image.ClusterId == Guid.Empty ? WithImage(Image with { ClusterId = created.ClusterId }) : this,
         ClusterUpgraded upgraded => WithImage(Image with { ClusterVersion = Math.Max(Image.ClusterVersion, upgraded.Version) }),
         NodeRegistered registered => WithNode(Known(registered.Node) is { } known
-            ? ImageOf(registered) with { IsDrained = known.IsDrained, Throttle = known.Throttle }
+            ? ImageOf(registered) with { IsDrained = known.IsDrained, Throttle = known.Throttle, Process = known.Process }
             : ImageOf(registered)),
+        NodeStarted started => Known(started.Node) is { } node
+            ? WithImage(IsrResets.OnStarted(WithNode(node with { Process = started.Process }).Image, node.Id, started.IsEmpty))
+            : this,
+        ReplicasEmptied emptied => WithImage(IsrResets.Counted(WithEmptied(emptied.Replicas).Image)),
         NodeStatusChanged changed => Known(changed.Node) is { } node ? WithNode(WithStatus(node, changed)) : this,
         NodeThrottled throttled => Known(throttled.Node) is { } node ? WithNode(node with { Throttle = throttled.Throttle }) : this,
         NodeRemoved removed => WithImage(Image with { Nodes = Image.Nodes.Remove(new NodeId(removed.Node)) }),
@@ -117,7 +131,7 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
         {
             MoveNumbersEnd = started.Moves.Aggregate(MoveNumbersEnd, (end, move) => Math.Max(end, move.Number + 1)),
         },
-        MoveFinished finished => WithMoveEnded(finished.TopicId, finished.Partition, finished.Number, partition => partition.With(finished)),
+        MoveFinished finished => WithMoveEnded(finished.TopicId, finished.Partition, finished.Number, each => each.With(finished, KeepsIsr)),
         MoveCancelled cancelled => WithMoveEnded(cancelled.TopicId, cancelled.Partition, cancelled.Number, partition => partition.With(cancelled)),
         ReplicasGivenUp given => WithPartitions(given.Partitions, each => (each.TopicId, each.Partition), WithOnly) with
         {
@@ -155,8 +169,14 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
     private MetadataState WithNode(NodeImage node)
     {
         var image = node.Status == NodeStatus.Online && node.IsDrained ? node with { Status = NodeStatus.Draining } : node;
-        return WithImage(Image with { Nodes = Image.Nodes.SetItem(node.Id, image) });
+        var changed = Image with { Nodes = Image.Nodes.SetItem(node.Id, image) };
+        return WithImage(KeepsIsr && node.IsOnline && !Image.IsOnline(node.Id) ? IsrResets.OnOnline(changed, node.Id) : changed);
     }
+
+    private MetadataState WithEmptied(EmptiedReplica[] replicas) => WithPartitions(
+        replicas,
+        replica => (replica.TopicId, replica.Partition),
+        (partition, replica) => partition.Replicas.Contains(new NodeId(replica.Node)) ? partition.WithEmptied(new NodeId(replica.Node)) : null);
 
     /// <summary>One builder for all partitions of a topic, since there may be thousands. The target of a move may be elected before the move has ended.</summary>
     private MetadataState WithLeaders(int node, LedTopic led)
@@ -172,12 +192,9 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
         {
             if (topic.Partition(number) is not null && partitions[number] is var partition && partition.IsWith(leader) && epoch >= partition.Epoch.Value)
             {
-                partitions[number] = partition with
-                {
-                    Leader = leader,
-                    Epoch = new LeaderEpoch(epoch),
-                    OutOfSync = epoch == partition.Epoch.Value ? partition.OutOfSync : null,
-                };
+                partitions[number] = epoch == partition.Epoch.Value
+                    ? partition with { Leader = leader }
+                    : partition.WithLeader(leader, new LeaderEpoch(epoch), KeepsIsr);
             }
         }
 
@@ -197,8 +214,8 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
             if (topic.Partition(lagging.Partition) is not null && partitions[lagging.Partition] is var partition && lagging.Epoch >= partition.Epoch.Value)
             {
                 var isNextTerm = lagging.Epoch > partition.Epoch.Value;    // the leader of this one may lag in it
-                NodeId[] outOfSync = [.. partition.Replicas.Where(node => lagging.Nodes.Contains(node.Value) && !(isNextTerm && node == partition.Leader))];
-                partitions[lagging.Partition] = partition with { OutOfSync = outOfSync.Length == 0 ? null : outOfSync };
+                partitions[lagging.Partition] =
+                    partition.WithOutOfSync(node => lagging.Nodes.Contains(node.Value) && !(isNextTerm && node == partition.Leader));
             }
         }
 
@@ -262,7 +279,14 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
     private static StoredNode Stored(NodeImage node) => new(
         new NodeRegistered(node.Id.Value, node.Incarnation, node.FolderId, node.Host, node.Port, node.Rack, node.AkkaAddress, node.Listeners),
         new NodeStatusChanged(node.Id.Value, node.IsOnline, node.IsDrained, node.IsLeaving, node.IsGivenUp),
-        node.Throttle);
+        node.Throttle)
+    {
+        Process = node.Process,
+    };
+
+    private static IEnumerable<EmptiedReplica> Emptied(TopicImage topic) => topic.Partitions
+        .Where(partition => !partition.Emptied.IsEmpty)
+        .SelectMany(partition => partition.Emptied, (partition, node) => new EmptiedReplica(topic.Id, partition.Number, node.Value));
 
     private static StoredTopic Stored(TopicImage topic) => new(
         new TopicCreated(

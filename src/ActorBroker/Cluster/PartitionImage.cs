@@ -19,6 +19,17 @@ public sealed record PartitionImage(
     /// <summary>Its replicas are others than those that it began with; their order may have changed all the same.</summary>
     public bool HasMoved { get; init; }
 
+    /// <summary>The replicas that have lost their records and have not caught up since, in the order of their losses. They are also in
+    /// <see cref="OutOfSync"/>.</summary>
+    internal ImmutableArray<NodeId> Emptied { get; init; } = [];
+
+    /// <summary>Enough replicas to commit a record have lost their records.</summary>
+    internal bool HasEmptiedMajority => Emptied.Length > Replicas.Length / 2;
+
+    /// <summary>No replica is known to hold every committed record. The partition stays offline until the operator accepts the loss, or
+    /// until the replicas that have kept or regained their records elect a leader by themselves.</summary>
+    internal bool MayHaveLostRecords => HasEmptiedMajority && Emptied.Contains(Leader);
+
     /// <summary>Whether its replicas form a group, or are about to, or have until now.</summary>
     public bool IsGroup => Replicas.Length > 1 || Move is not null;
 
@@ -44,6 +55,32 @@ public sealed record PartitionImage(
 
         return true;
     }
+
+    /// <summary>The partition with exactly these replicas outside the ISR. An emptied replica that joins the ISR has caught up.</summary>
+    internal PartitionImage WithOutOfSync(Func<NodeId, bool> isOutOfSync)
+    {
+        NodeId[] nodes = [.. Replicas.Where(isOutOfSync)];
+        return this with
+        {
+            OutOfSync = nodes.Length == 0 ? null : nodes,
+            Emptied = Emptied.IsEmpty ? [] : Emptied.RemoveAll(node => !nodes.Contains(node)),
+        };
+    }
+
+    internal PartitionImage WithOutOfSync(NodeId node) => IsOutOfSync(node) ? this : WithOutOfSync(each => each == node || IsOutOfSync(each));
+
+    internal PartitionImage WithEmptied(NodeId node) => WithOutOfSync(node) with { Emptied = Emptied.Remove(node).Add(node) };
+
+    /// <summary>The partition in a new epoch. The election has shown that the leader holds every committed record.</summary>
+    /// <param name="keepsIsr">False before <see cref="IsrResets.Since"/>, when every epoch began with all replicas in the ISR.</param>
+    internal PartitionImage WithLeader(NodeId leader, LeaderEpoch epoch, bool keepsIsr)
+    {
+        var elected = this with { Leader = leader, Epoch = epoch };
+        return OutOfSync is null ? elected : elected.WithOutOfSync(node => keepsIsr && node != leader && IsOutOfSync(node));
+    }
+
+    /// <summary>Unlike <see cref="ClusterImage.IsInSync"/>, this ignores whether the node is online.</summary>
+    internal bool IsOutOfSync(NodeId node) => OutOfSync?.Contains(node) == true;
 
     /// <summary>See <see cref="ClusterImage.PreferredLeaderOf"/>.</summary>
     internal NodeId PreferredLeader(Predicate<NodeId> isDrained)
@@ -77,7 +114,8 @@ public sealed record PartitionImage(
         && (move.To == NodeId.None || move.To == move.From ? Replicas.Length > 1 : !Replicas.Contains(move.To));
 
     /// <summary>The partition after its move. That it is done is true whoever says it; who leads is not, if another was elected since.</summary>
-    internal PartitionImage With(MoveFinished finished)
+    /// <param name="keepsIsr">See <see cref="WithLeader"/>.</param>
+    internal PartitionImage With(MoveFinished finished, bool keepsIsr)
     {
         Check.That(Move is not null);
         if (finished.Leader < 0 && Replicas.Contains(Move.From) && Move.To != NodeId.None)
@@ -94,11 +132,11 @@ public sealed record PartitionImage(
         };
         if (finished.Epoch > Epoch.Value)
         {
-            moved = moved with { Leader = new NodeId(finished.Leader), Epoch = new LeaderEpoch(finished.Epoch), OutOfSync = null };
+            moved = moved.WithLeader(new NodeId(finished.Leader), new LeaderEpoch(finished.Epoch), keepsIsr);
         }
-        else if (Move.From != NodeId.None && OutOfSync is [_, ..])
+        else if (OutOfSync is not null)
         {
-            moved = moved with { OutOfSync = OutOfSync is [var only] && only == Move.From ? null : [.. OutOfSync.Where(node => node != Move.From)] };
+            moved = moved.WithOutOfSync(node => IsOutOfSync(node) && (keepsIsr || node != Move.From));
         }
 
         return moved.Settled();
@@ -121,6 +159,7 @@ public sealed record PartitionImage(
             Epoch = epoch,
             Move = null,
             OutOfSync = null,
+            Emptied = [],
             Placed = wanted == 1 ? null : [.. Enumerable.Repeat(NodeId.None, wanted)],
         };
     }

@@ -1,17 +1,63 @@
 using System.Collections.Immutable;
 using ActorBroker.Log;
 using ActorBroker.Messages;
+using ActorBroker.Replication;
 
 namespace ActorBroker.Cluster;
 
-/// <summary>Event from one of a partition's replicas to its node, which tells the cluster: what it had is lost, and with it what it has promised. It waits for a move that
-/// brings it anew. Repeated until there is one.</summary>
+/// <summary>Event from a replica to its node, which reports it to the metadata leader: the replica's records are gone. Repeated until the
+/// metadata shows it.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReplicaLost(TopicPartition Partition, Guid TopicId);
+public sealed record ReplicaLost(TopicPartition Partition, Guid TopicId)
+{
+    /// <summary>It has no Raft state with which it could take part, so a reassignment must replace it.</summary>
+    internal bool NeedsRebuild { get; init; } = true;
+}
 
-/// <summary>Event from a partition's leader to its node, which tells the cluster: these followers lag, the other replicas are in sync. Told when the set has
-/// changed; each term begins with all in sync. People and tools see it, nothing is decided by it: safety is Raft's alone.</summary>
+/// <summary>Event from a partition's leader to its node, which reports it to the metadata leader: what the leader knows of its followers.
+/// A follower that is neither out of sync nor confirmed keeps the status that the metadata has.</summary>
 /// <param name="Epoch">Of the leader's term.</param>
-/// <param name="OutOfSync">Empty: all are in sync. Those whose node is offline may be in it or not: they never count as in sync.</param>
+/// <param name="OutOfSync">Followers that lag. All replicas, the leader included, if the partition has no leader.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FollowersLag(TopicPartition Partition, Guid TopicId, LeaderEpoch Epoch, ImmutableArray<NodeId> OutOfSync);
+public sealed record FollowersLag(TopicPartition Partition, Guid TopicId, LeaderEpoch Epoch, ImmutableArray<NodeId> OutOfSync)
+{
+    /// <summary>Followers that have shown, in the sessions of <see cref="Peers"/>, that they hold every committed record.</summary>
+    internal ImmutableArray<NodeId> Confirmed { get; init; } = [];
+
+    internal PeersSeen Peers { get; init; } = PeersSeen.Empty;
+
+    /// <summary>The replicas that the metadata must show outside the ISR; null if it does so already.</summary>
+    /// <param name="partition">In this report's epoch.</param>
+    /// <param name="sessions">The leader's current sessions. A confirmation ends with its session.</param>
+    internal ImmutableArray<NodeId>? Correction(ClusterImage image, PartitionImage partition, PeersSeen sessions)
+    {
+        if (partition.Emptied.Contains(partition.Leader))
+        {
+            return null;    // this report is from before the leader found its records gone
+        }
+
+        ImmutableArray<NodeId> outOfSync = [];
+        foreach (var replica in partition.Replicas)
+        {
+            if (OutOfSync.Contains(replica) || (replica != partition.Leader && !IsInSync(replica, image, partition, sessions)))
+            {
+                outOfSync = outOfSync.Add(replica);
+            }
+        }
+
+        return partition.HasOutOfSync(outOfSync, image) ? null : outOfSync;
+    }
+
+    private bool IsInSync(NodeId follower, ClusterImage image, PartitionImage partition, PeersSeen sessions)
+    {
+        var session = Peers.SessionWith(follower.Value);
+        if (session == PeerSession.None || session != sessions.SessionWith(follower.Value) || !Confirmed.Contains(follower))
+        {
+            return image.IsInSync(partition, follower);
+        }
+
+        // A node can register again before the session with its previous process has timed out.
+        var registered = image.Nodes.GetValueOrDefault(follower)?.Process ?? 0;
+        return registered == 0 || registered == ProcessId.Of(session.Other);
+    }
+}

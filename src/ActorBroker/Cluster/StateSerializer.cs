@@ -19,6 +19,8 @@ public sealed class StateSerializer(ExtendedActorSystem system) : SerializerWith
         ("cluster-created-1", typeof(ClusterCreated)),
         ("cluster-upgraded-1", typeof(ClusterUpgraded)),
         ("node-registered-1", typeof(NodeRegistered)),
+        ("node-started-1", typeof(NodeStarted)),
+        ("replicas-emptied-1", typeof(ReplicasEmptied)),
         ("node-status-changed-1", typeof(NodeStatusChanged)),
         ("node-throttled-1", typeof(NodeThrottled)),
         ("node-removed-1", typeof(NodeRemoved)),
@@ -93,6 +95,8 @@ public sealed class StateSerializer(ExtendedActorSystem system) : SerializerWith
 [JsonSerializable(typeof(HandedOver))]
 [JsonSerializable(typeof(ReplicaState))]
 [JsonSerializable(typeof(NodeRegistered))]
+[JsonSerializable(typeof(NodeStarted))]
+[JsonSerializable(typeof(ReplicasEmptied))]
 [JsonSerializable(typeof(NodeStatusChanged))]
 [JsonSerializable(typeof(NodeThrottled))]
 [JsonSerializable(typeof(NodeRemoved))]

@@ -21,6 +21,7 @@ internal static class StoredCheck
         MovesStarted started => started.Moves.Contains(null!) ? "a move is null" : null,
         PartitionsPlaced placed => placed.Partitions.Contains(null!) ? "a partition is null" : null,
         ReplicasGivenUp given => given.Partitions.Contains(null!) ? "a partition is null" : null,
+        ReplicasEmptied emptied => emptied.Replicas.Contains(null!) ? "a replica is null" : null,
         UserConfigured user => ProblemOf(user),
         AccessChanged changed => ProblemOf([.. changed.Added, .. changed.Removed]),
         StoredCluster snapshot => ProblemOf(snapshot),
@@ -48,6 +49,7 @@ internal static class StoredCheck
         : snapshot.Topics.Contains(null!) ? "a topic is null"
         : snapshot.Topics.DistinctBy(topic => topic.Topic.Name).Count() < snapshot.Topics.Length ? "two topics have the same name"
         : snapshot.Topics.DistinctBy(topic => topic.Topic.TopicId).Count() < snapshot.Topics.Length ? "two topics have the same id"
+        : snapshot.Emptied?.Contains(null!) == true ? "a replica is null"
         : snapshot.Quotas?.Contains(null!) == true ? "a quota is null"
         : snapshot.Quotas?.DistinctBy(quota => quota.Entity).Count() < snapshot.Quotas?.Length ? "an entity has two quotas"
         : snapshot.Groups?.Contains(null!) == true ? "a group is null"

@@ -158,8 +158,9 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
         Command<FollowersLag>(_reporter.OnLag);
         Command<ReplicaLost>(_reporter.OnLost);
         Command<GroupChanged>(_reporter.OnReassigned);
-        Command<ReportLeaders>(report => _leader.Local?.OnLeaders(report.Leaders));
-        Command<ReportInSync>(report => _leader.Local?.OnInSync(report.Change));
+        Command<ReportLeaders>(report => _leader.Local?.OnLeaders(report));
+        Command<ReportInSync>(report => _leader.Local?.OnInSync(report));
+        Command<ReportReplicaEmptied>(report => _leader.Local?.OnReplicaEmptied(report));
         Command<ReportReplicaLost>(lost => _leader.Local?.OnReplicaLost(lost));
         Command<ReportMoveReady>(ready => _leader.Local?.OnMoveReady(ready));
     }

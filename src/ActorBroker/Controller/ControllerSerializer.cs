@@ -33,6 +33,7 @@ public sealed class ControllerSerializer(ExtendedActorSystem system) : Serialize
         ["in-sync"] = typeof(ReportInSync),
         ["move-ready"] = typeof(ReportMoveReady),
         ["replica-lost"] = typeof(ReportReplicaLost),
+        ["replica-emptied"] = typeof(ReportReplicaEmptied),
         ["fetch-snapshot"] = typeof(FetchSnapshotPart),
         ["snapshot"] = typeof(SnapshotPart),
         ["fetch-metadata"] = typeof(FetchMetadata),

@@ -28,6 +28,9 @@ internal sealed record ControllerSettings(
     /// <summary>Time between two ticks of the controller and of its Raft core.</summary>
     public static readonly TimeSpan Tick = RaftTiming.Tick;
 
+    /// <summary>See <see cref="ProcessId"/>.</summary>
+    public int Process { get; init; }
+
     public RaftTiming Timing { get; init; } = RaftTiming.Default;
 
     /// <summary>False if this node's object store is a folder in its data directory.</summary>

@@ -53,7 +53,7 @@ internal sealed class ImageHosting(IActorRef partitions, IActorRef self)
             partitions.Tell(new DropTopic(gone), self);
         }
 
-        foreach (var topicId in events is null ? after.TopicsById.Keys : Changed(after, events))
+        foreach (var topicId in events is null ? after.TopicsById.Keys : Changed(before, after, events))
         {
             if (after.Topic(topicId) is { } topic)
             {
@@ -100,8 +100,8 @@ internal sealed class ImageHosting(IActorRef partitions, IActorRef self)
         }
     }
 
-    /// <summary>Who leads is nothing that a partition has to be told.</summary>
-    private static IEnumerable<Guid> Changed(ClusterImage after, IReadOnlyList<IMetadataEvent> events) => events
+    /// <summary>Leaders and ISRs concern a replica only while its partition has emptied replicas.</summary>
+    private static IEnumerable<Guid> Changed(ClusterImage before, ClusterImage after, IReadOnlyList<IMetadataEvent> events) => events
         .SelectMany(change => change switch
         {
             TopicCreated created => [created.TopicId],
@@ -113,9 +113,17 @@ internal sealed class ImageHosting(IActorRef partitions, IActorRef self)
             MovesStarted started => started.Moves.Select(move => move.TopicId),
             MoveFinished finished => [finished.TopicId],
             MoveCancelled cancelled => [cancelled.TopicId],
+            ReplicasEmptied emptied => emptied.Replicas.Select(replica => replica.TopicId),
+            LeadersElected elected => elected.Topics
+                .Where(led => led.Partitions.Any(number => HasEmptied(before, led.TopicId, number))).Select(led => led.TopicId),
+            InSyncChanged changed => changed.Partitions
+                .Where(each => HasEmptied(before, each.TopicId, each.Partition)).Select(each => each.TopicId),
             _ => Array.Empty<Guid>(),
         })
         .Distinct();
+
+    private static bool HasEmptied(ClusterImage image, Guid topicId, int number) =>
+        image.Topic(topicId)?.Partition(number) is { Emptied.IsEmpty: false };
 
     private static IEnumerable<Guid> IdOf(ClusterImage image, string name) => image.Topic(name) is { } topic ? [topic.Id] : [];
 }

@@ -81,6 +81,7 @@ internal sealed class LossKeeper(IMetadataLeader leadership)
     public void OnTick()
     {
         var image = leadership.Tip.Image;
+        ContinueEventHistory(image);
         foreach (var node in image.Nodes.Values)
         {
             if (node.IsGivenUp && !image.Topics.Values.Any(topic => topic.Partitions.Any(partition => partition.IsWith(node.Id))))
@@ -92,11 +93,34 @@ internal sealed class LossKeeper(IMetadataLeader leadership)
         }
     }
 
+    /// <summary>The event history does not wait for the operator, because it has to record the loss.</summary>
+    private void ContinueEventHistory(ClusterImage image)
+    {
+        if (image.Topic(TopicNames.ClusterEvents) is { Partitions: [{ MayHaveLostRecords: true } partition, ..] } topic
+            && LossPlan.OfEmptied(image, topic, partition, out _) is { } loss)
+        {
+            leadership.Log.Warning("The event history may have lost records with its replicas, and continues on node {0}", loss.Remaining.Node);
+            leadership.Propose([new ReplicasGivenUp([loss.Remaining])]);
+        }
+    }
+
     private static MoveRefusal? Take(ClusterImage image, TopicPartition name, List<Loss> losses)
     {
         if (image.Topic(name.Topic) is not { } topic || topic.Partition(name.Partition) is not { } partition)
         {
             return new MoveRefusal(ControllerError.UnknownPartition, $"There is no partition {name}.");
+        }
+
+        if (partition.HasEmptiedMajority && image.LeaderOf(partition) == NodeId.None)
+        {
+            if (LossPlan.OfEmptied(image, topic, partition, out var absent) is not { } accepted)
+            {
+                return new MoveRefusal(
+                    ControllerError.NoReplicaLeft, $"node {absent} has its most complete replica, and is offline: start or decommission it");
+            }
+
+            losses.Add(accepted);
+            return null;
         }
 
         if (LossPlan.Of(image, topic, partition, node => !image.IsOnline(node)) is not { } loss)

@@ -33,12 +33,27 @@ internal static class LossPlan
         var (from, to) = (partition.Move?.From ?? NodeId.None, partition.Move?.To ?? NodeId.None);
         NodeId[] left = [.. partition.Replicas.Append(to).Append(from).Distinct().Where(node => node != NodeId.None && !isLost(node))];
         var node = left.Length > 0
-            ? left.MaxBy(each => (image.IsOnline(each), each != to || from != to, each == partition.Leader, partition.Replicas.Contains(each) && image.IsInSync(partition, each)))
+            ? left.MaxBy(each => (
+                image.IsOnline(each), !partition.Emptied.Contains(each), each != to || from != to, each == partition.Leader,
+                partition.Replicas.Contains(each) && image.IsInSync(partition, each)))
             : AnyOf([.. image.OnlineNodes.Where(each => !isLost(each.Id))], partition.Number);
         return node is null ? null : new Loss(
             new TopicPartition(topic.Name, partition.Number),
             new RemainingReplica(topic.Id, partition.Number, node.Value.Value, checked(partition.Epoch.Value + EpochsUnknown)),
             left.Length == 0);
+    }
+
+    /// <summary>For a partition whose majority has lost its records: continues from an intact replica, or else from the one that has had
+    /// the most time to catch up.</summary>
+    /// <param name="absent">If the result is null, the offline node that has the best replica.</param>
+    public static Loss? OfEmptied(ClusterImage image, TopicImage topic, PartitionImage partition, out NodeId absent)
+    {
+        NodeId[] intact = [.. partition.Replicas
+            .Where(node => !partition.Emptied.Contains(node) && image.Nodes.GetValueOrDefault(node) is { IsGivenUp: false })];
+        absent = (intact.Length > 0 ? intact : [.. partition.Emptied])
+            .MaxBy(node => (image.IsOnline(node), intact.Length > 0 && node == partition.Leader, !partition.IsOutOfSync(node)));
+        var remaining = new RemainingReplica(topic.Id, partition.Number, absent.Value, checked(partition.Epoch.Value + EpochsUnknown));
+        return image.IsOnline(absent) ? new Loss(new TopicPartition(topic.Name, partition.Number), remaining, BeginsAnew: false) : null;
     }
 
     /// <summary>What people have to know before it is done: <c>2 partitions go on with what one node has (orders-0, orders-4), 1 begins anew, empty (audit-0)</c>.</summary>

@@ -42,6 +42,10 @@ internal sealed class MetadataHistory(ClusterImage image, NodeId leader)
         MovesStarted started => started.Moves.SelectMany(OfStarted),
         MoveFinished finished when Find(finished.TopicId, finished.Partition) is (var name, { Move: { IsWithdrawal: false } move } partition) =>
             [OfMove($"the cluster finished {Doing(move.From, move.To)}", move.To == NodeId.None ? "the other replicas have agreed" : $"node {move.To} has caught up", name, partition, move.From, move.To)],
+        NodeStarted { IsEmpty: true } started => OfEmptied(new NodeId(started.Node), image.Topics.Values.SelectMany(
+            topic => topic.Partitions, (topic, partition) => (new TopicPartition(topic.Name, partition.Number), partition))),
+        ReplicasEmptied emptied => emptied.Replicas.GroupBy(replica => new NodeId(replica.Node)).SelectMany(replicas =>
+            OfEmptied(replicas.Key, replicas.Select(each => Find(each.TopicId, each.Partition)).OfType<(TopicPartition, PartitionImage)>())),
         ReplicasGivenUp lost => lost.Partitions.SelectMany(OfRemaining),
         _ => [],
     };
@@ -103,13 +107,22 @@ internal sealed class MetadataHistory(ClusterImage image, NodeId leader)
         int[] before = [.. (partition.OutOfSync ?? []).Select(node => node.Value)];
         return
         [
-            .. lagging.Nodes.Except(before).Select(node =>
-                Told(EventKinds.InSync, $"node {node} fell out of sync in {Partitions}", $"it was unresponsive, or lagged behind the leader, node {partition.Leader}, for 5 s", node)),
+            .. lagging.Nodes.Except(before).Where(node => image.IsOnline(new NodeId(node))).Select(node =>
+                Told(EventKinds.InSync, $"node {node} fell out of sync in {Partitions}", $"it was unresponsive, or lagged behind the leader, node {partition.Leader}", node)),
             .. before.Except(lagging.Nodes).Where(node => partition.Replicas.Contains(new NodeId(node))).Select(node =>
                 Told(EventKinds.InSync, $"node {node} is in sync again in {Partitions}", $"it has caught up with node {partition.Leader}", node)),
         ];
 
         CausalEvent Told(string kind, string what, string cause, int node) => new(kind, what, cause) { Partitions = [name], Nodes = [node], Epoch = lagging.Epoch };
+    }
+
+    private static IEnumerable<CausalEvent> OfEmptied(NodeId node, IEnumerable<(TopicPartition Name, PartitionImage Image)> partitions)
+    {
+        TopicPartition[] lost = [.. partitions
+            .Where(each => each.Image.Replicas.Contains(node) && each.Image.WithEmptied(node).MayHaveLostRecords).Select(each => each.Name)];
+        var what = $"{Partitions} may have lost committed records, and will stay offline until an operator accepts the loss";
+        var cause = $"node {node} has lost its data, and no other replica is known to hold every committed record";
+        return lost.Length == 0 ? [] : [new CausalEvent(EventKinds.Loss, what, cause) { Partitions = lost, Nodes = [node.Value] }];
     }
 
     private IEnumerable<CausalEvent> OfStarted(StartedMove move)
@@ -140,7 +153,9 @@ internal sealed class MetadataHistory(ClusterImage image, NodeId leader)
         new CausalEvent(
             EventKinds.Loss,
             partition.IsWith(new NodeId(remaining.Node)) ? $"node {remaining.Node} continues {Partitions} from its own replica" : $"node {remaining.Node} restarts {Partitions} empty",
-            "an operator dropped the unreachable replicas, accepting data loss")
+            !partition.HasEmptiedMajority ? "an operator dropped the unreachable replicas, accepting data loss"
+            : name.Topic == TopicNames.ClusterEvents ? "its replicas have lost their data"
+            : "an operator accepted the loss of its records")
         {
             Partitions = [name],
             Nodes = [remaining.Node],

@@ -20,6 +20,7 @@ internal sealed class MetadataLeader : IMetadataLeader
     private readonly Func<TimeSpan> _now;
     private readonly TopicCommands _topics;
     private readonly NodeRegistry _registry;
+    private readonly IsrManager _isr;
     private readonly MoveKeeper _moves;
     private readonly LossKeeper _losses;
     private readonly VoterKeeper _voters;
@@ -36,6 +37,7 @@ internal sealed class MetadataLeader : IMetadataLeader
         _progress = new QuorumProgress(metadata.Replica);
         _topics = new TopicCommands(this);
         _registry = new NodeRegistry(this, () => StoredMembership.Of(new MembershipAt(-1, -1, metadata.Replica.Membership)));
+        _isr = new IsrManager(this, AwaitsVote);
         _moves = new MoveKeeper(this);
         _losses = new LossKeeper(this);
         _voters = new VoterKeeper(this);
@@ -158,25 +160,11 @@ internal sealed class MetadataLeader : IMetadataLeader
 
     public void Leave(LeaveNode command, IActorRef client) => _registry.Leave(command, client);
 
-    public void OnLeaders(LeadersElected report)
-    {
-        var news = report.Topics.Where(led => Tip.Image.Topic(led.TopicId) is not null && IsNews(report.Node, led)).ToArray();
-        if (news.Length > 0)
-        {
-            Propose([report with { Topics = news }]);
-        }
-    }
+    public void OnLeaders(ReportLeaders report) => _isr.OnLeaders(report);
 
-    public void OnInSync(InSyncChanged report)
-    {
-        var knowsLeaderless = Peers.WhoReadsLess(Tip.Image, Settings.Node.Id, MetadataState.LostLeadershipsSince) is null;
-        var news = report.Partitions.Where(lagging => Tip.Image.Topic(lagging.TopicId)?.Partition(lagging.Partition) is { } partition
-            && (knowsLeaderless || !lagging.Nodes.Contains(partition.Leader.Value)) && lagging.Epoch >= partition.Epoch.Value && !(partition.OutOfSync ?? []).Select(node => node.Value).ToHashSet().SetEquals(lagging.Nodes)).ToArray();
-        if (news.Length > 0)
-        {
-            Propose([new InSyncChanged(news)]);
-        }
-    }
+    public void OnInSync(ReportInSync report) => _isr.OnInSync(report);
+
+    public void OnReplicaEmptied(ReportReplicaEmptied report) => _isr.OnEmptied(report);
 
     public void OnMoveReady(ReportMoveReady ready) => _moves.OnReady(ready);
 
@@ -198,6 +186,7 @@ internal sealed class MetadataLeader : IMetadataLeader
         _progress.OnTick(Now);
         _registry.OnTick();
         _registry.RaiseClusterVersion();
+        _isr.OnTick();
         _moves.OnTick();
         _losses.OnTick();
         _metadata.Do(replica =>
@@ -216,13 +205,8 @@ internal sealed class MetadataLeader : IMetadataLeader
         _moves.Abandon();
     }
 
-    private bool IsNews(int node, LedTopic led)
-    {
-        var topic = Tip.Image.Topic(led.TopicId)!;
-        return led.Partitions.Zip(led.Epochs).Any(each =>
-            topic.Partition(each.First) is { } partition && partition.IsWith(new NodeId(node))
-            && (each.Second > partition.Epoch.Value || (each.Second == partition.Epoch.Value && partition.Leader.Value != node)));
-    }
+    private bool AwaitsVote(NodeId node) =>
+        !_metadata.Replica.IsMembershipCommitted || VoterKeeper.AwaitsVote(node, _metadata.Replica.Membership, Tip.Image);
 
     private static string Text(ChangeKind kind) => kind switch
     {

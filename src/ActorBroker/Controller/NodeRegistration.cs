@@ -53,12 +53,14 @@ internal sealed class NodeRegistration(
         }
     }
 
-    /// <summary>The departure of this node's previous process can be committed after this one's registration. Only a registration
-    /// undoes it, so call this on each tick until a shutdown begins.</summary>
+    /// <summary>The departure or the registration of this node's previous process can be committed after this one's registration. Only a
+    /// registration undoes that, so call this on each tick until a shutdown begins.</summary>
     public void RenewIfDeparted()
     {
-        if (IsComplete && replica.Image.Nodes.GetValueOrDefault(context.Id) is { IsOnline: false, IsLeaving: true, IsGivenUp: false }
-            && _admission.IsDue())
+        var (node, self) = (replica.Image.Nodes.GetValueOrDefault(context.Id), context.Settings.Node);
+        var showsPreviousProcess = node is { Process: not 0 } && node.Process != context.Settings.Process
+            && node.FolderId == self.FolderId && node.AkkaAddress == self.AkkaAddress;
+        if (IsComplete && (node is { IsOnline: false, IsLeaving: true, IsGivenUp: false } || showsPreviousProcess) && _admission.IsDue())
         {
             AskLeader();
         }
@@ -197,6 +199,9 @@ internal sealed class NodeRegistration(
         var node = context.Settings.Node;
         return new RegisterNode(
             node.Id.Value, node.FolderId, replica.ClusterId, replica.Incarnation, node.Host, node.Port, node.Rack, node.AkkaAddress,
-            node.Listeners, MetadataState.EventsVersion);
+            node.Listeners, MetadataState.EventsVersion)
+        {
+            Process = context.Settings.Process,
+        };
     }
 }

@@ -64,6 +64,7 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
             events.Add(new NodeStatusChanged(command.Node, IsAlive: true, known.IsDrained, IsLeaving: false));
         }
 
+        events.AddRange(IsrManager.OnRegistration(leadership.Tip.Image, command));
         _leaving.Remove(id);
         _proposed.Add(id);
         leadership.Propose(events, isCommitted =>

@@ -14,9 +14,13 @@ internal sealed class PartitionReporter(ControllerContext context, LeaderTracker
     private static readonly TimeSpan BusyBatchDelay = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan ResendInterval = TimeSpan.FromSeconds(1);
 
+    /// <summary>The ISRs are compared with the image on every tick, and one tick less often for this many partitions.</summary>
+    private const int PartitionsPerScanTick = 10_000;
+
     private readonly LeaderReports _elections = new(context.Id);
     private readonly InSyncReports _inSync = new(context.Id);
     private TimeSpan _nextResend;
+    private int _ticksSinceScan;
 
     public void OnElected(LeaderElected elected, ITimerScheduler timers)
     {
@@ -29,7 +33,24 @@ internal sealed class PartitionReporter(ControllerContext context, LeaderTracker
 
     public void OnLag(FollowersLag lag) => _inSync.Add(lag);
 
-    public void OnLost(ReplicaLost lost) => leader.Send(new ReportReplicaLost(lost.TopicId, lost.Partition.Partition, context.Id.Value));
+    public void OnLost(ReplicaLost lost)
+    {
+        var (image, number) = (context.Node.Published.Current, lost.Partition.Partition);
+        if (image.Topic(lost.TopicId)?.Partition(number) is not { IsLeftAlone: false } partition)
+        {
+            return;
+        }
+
+        if (image.Supports(IsrResets.Since) && partition.Replicas.Contains(context.Id) && !partition.Emptied.Contains(context.Id))
+        {
+            leader.Send(new ReportReplicaEmptied(new EmptiedReplica(lost.TopicId, number, context.Id.Value), partition.Epoch.Value));
+        }
+
+        if (lost.NeedsRebuild)
+        {
+            leader.Send(new ReportReplicaLost(lost.TopicId, number, context.Id.Value));
+        }
+    }
 
     public void OnReassigned(GroupChanged done) =>
         leader.Send(new ReportMoveReady(new MoveFinished(done.TopicId, done.Partition, done.Move, done.Epoch, context.Id.Value)));
@@ -49,9 +70,13 @@ internal sealed class PartitionReporter(ControllerContext context, LeaderTracker
             ResendElections();
         }
 
-        if ((isResendDue || _inSync.IsNextDue(image)) && _inSync.Take(image) is { } change)
+        if (isResendDue || (++_ticksSinceScan > _inSync.Count / PartitionsPerScanTick && _inSync.IsNextDue(image)))
         {
-            leader.Send(new ReportInSync(change));
+            _ticksSinceScan = 0;
+            if (_inSync.Take(image, context.Node.Directory.Peers) is { } change)
+            {
+                leader.Send(new ReportInSync(change, image.IsrResetCount));
+            }
         }
     }
 
@@ -59,7 +84,7 @@ internal sealed class PartitionReporter(ControllerContext context, LeaderTracker
     {
         if (elections is not null)
         {
-            leader.Send(new ReportLeaders(elections));
+            leader.Send(new ReportLeaders(elections, context.Settings.Process));
         }
     }
 }

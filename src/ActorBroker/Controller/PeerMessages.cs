@@ -23,10 +23,16 @@ internal sealed record ForwardedCommand(long Call, IControllerCommand Command, G
 internal sealed record CommandAnswered(long Call, long Version, IReply Reply) : IPeerMessage;
 
 /// <summary>Event: this node leads these partitions. Repeated until the image says so.</summary>
-internal sealed record ReportLeaders(LeadersElected Leaders) : IPeerMessage;
+/// <param name="Process">The sender's <see cref="ProcessId"/>; 0 up to release 1.1.0.</param>
+internal sealed record ReportLeaders(LeadersElected Leaders, int Process = 0) : IPeerMessage;
 
 /// <summary>Event: these followers of partitions that this node leads lag, and no others. Repeated until the image says so.</summary>
-internal sealed record ReportInSync(InSyncChanged Change) : IPeerMessage;
+/// <param name="IsrResetCount">Of the image that the report was compared with.</param>
+internal sealed record ReportInSync(InSyncChanged Change, long IsrResetCount = 0) : IPeerMessage;
+
+/// <summary>Event: a replica has found that its records are gone. Repeated until the image says so.</summary>
+/// <param name="Epoch">The partition's, in the sender's image.</param>
+internal sealed record ReportReplicaEmptied(EmptiedReplica Replica, int Epoch) : IPeerMessage;
 
 /// <summary>Event: the group of a partition has the members that its move wants. Repeated until the image says so.</summary>
 internal sealed record ReportMoveReady(MoveFinished Move) : IPeerMessage;

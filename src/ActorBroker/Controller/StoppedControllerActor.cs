@@ -114,7 +114,7 @@ internal sealed class StoppedControllerActor : ReceiveActor, IWithTimers
 
         if (reports.TakeAll() is { } leaders)
         {
-            MetadataLeader?.Tell(new ReportLeaders(leaders));
+            MetadataLeader?.Tell(new ReportLeaders(leaders, _settings.Process));
         }
     }
 

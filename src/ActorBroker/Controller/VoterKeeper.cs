@@ -65,6 +65,16 @@ internal sealed class VoterKeeper(IMetadataLeader leadership)
             && present < votes && (votes % 2 == 0 || present < Quorum.Of(votes) || membership.Learners.Any(learner => IsThere(image, learner)));
     }
 
+    /// <summary>Whether the quorum is short of voters and this node is to become one, or still counts the node's lost data directory.</summary>
+    public static bool AwaitsVote(NodeId node, Raft.Membership membership, ClusterImage image)
+    {
+        var incarnation = image.Nodes.GetValueOrDefault(node)?.Incarnation;
+        ReplicaId[] votes = [.. membership.Voters.Where(voter => voter.Node == node.Value)];
+        return votes.Length == 0
+            ? membership.Voters.Length < new VoterRacks(membership, image).VotersWanted
+            : votes.Any(voter => voter.Incarnation != incarnation);
+    }
+
     /// <summary>When a voter leaves, one vote may have to go: that of a node that is away already, before its own.</summary>
     private static MembershipChange? Leaving(ReplicatedLog replica, Raft.Membership membership, ClusterImage image)
     {

@@ -16,6 +16,9 @@ internal sealed record RegisterNode(
 {
     /// <summary>The first <see cref="MetadataState.EventsVersion"/> whose nodes read <see cref="IsRunning"/>.</summary>
     public const int VerifiedSince = 10;
+
+    /// <summary>The sender's <see cref="ProcessId"/>; 0 up to release 1.1.0.</summary>
+    public int Process { get; init; }
 }
 
 /// <summary>Reply of the metadata leader: the node is registered.</summary>

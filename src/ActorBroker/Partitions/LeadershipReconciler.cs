@@ -40,10 +40,13 @@ internal sealed class LeadershipReconciler(NodeId node, PartitionDirectory direc
 
         object? Correction(TopicPartition name, Guid topicId, LeaderEpoch epoch, PartitionImage partition)
         {
-            var lagging = _lags.TryGetValue(name, out var lag) ? lag.OutOfSync : [];
-            return (partition.Leader, partition.Epoch) != (node, epoch) ? new LeaderElected(name, topicId, node, epoch)
-                : partition.HasOutOfSync(lagging, image) ? null
-                : new FollowersLag(name, topicId, epoch, lagging);
+            if ((partition.Leader, partition.Epoch) != (node, epoch))
+            {
+                return new LeaderElected(name, topicId, node, epoch);
+            }
+
+            var lag = _lags.GetValueOrDefault(name) ?? new FollowersLag(name, topicId, epoch, []);
+            return lag.Correction(image, partition, directory.Peers) is null ? null : lag;
         }
     }
 }

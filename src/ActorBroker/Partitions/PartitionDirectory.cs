@@ -5,6 +5,7 @@ using ActorBroker.Cluster;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Observability;
+using ActorBroker.Replication;
 using ActorBroker.Topics;
 using Akka.Actor;
 
@@ -49,6 +50,7 @@ internal class PartitionDirectory
     private readonly ConcurrentDictionary<TopicPartition, PartitionRoute> _routes = new(concurrencyLevel: 1, capacity: 31);
     private RouteView _view;
     private long _elections;
+    private PeersSeen _peers = PeersSeen.Empty;
 
     public PartitionDirectory() => _view = new RouteView(_routes);
 
@@ -57,6 +59,13 @@ internal class PartitionDirectory
 
     /// <summary>Won by this node since it started.</summary>
     public long Elections => Interlocked.Read(ref _elections);
+
+    /// <summary>The sessions with the nodes that share partitions with this one.</summary>
+    public PeersSeen Peers
+    {
+        get => Volatile.Read(ref _peers);
+        set => Volatile.Write(ref _peers, value);
+    }
 
     /// <summary>A live view, and another object after each change, so that results can be cached by its identity.</summary>
     public virtual IReadOnlyDictionary<TopicPartition, PartitionRoute> Routes => Volatile.Read(ref _view);

@@ -111,6 +111,7 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
         });
         Receive<PeersSeen>(seen =>
         {
+            _node.Directory.Peers = seen;
             _groups.OnPeersSeen(seen);
             _passivated.OnPeersSeen(seen, _registry.All);
         });
@@ -189,7 +190,7 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
     {
         var isNewTerm = !_routes.IsLeader(partition, elected.Epoch);    // a resumed term is already published
         partition.Assigned = partition.Assigned with { Passivated = null, Suspended = null };
-        partition.IsLeading = true;
+        (partition.IsLeading, partition.HasLostRecords) = (true, false);
         if (isNewTerm)
         {
             _routes.Leads(partition, elected.Epoch);
@@ -209,14 +210,20 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
 
     private void OnReplicaLost(HostedPartition partition, ReplicaLost lost)
     {
-        if (partition is { IsLeaving: false, Route.IsOpen: false, Assigned.Suspended: { } role })
+        partition.HasLostRecords = !partition.IsGroup;
+        var epoch = partition.Assigned.Suspended?.Epoch ?? partition.Assigned.Passivated?.Epoch.Value;
+        if (partition is { IsLeaving: false, Route.IsOpen: false } && epoch is not null)
         {
-            // Its folder vanished while it was passivated, and its quiesced followers may still count on it.
-            OnFollowerBegun(partition, new FollowerBegun(new Log.LeaderEpoch(role.Epoch), NodeId.None));
+            // Its folder vanished while it was passivated, and its peers may still count on it. The next report reaches the metadata,
+            // when the leader's confirmation has ended with the session.
+            OnFollowerBegun(partition, new FollowerBegun(new Log.LeaderEpoch(epoch.Value), NodeId.None));
             _groups.EndSessions();
         }
+        else
+        {
+            Context.Parent.Tell(lost);
+        }
 
-        Context.Parent.Tell(lost);
         _registry.ReleaseDiskTurn(Sender);
     }
 
@@ -269,6 +276,7 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
     {
         FolderSweep.Run(_node.Storage, sweep.Image, _node.Id, _log, _journal.IdsAtStart);
         _known.OnStart(sweep.Image);
+        _journal.ReleaseOthers(sweep.Image, _node.Id);
     }
 
     private void OnFolderDeleted(FolderDeleted deleted)

@@ -102,7 +102,6 @@ internal sealed class HardStates : IDisposable
                 continue;
             }
 
-            _released.Remove(id);
             var last = _states.TryGetValue(KeyOf(id), out var state) ? state[^1].SequenceNr : 0;
             events.Add(new StateEvent(id, last + 1, IsWhole: true, SerializerId: 0, PassivatedState.Manifest, bytes));
         }
@@ -153,6 +152,7 @@ internal sealed class HardStates : IDisposable
         foreach (var each in placed)
         {
             Note(_states, each);
+            _released.Remove(each.Id);
         }
     }
 
@@ -194,9 +194,8 @@ internal sealed class HardStates : IDisposable
         var (files, path) = (_storage.Files, PathIn(_storage));
         var folders = files.ListFolders(_storage.PartitionsFolder).ToHashSet();
 
-        // A passivated replica has no folder before its first record.
-        var living = _states.Where(state => state.Key == NodeStorage.MetadataId
-            || (state.Value[0].Manifest == PassivatedState.Manifest && !_released.Contains(state.Value[0].Id))
+        // A state without a folder stays until it is released: it may be all that shows that the replica has lost its log.
+        var living = _states.Where(state => state.Key == NodeStorage.MetadataId || !_released.Contains(state.Value[0].Id)
             || folders.Contains(Path.GetFileName(_storage.LogFolderOf(state.Value[0].Id)))).ToList();
         var (bytes, placed) = HardStatesFile.Write(living.SelectMany(state => state.Value));
         try

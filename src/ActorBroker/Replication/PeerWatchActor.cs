@@ -38,12 +38,13 @@ internal sealed class PeerWatchActor : ReceiveActor, IWithTimers
     private PeersSeen _told = PeersSeen.Empty;
     private IActorRef? _client;
     private bool _mustEnd;
+    private uint _sessions;
 
-    /// <param name="newId">Each time another one, on all nodes.</param>
-    public PeerWatchActor(IReplicaPeers peers, Func<Guid> newId, int missingMax)
+    /// <param name="process">See <see cref="ProcessId"/>.</param>
+    public PeerWatchActor(IReplicaPeers peers, int process, int missingMax)
     {
         _peers = peers;
-        _newWatch = () => new PeerWatch(() => NumberOf(newId()), missingMax);
+        _newWatch = () => new PeerWatch(() => ProcessId.SessionNumber(process, unchecked(++_sessions)), missingMax);
         Receive<WatchPeers>(OnWatch);
         Receive<PeerHeartbeat>(OnHeartbeat);
         Receive<PeerHungUp>(message => _watches.GetValueOrDefault(message.Node)?.Doubt());
@@ -53,16 +54,10 @@ internal sealed class PeerWatchActor : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(IReplicaPeers peers, Func<Guid> newId, int missingMax = PeerWatch.MissingMax) =>
-        Akka.Actor.Props.Create(() => new PeerWatchActor(peers, newId, missingMax)).WithDispatcher("broker.control-dispatcher");
+    public static Props Props(IReplicaPeers peers, int process, int missingMax = PeerWatch.MissingMax) =>
+        Akka.Actor.Props.Create(() => new PeerWatchActor(peers, process, missingMax)).WithDispatcher("broker.control-dispatcher");
 
     protected override void PreStart() => Timers.StartPeriodicTimer(nameof(HeartbeatTick), new HeartbeatTick(), PeerWatch.Interval);
-
-    private static long NumberOf(Guid id)
-    {
-        var bytes = id.ToByteArray();
-        return BitConverter.ToInt64(bytes, 0) ^ BitConverter.ToInt64(bytes, sizeof(long));
-    }
 
     private void OnWatch(WatchPeers command)
     {

@@ -62,7 +62,7 @@ public sealed class WhyClusterTests : IAsyncLifetime, IDisposable
         _files[3].Broken = "orders";
         await PreferAsync("orders", 2);
         await WriteAsync("orders", 2);
-        await First.ExpectAsync("partition orders-0", "node 3 fenced orders-0 against …", "node 3 fell out of sync in orders-0: it was unresponsive, or lagged behind the leader, node #, for 5 s");
+        await First.ExpectAsync("partition orders-0", "node 3 fenced orders-0 against …", "node 3 fell out of sync in orders-0: it was unresponsive, or lagged behind the leader, node #");
 
         await _nodes[3].StopAsync();
         await First.ExpectAsync("node 3", "node 3 is offline: it was stopped", "nobody leads single-0: node 3 is offline, and too few replicas are left to elect a leader");

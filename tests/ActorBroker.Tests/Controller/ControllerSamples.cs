@@ -41,6 +41,7 @@ internal static class ControllerSamples
         new ReportInSync(new InSyncChanged([new LaggingReplicas(Id, 3, 5, [1, 2])])),
         new ReportMoveReady(new MoveFinished(Id, 3, 9, 4)),
         new ReportReplicaLost(Id, 3, 2),
+        new ReportReplicaEmptied(new EmptiedReplica(Id, 3, 2), Epoch: 7),
         new PreferLeader(Id, 3, 2),
         new FetchMetadata(Id, 100),
         new MetadataFetched(100, 50, [7, 8, 9]),

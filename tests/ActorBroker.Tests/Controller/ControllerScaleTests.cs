@@ -2,6 +2,7 @@ using ActorBroker.Cluster;
 using ActorBroker.Controller;
 using ActorBroker.Log;
 using ActorBroker.Messages;
+using ActorBroker.Replication;
 using ActorBroker.Topics;
 
 namespace ActorBroker.Tests.Controller;
@@ -67,12 +68,12 @@ public sealed class ControllerScaleTests
             reports.Add(new FollowersLag(new TopicPartition("orders", partition), topic, new LeaderEpoch(1), [new NodeId(3)]));
         }
 
-        var full = reports.Take(_leader.Committed)!;
+        var full = reports.Take(_leader.Committed, PeersSeen.Empty)!;
         Assert.False(reports.IsNextDue(_leader.Committed));
         _leader.Have(full);
 
         Assert.True(reports.IsNextDue(_leader.Committed));
-        Assert.Single(reports.Take(_leader.Committed)!.Partitions);
+        Assert.Single(reports.Take(_leader.Committed, PeersSeen.Empty)!.Partitions);
     }
 
     [Fact]

@@ -2,12 +2,15 @@ using ActorBroker.Cluster;
 using ActorBroker.Controller;
 using ActorBroker.Log;
 using ActorBroker.Messages;
+using ActorBroker.Replication;
 
 namespace ActorBroker.Tests.Controller;
 
 /// <summary>Node 1 leads a partition that nodes 2 and 3 have as well.</summary>
 public sealed class InSyncReportsTests
 {
+    private static readonly PeersSeen Sessions = new(PeersSeen.Empty.Sessions.Add(2, new(1, 2)).Add(3, new(1, 3)));
+
     private readonly FakeMetadataLeader _leadership = new();
     private readonly InSyncReports _reports = new(new NodeId(1));
     private readonly Guid _topic;
@@ -78,8 +81,13 @@ public sealed class InSyncReportsTests
         Assert.Null(Take());
     }
 
-    private void Lag(int epoch, params int[] nodes) =>
-        _reports.Add(new FollowersLag(new TopicPartition("orders", 0), _topic, new LeaderEpoch(epoch), [.. nodes.Select(node => new NodeId(node))]));
+    /// <summary>All other followers are confirmed.</summary>
+    private void Lag(int epoch, params int[] nodes) => _reports.Add(
+        new FollowersLag(new TopicPartition("orders", 0), _topic, new LeaderEpoch(epoch), [.. nodes.Select(node => new NodeId(node))])
+        {
+            Confirmed = [new NodeId(2), new NodeId(3)],
+            Peers = Sessions,
+        });
 
-    private InSyncChanged? Take() => _reports.Take(_leadership.Committed);
+    private InSyncChanged? Take() => _reports.Take(_leadership.Committed, Sessions);
 }

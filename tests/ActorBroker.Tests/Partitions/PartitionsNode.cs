@@ -60,7 +60,7 @@ internal sealed class PartitionsNode : IAsyncDisposable
             node?.Seen?.Invoke(message);
             events.Writer.TryWrite(message);
         };
-        var watch = system.ActorOf(PeerWatchActor.Props(peers, Guid.NewGuid), "peers");
+        var watch = system.ActorOf(PeerWatchActor.Props(peers, ProcessId.From(Guid.NewGuid())), "peers");
         var created = new TaskCompletionSource<IActorRef>(TaskCreationOptions.RunContinuationsAsynchronously);
         system.ActorOf(
             Props.Create(() => new Parent(

@@ -89,13 +89,13 @@ public class QuietGroupTests
         await using var trio = await StartQuietAsync();
         await trio.KillAsync(3);
         await trio.StoreAsync(1, "b");
-        Assert.Equal(new NodeId(3), Assert.Single((await trio[1].NextAsync<FollowersLag>()).OutOfSync));
+        Assert.Equal(new NodeId(3), Assert.Single((await trio.ShrunkIsrAsync(1)).OutOfSync));
         await trio.IsQuietAsync();
 
         await trio.RestartAsync(3);
 
         await trio.AreSameAsync(1, 2, 3);
-        Assert.Empty((await trio[1].NextAsync<FollowersLag>()).OutOfSync);
+        Assert.Empty((await trio.RejoinedIsrAsync(1, follower: 3)).OutOfSync);
     }
 
     [Fact]

@@ -133,13 +133,13 @@ public class ReplicaTests
         trio.CutOff(3);
 
         var waiting = trio.AppendAsync(1, KafkaRequests.Batch("b"));
-        var lag = await trio[1].NextAsync<FollowersLag>();
+        var lag = await trio.ShrunkIsrAsync(1);
 
         Assert.Equal(new NodeId(3), Assert.Single(lag.OutOfSync));
         Assert.True(Assert.IsType<AppendRefused>(await waiting).IsUnderReplicated);
         Assert.Equal(AppendError.TooFewInSync, Assert.IsType<AppendRefused>(await trio.AppendAsync(1, KafkaRequests.Batch("c"))).Error);
         trio.CutOff(3, isCut: false);
-        Assert.Empty((await trio[1].NextAsync<FollowersLag>()).OutOfSync);
+        Assert.Empty((await trio.RejoinedIsrAsync(1, follower: 3)).OutOfSync);
         Assert.Equal(2, await trio.StoreAsync(1, "d"));
     }
 
@@ -163,11 +163,25 @@ public class ReplicaTests
         await using var trio = await ReplicaTrio.StartAsync();
         await trio.StoreAsync(1, "a");
         await trio.KillAsync(3);
-        Assert.Equal(new NodeId(3), Assert.Single((await trio[1].NextAsync<FollowersLag>()).OutOfSync));
+        Assert.Equal(new NodeId(3), Assert.Single((await trio.ShrunkIsrAsync(1)).OutOfSync));
 
         await trio.RestartAsync(3);
 
-        Assert.Empty((await trio[1].NextAsync<FollowersLag>()).OutOfSync);
+        Assert.Empty((await trio.RejoinedIsrAsync(1, follower: 3)).OutOfSync);
+    }
+
+    [Fact]
+    public async Task New_leader_confirms_only_the_follower_that_responds()
+    {
+        await using var trio = await ReplicaTrio.StartAsync();
+        await trio.StoreAsync(1, "a");
+        await trio.KillAsync(1);
+        var leader = await trio.LeaderAsync(above: 1, 2, 3);
+
+        var report = await trio.ShrunkIsrAsync(leader);
+
+        Assert.Equal([new NodeId(1)], report.OutOfSync.ToArray());
+        Assert.DoesNotContain(new NodeId(1), report.Confirmed);
     }
 
     [Fact]

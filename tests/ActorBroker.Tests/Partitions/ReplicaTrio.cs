@@ -128,7 +128,25 @@ internal sealed class ReplicaTrio : IAsyncDisposable
         {
             await Eventually.TrueAsync(() => _done.ContainsKey(move.Number));
             var (done, leader) = _done[move.Number];
-            Publish(Partition.With(new MoveFinished(Topic.Id, 0, move.Number, done.Epoch, leader)));
+            Publish(Partition.With(new MoveFinished(Topic.Id, 0, move.Number, done.Epoch, leader), keepsIsr: true));
+        }
+    }
+
+    /// <summary>Skips the leader's reports that only confirm followers.</summary>
+    public Task<FollowersLag> ShrunkIsrAsync(int leader) => IsrAsync(leader, report => !report.OutOfSync.IsEmpty);
+
+    /// <summary>The leader's next report that confirms this follower, and does not show it as lagging.</summary>
+    public Task<FollowersLag> RejoinedIsrAsync(int leader, int follower) =>
+        IsrAsync(leader, report => report.Confirmed.Except(report.OutOfSync).Contains(new NodeId(follower)));
+
+    private async Task<FollowersLag> IsrAsync(int leader, Predicate<FollowersLag> matches)
+    {
+        while (true)
+        {
+            if (await this[leader].NextAsync<FollowersLag>() is var report && matches(report))
+            {
+                return report;
+            }
         }
     }
 

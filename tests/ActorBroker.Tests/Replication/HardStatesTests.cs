@@ -113,6 +113,7 @@ public sealed class HardStatesTests
         using var states = Open(_disk, partitions: 3);
         states.Write([Event(0, 1), Event(1, 1, bytes: 100_000), Event(NodeStorage.MetadataId, 1)]);
         _disk.DeleteFolder(FolderOf(0));
+        states.WritePassivated([(IdOf(0), null)]);
         for (var number = 1; number < 40; number++)
         {
             states.Write([Event(2, number, bytes: 100_000)]);
@@ -121,6 +122,18 @@ public sealed class HardStatesTests
         Assert.Equal(["", "1", "39"], Texts(states, 3));
         Assert.Single(states.Find(NodeStorage.MetadataId));
         Assert.InRange(_disk.ReadAll(Path)!.Length, 200_000, 2_000_000);
+    }
+
+    [Fact]
+    public void State_outlives_a_deleted_directory_unless_it_is_released()
+    {
+        using var states = Open(_disk, partitions: 1);
+        states.Write([Event(0, 1)]);
+        _disk.DeleteFolder(FolderOf(0));
+
+        states.Close();
+
+        Assert.Single(states.Find(IdOf(0)));
     }
 
     [Fact]

@@ -40,4 +40,10 @@ internal sealed record Assign(LeaderEpoch EpochMin, PartitionMove? Move, bool Is
 
     /// <summary>See <see cref="PartitionImage.IsLeftAlone"/>.</summary>
     public bool IsLeftAlone { get; init; }
+
+    /// <summary>This node is in <see cref="PartitionImage.Emptied"/>.</summary>
+    public bool IsEmptied { get; init; }
+
+    /// <summary>See <see cref="PartitionImage.MayHaveLostRecords"/>.</summary>
+    public bool MayHaveLostRecords { get; init; }
 }

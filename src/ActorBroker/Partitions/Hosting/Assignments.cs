@@ -34,6 +34,8 @@ internal static class Assignments
             HasFirstReplicas = !partition.HasMoved,
             IsGroup = partition.IsGroup,
             IsLeftAlone = partition.IsLeftAlone,
+            IsEmptied = partition.Emptied.Contains(node),
+            MayHaveLostRecords = partition.MayHaveLostRecords,
         }
         : null;
 }

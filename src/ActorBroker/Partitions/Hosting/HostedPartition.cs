@@ -30,6 +30,9 @@ internal sealed class HostedPartition(TopicPartition name, Guid topicId, TopicSe
     /// <summary>Its group is quiesced, and its actor needs no ticks.</summary>
     public bool IsQuiesced { get; set; }
 
+    /// <summary>A single replica that waits for the metadata after a loss. It gets ticks, to repeat its report.</summary>
+    public bool HasLostRecords { get; set; }
+
     /// <summary>The log as it was closed. With an actor: that is about to end.</summary>
     public PassivatedLog? Closed { get; set; }
 

@@ -288,7 +288,8 @@ internal sealed class PartitionRegistry(
                 passivated.Schedule(replica);
             }
         }
-        else if (isReassigned || before.PreferredLeader != wanted.PreferredLeader || before.IsDrained != wanted.IsDrained)
+        else if (isReassigned || before.PreferredLeader != wanted.PreferredLeader || before.IsDrained != wanted.IsDrained
+            || before.IsEmptied != wanted.IsEmptied || before.MayHaveLostRecords != wanted.MayHaveLostRecords)
         {
             groups.OnAssigned(partition);
             partition.SendAssignment();
@@ -302,11 +303,7 @@ internal sealed class PartitionRegistry(
         partition.Route.End();
         partition.IsLeaving = true;
         partition.DropReplica();
-        if (partition.IsGroup)
-        {
-            journal.Write(partition, summary: null);
-        }
-
+        journal.Write(partition, summary: null);
         if (partition.Actor is null)
         {
             node.Workers.DeleteFolder(partition.Name);

@@ -53,7 +53,7 @@ internal sealed class ReplicaGroups(
                 (partition.IsGroup, partition.IsLeading) = (false, false);
                 partition.SendAssignment();
             }
-            else if (partition is { IsGroup: true, IsQuiesced: false })
+            else if (partition is { IsGroup: true, IsQuiesced: false } or { HasLostRecords: true })
             {
                 actor.Tell(ReplicaTick.Instance);
             }

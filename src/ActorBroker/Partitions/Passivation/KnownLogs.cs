@@ -42,6 +42,11 @@ internal sealed class KnownLogs(NodeStorage storage, PartitionSettings settings)
             return null;    // it has to vote
         }
 
+        if (assigned.MayHaveLostRecords)
+        {
+            return null;    // its actor waits for the operator
+        }
+
         var isFirstTerm = IsFirstTerm(name, topicId, assigned);
         if (!isFirstTerm && (settings.IdleTimeout is null || TopicNames.IsInternal(name.Topic)))
         {
@@ -50,7 +55,7 @@ internal sealed class KnownLogs(NodeStorage storage, PartitionSettings settings)
 
         if (_book.Remove((topicId, name.Partition), out var left))
         {
-            return left.Epoch >= assigned.EpochMin ? left : null;
+            return left.Epoch >= assigned.EpochMin && (left.End == Offset.Zero || HadFolder(name)) ? left : null;
         }
 
         return storage.Files.FolderExists(storage.FolderOf(name)) ? null

@@ -62,6 +62,11 @@ internal sealed class PassivatedGroups
         var isQuiesced = isNew && !(isSessionFresh && vote?.Node == _node.Id.Value);
         var replica = partition.Passivate(summary, encoded, new(summary.Hard.Epoch, isNew ? vote : null, 0, isQuiesced, _raft.Peers));
         _roles.Publish(replica);
+        if (isQuiesced && Leads(replica))
+        {
+            _roles.OnQuiesced(replica);    // an empty log needs no confirmation
+        }
+
         Schedule(replica);
     }
 
@@ -211,7 +216,7 @@ internal sealed class PassivatedGroups
             return;
         }
 
-        _roles.SetOutOfSync(
+        _roles.SetIsr(
             replica, peer => replica.Role.OutOfSync.Contains(peer) || (!Reaches(peer) && Now >= LostAt(peer) + InSyncReplicas.LagTicksMax));
         var successor = Successor(replica);
         if (successor != NodeId.None)

@@ -170,7 +170,7 @@ internal sealed class PassivatedRaft(
             (replica.Timeouts, replica.HearsLeaderUntil) = core.IsQuiet ? (0, 0) : (replica.Timeouts, replica.HearsLeaderUntil);
             if (core.Role == RaftRole.Leader)
             {
-                roles.SetOutOfSync(replica, peer => !replica.Role.Peers.Reaches(peer.Value) && replica.Role.OutOfSync.Contains(peer));
+                roles.OnQuiesced(replica);
             }
 
             End(exchange);
@@ -245,7 +245,7 @@ internal sealed class PassivatedRaft(
                 Persist(exchange, persist.State);
                 break;
             case RoleChanged changed when (changed.Epoch, changed.Leader) != (replica.Role.Epoch, replica.Role.Leader):
-                replica.Role = replica.Role with { Epoch = changed.Epoch, Leader = changed.Leader, OutOfSync = [] };
+                replica.Role = replica.Role.WithoutIsr() with { Epoch = changed.Epoch, Leader = changed.Leader };
                 exchange.OwesHeartbeat = changed.Role == RaftRole.Leader;
                 roles.Publish(replica, exchange.IsTransfer);
                 break;
@@ -306,8 +306,10 @@ internal sealed class PassivatedRaft(
         }
         else if (core.Role == RaftRole.Leader)
         {
-            roles.SetOutOfSync(
-                replica, peer => !inSync.Contains(peer.Value) && (replica.Timeouts > 1 || replica.Role.OutOfSync.Contains(peer)));
+            roles.SetIsr(
+                replica,
+                peer => !inSync.Contains(peer.Value) && (replica.Timeouts > 1 || replica.Role.OutOfSync.Contains(peer)),
+                confirmed: [.. inSync.Select(peer => new NodeId(peer))]);
         }
 
         End(exchange);

@@ -40,19 +40,33 @@ internal sealed class PassivatedRoles(NodeId self, RoutePublisher routes, IActor
     {
         if (replica.Role.Leader is not null)
         {
-            replica.Role = replica.Role with { Leader = null, IsQuiesced = false, OutOfSync = [] };
+            replica.Role = replica.Role.WithoutIsr() with { Leader = null, IsQuiesced = false };
             Publish(replica);
         }
     }
 
-    public void SetOutOfSync(PassivatedReplica replica, Func<NodeId, bool> isOutOfSync)
+    /// <summary>The leader's group has quiesced, so every reachable follower has the whole log.</summary>
+    public void OnQuiesced(PassivatedReplica replica)
     {
-        var partition = replica.Partition;
+        var role = replica.Role;
+        SetIsr(replica, peer => !role.Peers.Reaches(peer.Value) && role.OutOfSync.Contains(peer), replica.Partition.Assigned.Replicas);
+    }
+
+    /// <param name="confirmed">The followers that have shown the whole log in the role's sessions; null keeps the earlier ones.</param>
+    public void SetIsr(PassivatedReplica replica, Func<NodeId, bool> isOutOfSync, ImmutableArray<NodeId>? confirmed = null)
+    {
+        var (partition, before) = (replica.Partition, replica.Role);
         var lagging = partition.Assigned.Replicas.Where(node => node != self && isOutOfSync(node)).ToImmutableArray();
-        if (!lagging.SequenceEqual(replica.Role.OutOfSync))
+        var role = confirmed is { } nodes ? before with { Confirmed = nodes, ConfirmedIn = before.Peers } : before;
+        if (!lagging.SequenceEqual(before.OutOfSync) || !role.Confirmed.SequenceEqual(before.Confirmed)
+            || !ReferenceEquals(role.ConfirmedIn, before.ConfirmedIn))
         {
-            replica.Role = replica.Role with { OutOfSync = lagging };
-            broker.Tell(new FollowersLag(partition.Name, partition.TopicId, new LeaderEpoch(replica.Role.Epoch), lagging));
+            replica.Role = role with { OutOfSync = lagging };
+            broker.Tell(new FollowersLag(partition.Name, partition.TopicId, new LeaderEpoch(role.Epoch), lagging)
+            {
+                Confirmed = role.Confirmed,
+                Peers = role.ConfirmedIn,
+            });
         }
 
         if (lagging.IsEmpty)

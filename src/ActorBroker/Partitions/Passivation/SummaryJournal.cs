@@ -1,3 +1,4 @@
+using ActorBroker.Cluster;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Partitions.Hosting;
@@ -58,13 +59,21 @@ internal sealed class SummaryJournal(IActorContext host, NodeStorage storage)
     /// <summary>Only an actor can recover this replica's stored state.</summary>
     public void RequireActor(TopicPartition name, Guid topicId) => _stored[NodeStorage.PersistenceIdOf(name, topicId)] = null;
 
-    /// <summary>The summaries that were not taken belong to partitions that the node no longer holds.</summary>
+    /// <summary>Releases the states of the partitions that the node no longer holds.</summary>
+    public void ReleaseOthers(ClusterImage image, NodeId node)
+    {
+        var held = image.Topics.Values.SelectMany(
+            topic => topic.Partitions.Where(partition => partition.IsWith(node)),
+            (topic, partition) => NodeStorage.PersistenceIdOf(new TopicPartition(topic.Name, partition.Number), topic.Id));
+        _batch.AddRange(_stored.Keys.Except(held).Select(id => (id, (byte[]?)null)));
+        Flush();
+    }
+
+    /// <summary>The summaries that were not taken are of no further use.</summary>
     public void OnStarted()
     {
         IdsAtStart = null;
-        _batch.AddRange(_stored.Where(each => each.Value is not null).Select(each => (each.Key, (byte[]?)null)));
         _stored = _stored.Keys.ToDictionary(id => id, _ => (byte[]?)null);
-        Flush();
     }
 
     /// <param name="summary">Null if the replica is deleted.</param>

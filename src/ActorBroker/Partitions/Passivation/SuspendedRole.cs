@@ -13,6 +13,14 @@ internal sealed record SuspendedRole(int Epoch, ReplicaId? Leader, long Ticks, b
     /// <summary>On a leader, the followers that it has reported as outside the ISR.</summary>
     public ImmutableArray<NodeId> OutOfSync { get; init; } = [];
 
+    /// <summary>On a leader, the followers that it has reported as confirmed, in the sessions of <see cref="ConfirmedIn"/>.</summary>
+    public ImmutableArray<NodeId> Confirmed { get; init; } = [];
+
+    public PeersSeen ConfirmedIn { get; init; } = PeersSeen.Empty;
+
+    /// <summary>The role in another epoch or under another leader, where nothing is known of the followers.</summary>
+    public SuspendedRole WithoutIsr() => this with { OutOfSync = [], Confirmed = [], ConfirmedIn = PeersSeen.Empty };
+
     /// <summary>On a follower: whether the session with the leader's node is unbroken.</summary>
     public bool ReachesLeader(PeersSeen now) => Leader is { } leader && now.Reaches(leader.Node) && HasSameSession(leader.Node, now);
 

@@ -6,87 +6,111 @@ using ActorBroker.Replication;
 
 namespace ActorBroker.Partitions.Replicas;
 
-/// <summary>Which replicas keep up with the leader: those that lately had all that it had a moment before.</summary>
-/// <remarks>Owner: the leader's actor, one for each term. All count as in sync at its beginning. Kafka's rule with <c>replica.lag.time.max.ms</c>, in ticks.</remarks>
+/// <summary>A leader's view of its ISR. A follower joins when it is confirmed. It leaves when its confirmation is overdue, or when it has
+/// lagged for too long, which is Kafka's rule with <c>replica.lag.time.max.ms</c>.</summary>
+/// <remarks>Owner: the leader's actor, one for each term.</remarks>
 internal sealed class InSyncReplicas
 {
     /// <summary>A follower that lags for longer leaves the ISR.</summary>
     public const int LagTicksMax = Interval * BehindMax;
 
-    /// <summary>Ticks between two looks.</summary>
+    /// <summary>Ticks between two checks of the lag.</summary>
     private const int Interval = 5;
 
-    /// <summary>Looks in a row at which a replica was behind: 5 seconds.</summary>
+    /// <summary>Checks in a row at which a replica was behind: 5 seconds.</summary>
     private const int BehindMax = 10;
 
     private readonly ReplicatedLog _replica;
     private readonly PartitionFigures _figures;
-    private readonly Dictionary<int, int> _behind = [];
+    private readonly Dictionary<ReplicaId, int> _behind = [];
 
-    /// <summary>Those of the beginning, and others since they had all for the first time.</summary>
+    /// <summary>The voters at the beginning of the term, and other replicas once they have caught up.</summary>
     private readonly HashSet<ReplicaId> _arrived;
+    private ImmutableArray<ReplicaId> _voters;
+    private bool _hasNewConfirmation;
     private long _endBefore;
     private int _ticks;
 
-    /// <param name="figures">Are told how far the others are behind.</param>
+    /// <param name="figures">Receives the followers' lag.</param>
     public InSyncReplicas(ReplicatedLog replica, PartitionFigures figures)
     {
         (_replica, _figures, _endBefore) = (replica, figures, replica.End);
         figures.ReplicaLag = 0;
-        _arrived = [.. replica.Membership.Voters];
+        _voters = replica.Membership.Voters;
+        _arrived = [.. _voters];
+        Confirmations = new FollowerConfirmations(replica);
     }
 
+    public FollowerConfirmations Confirmations { get; }
+
+    /// <summary>The voters that have lagged for too long. Appends that need them are refused, whereas they wait for the others.</summary>
+    public ImmutableArray<NodeId> Lagging { get; private set; } = [];
+
+    /// <summary><see cref="Lagging"/>, and the voters whose confirmation is overdue.</summary>
     public ImmutableArray<NodeId> OutOfSync { get; private set; } = [];
 
-    /// <summary>Who counts as in sync is, and nobody else: there is nothing to look for until something happens.</summary>
+    /// <summary>Each voter either has the whole log or is known to lag, so no ticks are needed until something happens.</summary>
     public bool IsSettled => _replica.Followers.All(follower => !_replica.Membership.IsVoter(follower.Id)
-        || (follower.DurableEnd >= _replica.End && follower.SilentTicks < Interval) != OutOfSync.Contains(new NodeId(follower.Id.Node)));
+        || (follower.DurableEnd >= _replica.End && follower.SilentTicks < Interval) != Lagging.Contains(new NodeId(follower.Id.Node)));
 
     /// <summary>Continues with the ISR that the leader had while it was passivated.</summary>
-    public void Resume(ImmutableArray<NodeId> outOfSync)
+    public void Resume(ImmutableArray<NodeId> outOfSync, ImmutableArray<NodeId> confirmed, PeersSeen confirmedIn)
     {
-        OutOfSync = outOfSync;
-        foreach (var node in outOfSync)
+        Lagging = OutOfSync = outOfSync;
+        Confirmations.Resume(confirmed, confirmedIn);
+        foreach (var voter in _replica.Membership.Voters.Where(voter => outOfSync.Contains(new NodeId(voter.Node))))
         {
-            _behind[node.Value] = BehindMax;
+            _behind[voter] = BehindMax + 1;
         }
     }
 
-    public bool Has(ReplicaId replica) => _arrived.Contains(replica) && !OutOfSync.Contains(new NodeId(replica.Node));
+    /// <summary>False for a replica that is catching up, and may be throttled.</summary>
+    public bool Has(ReplicaId replica) => _arrived.Contains(replica) && !Lagging.Contains(new NodeId(replica.Node));
 
-    /// <returns>Whether others are in sync now.</returns>
-    public bool OnTick()
+    /// <param name="peers">The current sessions.</param>
+    public void OnResponse(AppendResponse response, PeersSeen peers) => _hasNewConfirmation |= Confirmations.OnResponse(response, peers);
+
+    /// <returns>Whether there is a change to report.</returns>
+    public bool OnTick(PeersSeen peers)
     {
-        if (++_ticks % Interval != 0)
+        var followers = _replica.Followers;
+        var mustReport = Confirmations.OnTick(followers, peers) || _hasNewConfirmation || _voters != _replica.Membership.Voters;
+        (_hasNewConfirmation, _voters) = (false, _replica.Membership.Voters);
+        if (++_ticks % Interval == 0)
+        {
+            MeasureLag(followers);
+        }
+        else if (!mustReport)
         {
             return false;
         }
 
-        var lagging = ImmutableArray.CreateBuilder<NodeId>();
+        var (lagging, outOfSync) = (Lagging, OutOfSync);
+        Lagging = Voters(IsLagging);
+        OutOfSync = Voters(voter => IsLagging(voter) || Confirmations.IsOverdue(voter));
+        return mustReport || !lagging.SequenceEqual(Lagging) || !outOfSync.SequenceEqual(OutOfSync);
+    }
+
+    private bool IsLagging(ReplicaId voter) => _behind.GetValueOrDefault(voter) > BehindMax;
+
+    private ImmutableArray<NodeId> Voters(Func<ReplicaId, bool> filter) =>
+        [.. _replica.Membership.Voters.Where(filter).Select(voter => new NodeId(voter.Node)).Distinct()];
+
+    private void MeasureLag(IReadOnlyList<FollowerStatus> followers)
+    {
         var lag = 0L;
-        foreach (var follower in _replica.Followers)
+        foreach (var follower in followers)
         {
             lag = Math.Max(lag, _endBefore - follower.DurableEnd);
-            var node = follower.Id.Node;
-            _behind[node] = follower.DurableEnd >= _endBefore && follower.SilentTicks < Interval ? 0 : _behind.GetValueOrDefault(node) + 1;
-            if (_behind[node] == 0)
+            var keepsUp = follower.DurableEnd >= _endBefore && follower.SilentTicks < Interval;
+            _behind[follower.Id] = keepsUp ? 0 : _behind.GetValueOrDefault(follower.Id) + 1;
+            if (keepsUp)
             {
                 _arrived.Add(follower.Id);
-            }
-            else if (_behind[node] > BehindMax && _replica.Membership.IsVoter(follower.Id))
-            {
-                lagging.Add(new NodeId(node));
             }
         }
 
         _figures.ReplicaLag = lag;
         _endBefore = _replica.End;
-        if (lagging.SequenceEqual(OutOfSync))
-        {
-            return false;
-        }
-
-        OutOfSync = lagging.ToImmutable();
-        return true;
     }
 }

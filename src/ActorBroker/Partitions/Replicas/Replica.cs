@@ -116,8 +116,7 @@ internal sealed class Replica : IReplicatedLogHost
 
         if (suspended is not null && State is LeaderState leader)
         {
-            leader.InSync.Resume(suspended.OutOfSync);
-            leader.Role.OutOfSync = suspended.OutOfSync.Length;
+            leader.Resume(suspended);
         }
 
         Upkeep.ScheduleDelivery();
@@ -420,11 +419,8 @@ internal sealed class Replica : IReplicatedLogHost
         }
 
         Log.Close();
-        var role = new SuspendedRole(Raft.Epoch, Raft.Leader, Raft.Ticks, IsQuiesced: true, _actor.Peers)
-        {
-            OutOfSync = State is LeaderState leader ? leader.InSync.OutOfSync : [],
-        };
-        _actor.TellHost(new ReplicaPassivated(summary, role));
+        var role = new SuspendedRole(Raft.Epoch, Raft.Leader, Raft.Ticks, IsQuiesced: true, _actor.Peers);
+        _actor.TellHost(new ReplicaPassivated(summary, State is LeaderState leader ? leader.WithIsr(role) : role));
         _actor.Stop();
         return true;
     }

@@ -1,9 +1,11 @@
 using ActorBroker.Cluster;
 using ActorBroker.Limits;
+using ActorBroker.Messages;
 using ActorBroker.Partitions.Hosting;
 using ActorBroker.Partitions.Passivation;
 using ActorBroker.Partitions.Replicas;
 using ActorBroker.Partitions.Tiering;
+using ActorBroker.Raft;
 using ActorBroker.Replication;
 using Akka.Actor;
 
@@ -108,15 +110,36 @@ internal sealed class LeaderState(PartitionActor actor, Replica replica) : IActi
         return actor.Enter(new FollowerState(actor, replica, lastLeader: Identity.Node));
     }
 
-    public void OnPeerMessage(ReplicaMail received) => Role.OnFollowerStart(received.Message.From, received.LogStart);
+    public void OnPeerMessage(ReplicaMail received)
+    {
+        Role.OnFollowerStart(received.Message.From, received.LogStart);
+        if (received.Message is AppendResponse response)
+        {
+            InSync.OnResponse(response, actor.Peers);
+        }
+    }
+
+    /// <summary>Continues with the ISR that this leader had while it was passivated.</summary>
+    public void Resume(SuspendedRole role)
+    {
+        InSync.Resume(role.OutOfSync, role.Confirmed, role.ConfirmedIn);
+        Role.OutOfSync = role.OutOfSync.Length;
+    }
+
+    public SuspendedRole WithIsr(SuspendedRole role) =>
+        role with { OutOfSync = InSync.OutOfSync, Confirmed = InSync.Confirmations.Nodes, ConfirmedIn = InSync.Confirmations.Peers };
 
     public void OnTick()
     {
-        if (InSync.OnTick())
+        if (InSync.OnTick(actor.Peers))
         {
-            Role.OutOfSync = InSync.OutOfSync.Length;
+            Role.OutOfSync = InSync.Lagging.Length;
             replica.Settle();
-            actor.TellHost(new FollowersLag(Identity.Name, Identity.TopicId, Role.Epoch, InSync.OutOfSync));
+            actor.TellHost(new FollowersLag(Identity.Name, Identity.TopicId, Role.Epoch, InSync.OutOfSync)
+            {
+                Confirmed = InSync.Confirmations.Nodes,
+                Peers = InSync.Confirmations.Peers,
+            });
         }
 
         if (Raft.IsBusy)
@@ -206,6 +229,10 @@ internal sealed class LeaderState(PartitionActor actor, Replica replica) : IActi
 
     private void CloseForResume() => actor.TellHost(new LogClosed(Role.Close()));
 
+    /// <summary>The target joins the ISR when its reassignment ends, so it must be confirmed by then.</summary>
+    private bool HasArrived(PartitionMove move) =>
+        move.To == NodeId.None || move.To == Identity.Node || InSync.Confirmations.IsConfirmed(GroupPlan.IdOf(move));
+
     /// <summary>Takes one step towards the membership in the metadata. A step is repeated on each tick until it has taken effect.</summary>
     private void AdvanceReassignment()
     {
@@ -223,7 +250,7 @@ internal sealed class LeaderState(PartitionActor actor, Replica replica) : IActi
             case GroupPlan.StepKind.HandOver:
                 replica.TransferLeadership(to: null);
                 break;
-            case GroupPlan.StepKind.Done when Raft.IsMembershipCommitted && replica.Ticks % ReassignmentReportTicks == 0:
+            case GroupPlan.StepKind.Done when Raft.IsMembershipCommitted && replica.Ticks % ReassignmentReportTicks == 0 && HasArrived(move):
                 actor.TellHost(new GroupChanged(move.Number, Identity.TopicId, Identity.Name.Partition, Raft.Epoch));
                 break;
             default:

@@ -18,6 +18,7 @@ namespace ActorBroker.Partitions.States;
 /// <param name="stored">The recovered hard state; null if there is none.</param>
 internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored) : IPartitionState
 {
+    private readonly LostRecordsGate _gate = new(actor);
     private PartitionLog? _opened;
     private Assign? _afterCleaner;
     private int _lostTicks;
@@ -44,6 +45,9 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
                 return true;
             case Assign assignment:
                 Start(assignment);
+                return true;
+            case ReplicaTick when _gate.IsWaiting:
+                _gate.OnTick();
                 return true;
             case ReplicaTick when _lostTicks > 0:
                 ReportLost();
@@ -85,7 +89,20 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
     /// <summary>The replica's own vote is the majority, so it leads as soon as its term is durable.</summary>
     private void StartAlone(Assign assignment)
     {
+        // The log is created before the first term is stored.
+        var hadRecords = assignment.Passivated is { IsNew: false } before ? before.End > Offset.Zero : actor.DurableTerm > 0;
+        var isGone = hadRecords && !Identity.Storage.Files.FolderExists(Identity.Folder);
+        if (_gate.MustWait(assignment, isGone, isIncomplete: true))
+        {
+            return;
+        }
+
         var log = OpenLog();
+        if (_gate.MustWait(assignment, isLost: log.Offsets.End < assignment.Passivated?.End, isIncomplete: true))
+        {
+            return;
+        }
+
         if (MayResumeTerm(assignment, log))
         {
             Lead();
@@ -144,6 +161,12 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
         var (files, now) = (Identity.Storage.Files, Identity.Storage.Clock.GetUtcNow());
         var hasLog = Summary is { IsEmpty: true } || files.FolderExists(Identity.Folder);
         var start = ReplicaStart.Of(assignment, Identity.Node, stored, hasLog, now);
+        var isGone = !hasLog && !start.MustDelete;
+        if (_gate.MustWait(assignment, isLost: isGone && HadLog(), isIncomplete: isGone))
+        {
+            return;
+        }
+
         if (start.Remark is { } remark)
         {
             var level = start.State is not null && stored is null ? LogLevel.InfoLevel : LogLevel.WarningLevel;
@@ -173,11 +196,22 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
         }
     }
 
+    /// <summary>Whether the hard state shows that there was a log. Only a replica that begins passivated creates its log before it stores
+    /// its first state, so any other may have crashed in between.</summary>
+    private bool HadLog() => stored?.ToHardState() is { } state
+        && (state.CommitHint > 0
+            || (!state.Power.MayLackTail && Identity.Settings.IdleTimeout is not null && !TopicNames.IsInternal(Identity.Name.Topic)));
+
     /// <summary>Replaces the summary in the journal before the log can change. That also keeps a restarted actor from resuming.</summary>
     private void Activate(Assign assignment, ReplicaStart start, ReplicaSummary summary)
     {
         var log = OpenLog();
-        var isUnchanged = log.Offsets.End == summary.Log.End;
+        var (isUnchanged, isShorter) = (log.Offsets.End == summary.Log.End, log.Offsets.End < summary.Log.End);
+        if (_gate.MustWait(assignment, isLost: isShorter, isIncomplete: isShorter))
+        {
+            return;
+        }
+
         if (!isUnchanged)
         {
             actor.Logger.Warning(
@@ -231,6 +265,11 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
 
     private PartitionLog OpenLog()
     {
+        if (_opened is not null)
+        {
+            return _opened;    // it was opened before the replica had to wait
+        }
+
         FolderIdentity.Claim(Identity.Storage.Files, Identity.Folder, Identity.TopicId);
         _opened = PartitionLog.Open(Identity.Storage.Files, Identity.Folder, actor.Topic.ToLogSettings(), Identity.Storage.Clock);
         var report = _opened.Recovery;

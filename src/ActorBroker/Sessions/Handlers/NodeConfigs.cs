@@ -45,7 +45,7 @@ internal static class NodeConfigs
 
     /// <summary>All that this node knows of a node's settings.</summary>
     public static IEnumerable<NodeSetting> Of(NodeServices self, NodeImage node) =>
-        OfAnyNode(node, self.Listener).Concat(node.Id == self.Node ? OfThisNode(self) : []);
+        OfAnyNode(node, self.Listener).Concat(OfReplicas(self.Metadata.Current, node.Id)).Concat(node.Id == self.Node ? OfThisNode(self) : []);
 
     /// <param name="listener">The one that the client uses.</param>
     public static IEnumerable<NodeSetting> OfAnyNode(NodeImage node, ListenerSettings? listener)
@@ -121,6 +121,17 @@ internal static class NodeConfigs
         NodeStatus.Draining => "draining",
         NodeStatus.Offline => "offline",
     };
+
+    /// <summary>Missing until all nodes report lost records, which tells the tool that the ISRs are confirmed ones too.</summary>
+    private static IEnumerable<NodeSetting> OfReplicas(ClusterImage image, NodeId node)
+    {
+        const int TopicsMax = 100;
+        var topics = image.Topics.Values
+            .Where(topic => topic.Partitions.Any(partition => partition.MayHaveLostRecords && partition.Emptied.Contains(node)))
+            .Select(topic => topic.Name).Order(StringComparer.Ordinal).Take(TopicsMax);
+        var documentation = $"Up to {TopicsMax} topics that wait for the operator to accept the loss of this node's records.";
+        return image.Supports(IsrResets.Since) ? [Fixed("node.lost.topics", string.Join(',', topics), documentation)] : [];
+    }
 
     private static NodeSetting Fixed(string name, string value, string documentation) => Started(name, value, TopicSettingType.Text, documentation);
 
