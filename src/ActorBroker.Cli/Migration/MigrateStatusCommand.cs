@@ -1,15 +1,26 @@
+extern alias Connect;
+
 using System.CommandLine;
+using System.Globalization;
 using ActorBroker.Cli.Commands;
 using ActorBroker.Cli.Connectors;
 using ActorBroker.Cli.Output;
 using ActorBroker.Client.Connectors;
 using ActorBroker.Client.Links;
+using Connect::ActorBroker.Connect;
+using Connect::ActorBroker.Connect.Mirror;
 
 namespace ActorBroker.Cli.Migration;
 
 /// <param name="Entries">The status that the link stored last.</param>
 internal sealed record LinkReport(ConnectorStatus? Worker, IReadOnlyDictionary<string, string> Entries)
 {
+    /// <summary>A refresh can take this much longer than the link's interval, while a request to either cluster times out.</summary>
+    private static readonly TimeSpan RefreshMax = TimeSpan.FromSeconds(30);
+
+    /// <summary>The link's settings.</summary>
+    public IReadOnlyDictionary<string, string> Settings { get; init; } = new Dictionary<string, string>();
+
     /// <summary>Why the link as a whole is not copying, or null.</summary>
     public string? Problem => Worker?.State switch
     {
@@ -17,6 +28,29 @@ internal sealed record LinkReport(ConnectorStatus? Worker, IReadOnlyDictionary<s
         ConnectorState.Paused => "the link is paused: see `actorbroker connect resume`",
         _ => null,
     };
+
+    /// <summary>Why the status is too old to be believed, or null. A worker that has died or hangs leaves its last status behind.</summary>
+    public string? WhyStale(DateTimeOffset now)
+    {
+        var ageMax = MirrorSettings.IntervalOf(new ConnectorSettings(Settings, new ConnectOptions())) + RefreshMax;
+        return DateTimeOffset.TryParse(Entries.GetValueOrDefault("updated"), CultureInfo.InvariantCulture, out var time) && now - time > ageMax
+            ? $"the link has not reported for {(now - time).TotalSeconds:0} s: see `actorbroker connect status`"
+            : null;
+    }
+
+    /// <summary>The topics as they are shown. The lag is null unless the link is measuring it now.</summary>
+    /// <param name="isRunning">False if the last status may be out of date.</param>
+    public IEnumerable<(string Name, TopicProgress Progress, long? Lag)> Topics(bool isRunning) => TopicProgress.AllIn(Entries).Select(each =>
+    {
+        var topic = each.Value.State switch
+        {
+            < LinkState.Stopped when !isRunning =>
+                each.Value with { State = LinkState.Stopped, Detail = "the link is not running, so the lag may have grown" },
+            LinkState.Promoting => each.Value with { Detail = "nothing is copied during a promotion: if none is running, repeat it" },
+            _ => each.Value,
+        };
+        return (each.Key, topic, topic.Lag > 0 || topic.State is LinkState.Following or LinkState.Promoted ? topic.Lag : (long?)null);
+    });
 }
 
 /// <summary><c>migrate status</c></summary>
@@ -31,38 +65,34 @@ internal static class MigrateStatusCommand
             ?? throw new CliException($"there is no link '{context.Get(MigrateCommand.Name)}': `actorbroker migrate start` creates it");
         var worker = (await desk.Catalog.ReadStatusesAsync(context.Cancellation)).GetValueOrDefault(link.Name);
         var entries = await desk.Catalog.ReadPositionsAsync(link, waitsForTransactions, context.Cancellation);
-        return new LinkReport(worker?.Revision == link.Revision ? worker : null, entries);
+        return new LinkReport(worker?.Revision == link.Revision ? worker : null, entries) { Settings = link.Settings };
     }
 
     public static void Show(CommandContext context, LinkReport report)
     {
-        var (topics, updated) = (TopicProgress.AllIn(report.Entries), report.Entries.GetValueOrDefault("updated"));
-        foreach (var (name, last) in topics.Where(topic => report.Problem is not null && topic.Value.State < LinkState.Stopped).ToList())
-        {
-            topics[name] = last with { State = LinkState.Stopped, Detail = "the link is not running, so the lag may have grown" };
-        }
-
+        var failure = report.Problem ?? report.WhyStale(context.Io.Clock.GetUtcNow());
+        var (topics, updated) = (report.Topics(isRunning: failure is null).ToArray(), report.Entries.GetValueOrDefault("updated"));
         var table = new TextTable("TOPIC", "STATE", "LAG", "DETAIL");
-        foreach (var (name, topic) in topics)
+        foreach (var (name, topic, lag) in topics)
         {
-            table.Add(name, MigrateCommand.WordFor(topic.State), topic.Lag, topic.Detail);
+            table.Add(name, MigrateCommand.WordFor(topic.State), lag, topic.Detail);
         }
 
         context.List(table, topics, topic => new()
         {
-            ["topic"] = topic.Key,
-            ["state"] = MigrateCommand.WordFor(topic.Value.State),
-            ["lag"] = topic.Value.Lag,
-            ["detail"] = topic.Value.Detail,
+            ["topic"] = topic.Name,
+            ["state"] = MigrateCommand.WordFor(topic.Progress.State),
+            ["lag"] = topic.Lag,
+            ["detail"] = topic.Progress.Detail,
             ["updated"] = updated,
         });
         context.Io.Error.WriteLine(updated is null ? "the link has not reported yet" : $"as of {updated}");
-        foreach (var problem in ClusterLink.OmissionsIn(report.Entries).Append(report.Problem).OfType<string>())
+        foreach (var problem in ClusterLink.OmissionsIn(report.Entries).Append(failure).OfType<string>())
         {
             context.Io.Error.WriteLine($"warning: {TextTable.Printable(problem)}");
         }
 
-        var isStopped = report.Problem is not null || topics.Values.Any(topic => topic.State == LinkState.Stopped);
+        var isStopped = failure is not null || topics.Any(topic => topic.Progress.State is LinkState.Stopped or LinkState.Promoting);
         context.ExitCode = isStopped ? CommandLine.Failed : CommandLine.Ok;
     }
 }
