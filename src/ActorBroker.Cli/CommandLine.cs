@@ -111,6 +111,7 @@ internal static class CommandLine
                 ClusterNodesCommand.Create(io),
                 ClusterImageCommand.Create(io),
                 ClusterRestoreCommand.Create(io),
+                ClusterOkToStopCommand.Create(io),
                 ClusterDrainCommand.Create(io),
                 ClusterScaleDownCommand.Create(io),
                 ClusterRemoveCommand.Create(io).AlsoNamed("remove"),

@@ -7,6 +7,14 @@ namespace ActorBroker.Cli.Administration;
 /// <param name="Topics">By name, internal ones too.</param>
 internal sealed record ClusterState(ClusterDescription Cluster, IReadOnlyList<TopicDescription> Topics, IReadOnlyList<PartitionMove> Moves, IReadOnlySet<NodeId> Draining)
 {
+    private const string LostTopicsSetting = "node.lost.topics";
+
+    /// <summary>Topics with partitions that stay offline until the operator accepts a loss, each with the nodes that have lost it.</summary>
+    public ILookup<string, NodeId> LostTopics { get; init; } = Array.Empty<NodeId>().ToLookup(_ => "");
+
+    /// <summary>All nodes are of 1.2.0 or later, where a replica joins the ISR only when its leader has confirmed it.</summary>
+    public bool HasConfirmedIsrs { get; init; }
+
     public int PartitionCount => Topics.Sum(topic => topic.Partitions.Length);
 
     /// <summary>Null: it has none.</summary>
@@ -47,7 +55,16 @@ internal sealed record ClusterState(ClusterDescription Cluster, IReadOnlyList<To
         var cluster = await admin.DescribeClusterAsync(ct: cancellationToken);
         var settings = await Optional(admin.DescribeConfigsAsync([.. cluster.Nodes.Select(node => node.Id)], ct: cancellationToken));
         var draining = settings?.Where(node => node.Value.Any(setting => setting is { Name: ClusterAdmin.DrainSetting, Value: "true" })).Select(node => node.Key);
-        return new ClusterState(cluster, topics, await Optional(admin.ListMovesAsync(ct: cancellationToken)) ?? [], (draining ?? []).ToHashSet());
+        var moves = await Optional(admin.ListMovesAsync(ct: cancellationToken)) ?? [];
+        (NodeId Node, string Topics)[] lost = [.. settings?.SelectMany(
+            node => node.Value.Where(setting => setting.Name == LostTopicsSetting), (node, setting) => (node.Key, setting.Value ?? "")) ?? []];
+        return new ClusterState(cluster, topics, moves, (draining ?? []).ToHashSet())
+        {
+            HasConfirmedIsrs = lost.Length > 0,
+            LostTopics = lost
+                .SelectMany(each => each.Topics.Split(',', StringSplitOptions.RemoveEmptyEntries), (each, topic) => (topic, each.Node))
+                .OrderBy(each => each.Node.Value).ToLookup(each => each.topic, each => each.Node),
+        };
 
         Task<T?> Optional<T>(Task<T> answer)
             where T : class => isPartEnough ? answer.OrNothingAsync() : answer.IfServedAsync();
@@ -57,6 +74,11 @@ internal sealed record ClusterState(ClusterDescription Cluster, IReadOnlyList<To
     public string StatusOf(NodeDescription node) => node.IsFenced ? "offline" : Draining.Contains(node.Id) ? "draining" : "online";
 
     public int LedBy(NodeId node) => Partitions.Count(each => each.Partition.Leader == node);
+
+    /// <summary>Counts the partitions that have a replica on one of the nodes, or whose Raft group has yet to remove one.</summary>
+    public int CountOn(IReadOnlyCollection<NodeId> nodes) => Partitions
+        .Where(each => each.Partition.Replicas.Any(nodes.Contains)).Select(each => new TopicPartition(each.Topic.Name, each.Partition.Number))
+        .Union(Moves.Where(move => move.From.Any(nodes.Contains)).Select(move => move.Partition)).Count();
 
     public PartitionMove? MoveOf(string topic, int partition) => Moves.FirstOrDefault(move => move.Partition == new TopicPartition(topic, partition));
 }

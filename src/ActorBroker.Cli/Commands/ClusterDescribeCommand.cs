@@ -89,11 +89,12 @@ internal static class ClusterDescribeCommand
     {
         var away = state.Cluster.Nodes.Where(node => node.IsFenced).Select(node => node.Id).Where(node => state.Offline.Any(each => each.Partition.Replicas.Contains(node))).ToArray();
         return state.Cluster.Controller == NodeId.None ? "start the nodes that are down: `actorbroker doctor` names those that do not answer, and what is offline with them"
+            : state.LostTopics.Count > 0 ? $"{string.Join(", ", state.LostTopics.Select(topic => topic.Key).Take(RowsMax))} may have lost "
+                + "committed records with a node's data: `actorbroker topics elect --accept-loss` continues with the records that are left"
             : away.Length > 0 ? $"start {Words.Nodes(away)}; if one does not come back, "
                 + $"`actorbroker cluster decommission {away[0]}` reassigns its replicas, and discards data only with --accept-loss"
             : state.Offline.Any() ? "their nodes are online: one that has just started has to catch up first, so look again. Only if it "
-                + "persists, and some came back without their data: stop those, run `actorbroker topics elect --accept-loss`, and "
-                + "start them again"
+                + "persists, and some came back without their data, run `actorbroker topics elect --accept-loss`"
             : null;
     }
 

@@ -38,8 +38,13 @@ internal static class ClusterDrainCommand
             NodeId[] others = [.. state.UsableNodes.Where(other => other != node)];
             PartitionDescription[] held = [.. state.Partitions.Select(each => each.Partition).Where(partition => partition.Replicas.Contains(node))];
             var led = held.Count(partition => partition.Leader == node);
-            if (led == 0 && Array.TrueForAll(held, partition => partition.Replicas.Length > 1 && Array.TrueForAll(others, other => partition.Replicas.Contains(other)))) return held.Length;
-            progress.Tell($"node {node} has {Words.Count(held.Length, "partition")} left, and leads {led}");
+            var left = state.CountOn([node]);
+            if (led == 0 && left == held.Length && held.All(partition => partition.Replicas.Length > 1 && others.All(partition.InSync.Contains)))
+            {
+                return held.Length;
+            }
+
+            progress.Tell($"node {node} has {Words.Count(left, "partition")} left, and leads {led}");
             await backoff.WaitAsync(context.Cancellation);
         }
     }

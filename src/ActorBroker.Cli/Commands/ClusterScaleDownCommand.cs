@@ -58,7 +58,7 @@ internal static class ClusterScaleDownCommand
         while (true)
         {
             var state = await ClusterState.ReadAsync(context.Admin, context.Cancellation);
-            var left = state.Partitions.Count(each => each.Partition.Replicas.Any(leaving.Contains));
+            var left = state.CountOn(leaving);
             if (left == 0)
             {
                 return true;

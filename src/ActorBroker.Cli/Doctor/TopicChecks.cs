@@ -51,7 +51,14 @@ internal static class TopicChecks
 
     private static IEnumerable<Finding> OfOffline(ClusterLoad load, TopicDescription topic, Func<PartitionDescription, bool> isOffline)
     {
-        if (topic.Partitions.Where(isOffline).ToArray() is [_, ..] offline)
+        var offline = topic.Partitions.Where(isOffline).ToArray();
+        if (offline.Length > 0 && load.State.LostTopics[topic.Name].ToArray() is [_, ..] emptied)
+        {
+            yield return new(Problem, "records-lost", topic.Name,
+                $"{PartOf(topic, offline.Length)} may have lost committed records with the data of {Words.Nodes(emptied)}, and is offline",
+                "to continue with the records that are left, accept the loss", "topics", "elect", topic.Name, "--accept-loss");
+        }
+        else if (offline.Length > 0)
         {
             var away = load.Absent.Where(node => offline.Any(partition => partition.Replicas.Contains(node))).ToArray();
             yield return new(Problem, "offline", topic.Name, $"nobody leads {PartOf(topic, offline.Length)}",

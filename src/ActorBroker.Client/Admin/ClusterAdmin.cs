@@ -98,8 +98,8 @@ public static class ClusterAdmin
         var quorum = response.Topics[0].Partitions[0];
         return new MetadataQuorum(new NodeId(quorum.LeaderId), new LeaderEpoch(quorum.LeaderEpoch), new Offset(quorum.HighWatermark),
         [
-            .. quorum.CurrentVoters.OrderBy(voter => voter.ReplicaId).Select(voter => Member(voter, isVoter: true)),
-            .. quorum.Observers.OrderBy(observer => observer.ReplicaId).Select(observer => Member(observer, isVoter: false)),
+            .. quorum.CurrentVoters.OrderBy(voter => voter.ReplicaId).Select(voter => Member(quorum, voter, isVoter: true)),
+            .. quorum.Observers.OrderBy(observer => observer.ReplicaId).Select(observer => Member(quorum, observer, isVoter: false)),
         ]);
     }
 
@@ -148,8 +148,29 @@ public static class ClusterAdmin
         this BrokerAdmin admin, IReadOnlyCollection<TopicPartition> partitions, TimeSpan? timeout = null, CancellationToken ct = default) =>
         admin.ReassignAsync(partitions, null, timeout, ct);
 
-    private static QuorumMember Member(DescribeQuorumResponse.QuorumReplicaState replica, bool isVoter) =>
-        new(new NodeId(replica.ReplicaId), isVoter, new Offset(replica.LogEndOffset));
+    /// <summary>The topics of which a node has replicas. It needs Describe on the cluster, and none on the topics.</summary>
+    internal static Task<IReadOnlyList<string>> ListStoredTopicsAsync(this BrokerAdmin admin, NodeId node, CancellationToken ct)
+    {
+        var failure = $"Could not list the replicas of node {node}";
+        return admin.Brokers.TryAsync<IReadOnlyList<string>>(failure, async end =>
+        {
+            var broker = await admin.Brokers.ToNodeAsync(node, end).ConfigureAwait(false);
+            var request = new DescribeLogDirsRequest { Topics = null };
+            var response = await admin.Brokers.AskAsync<DescribeLogDirsResponse>(broker, request, end).ConfigureAwait(false);
+            Refusal.ThrowIf(response.ErrorCode, failure);
+            return [.. response.Results.SelectMany(folder => folder.Topics, (_, topic) => topic.Name)];
+        }, timeout: null, ct);
+    }
+
+    private static QuorumMember Member(
+        DescribeQuorumResponse.QuorumPartitionResponse quorum, DescribeQuorumResponse.QuorumReplicaState replica, bool isVoter)
+    {
+        // The leader's own timestamp is its current time. Release 1.0.0 sends no timestamps.
+        var now = quorum.CurrentVoters.Select(voter => voter.LastCaughtUpTimestamp).DefaultIfEmpty(-1).Max();
+        TimeSpan? byOffset = replica.LogEndOffset >= quorum.HighWatermark ? TimeSpan.Zero : null;
+        TimeSpan? byTime = replica.LastCaughtUpTimestamp < 0 ? null : TimeSpan.FromMilliseconds(now - replica.LastCaughtUpTimestamp);
+        return new(new NodeId(replica.ReplicaId), isVoter, new Offset(replica.LogEndOffset)) { SinceCaughtUp = now < 0 ? byOffset : byTime };
+    }
 
     private static async Task<IReadOnlyList<TopicPartition>> ReassignAsync(
         this BrokerAdmin admin, IReadOnlyCollection<TopicPartition> partitions, List<int>? to, TimeSpan? timeout, CancellationToken ct)

@@ -29,7 +29,17 @@ public sealed record MetadataQuorum(NodeId Leader, LeaderEpoch Epoch, Offset Hig
 
 /// <summary>A node that has the cluster's metadata.</summary>
 /// <param name="LogEnd">Its metadata log end offset.</param>
-public sealed record QuorumMember(NodeId Node, bool IsVoter, Offset LogEnd);
+public sealed record QuorumMember(NodeId Node, bool IsVoter, Offset LogEnd)
+{
+    /// <summary>The time since it last had the leader's whole log; null if it never had it.</summary>
+    internal TimeSpan? SinceCaughtUp { get; init; }
+
+    /// <inheritdoc/>
+    public bool Equals(QuorumMember? other) => other is not null && (Node, IsVoter, LogEnd) == (other.Node, other.IsVoter, other.LogEnd);
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => HashCode.Combine(Node, IsVoter, LogEnd);
+}
 
 /// <summary>The outcome of a requested leader election.</summary>
 /// <param name="Refusal">The reason for failure; null on success.</param>

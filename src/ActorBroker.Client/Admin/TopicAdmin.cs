@@ -138,6 +138,17 @@ public static class TopicAdmin
         return [.. response.Topics.Where(topic => withInternal || !topic.IsInternal).OrderBy(topic => topic.Name, StringComparer.Ordinal).Select(Description)];
     }, timeout, ct);
 
+    /// <summary>Lists all topics as one node sees them, internal ones too.</summary>
+    internal static Task<IReadOnlyList<TopicDescription>> ListTopicsOfAsync(
+        this BrokerAdmin admin, NodeId node, TimeSpan timeout, CancellationToken ct) =>
+        admin.Brokers.TryAsync<IReadOnlyList<TopicDescription>>($"Could not list the topics of node {node}", async end =>
+    {
+        var broker = await admin.Brokers.ToNodeAsync(node, end).ConfigureAwait(false);
+        var request = new MetadataRequest { Topics = null, AllowAutoTopicCreation = false };
+        var response = await admin.Brokers.AskAsync<MetadataResponse>(broker, request, end).ConfigureAwait(false);
+        return [.. response.Topics.Select(Description)];
+    }, timeout, ct);
+
     /// <summary>A topic some of whose partitions have no leader is there.</summary>
     private static TopicDescription Known(MetadataResponse.MetadataResponseTopic topic)
     {

@@ -13,21 +13,47 @@ namespace ActorBroker.Node;
 /// <param name="authorizes">ACLs are on: details need Describe on the cluster.</param>
 internal sealed class HealthRoutes(Func<BrokerNode?> current, bool authorizes) : IDisposable
 {
+    private const int ObstaclesMax = 100;
+
     private readonly MetricsPage _metrics = new(BrokerNode.MeterName, ConnectWorker.MeterName, "System.Runtime");
+    private ReplicaHealth? _replicas;
 
     /// <summary>200 also during a long recovery, which a restart would not shorten.</summary>
     public static Task LiveAsync(HttpContext context) => SendAsync(context, new { status = "live" }, isWell: true);
 
-    public Task ReadyAsync(HttpContext context) =>
-        current() is null ? NotReadyAsync(context) : SendAsync(context, new { status = "ready" }, isWell: true);
+    /// <summary>503 after each start, until the node's replicas are in sync.</summary>
+    public async Task ReadyAsync(HttpContext context)
+    {
+        var node = current();
+        var reason = node is null ? null : await ReplicasOf(node).WhyNotReadyAsync();
+        await (node is not null && reason is null ? SendAsync(context, new { status = "ready" }, isWell: true)
+            : node is not null && ShowsDetails(node, context) ? SendAsync(context, new { status = "not ready", reason }, isWell: false)
+            : NotReadyAsync(context));
+    }
+
+    /// <summary>503 if a partition or the metadata quorum would become unavailable without this node.</summary>
+    public async Task OkToStopAsync(HttpContext context)
+    {
+        if (current() is not { } node)
+        {
+            await NotReadyAsync(context);
+            return;
+        }
+
+        var allowsDowntime = context.Request.Query["allow-downtime"] == "true";
+        var found = await ReplicasOf(node).FindStopObstaclesAsync(context.RequestAborted);
+        var all = found.Where(obstacle => !(allowsDowntime && obstacle.IsByDesign)).ToArray();
+        var status = all.Length == 0 ? "ok to stop" : "not ok to stop";
+        var obstacles = all.Take(ObstaclesMax).Select(obstacle => new { obstacle.Subject, obstacle.Reason });
+        await SendAsync(context, ShowsDetails(node, context) ? new { status, count = all.Length, obstacles } : new { status }, all.Length == 0);
+    }
 
     /// <summary>503 if a partition is offline.</summary>
     public Task HealthAsync(HttpContext context)
     {
         if (current() is not { } node) return NotReadyAsync(context);
         var health = node.Health();
-        var showsDetails = !authorizes || HttpAuthentication.Identify(node, HttpApi.Data, context) is { SeesCluster: true };
-        return SendAsync(context, showsDetails ? health : new { health.Status }, health.Status == "ok");
+        return SendAsync(context, ShowsDetails(node, context) ? health : new { health.Status }, health.Status == "ok");
     }
 
     public async Task MetricsAsync(HttpContext context)
@@ -52,6 +78,12 @@ internal sealed class HealthRoutes(Func<BrokerNode?> current, bool authorizes) :
         context.Response.StatusCode = isWell ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
         return context.Response.WriteAsJsonAsync(state, context.RequestAborted);
     }
+
+    /// <summary>A node that restarts in its process has to catch up again.</summary>
+    private ReplicaHealth ReplicasOf(BrokerNode node) => _replicas is { } known && known.Node == node ? known : _replicas = new(node);
+
+    private bool ShowsDetails(BrokerNode node, HttpContext context) =>
+        !authorizes || HttpAuthentication.Identify(node, HttpApi.Data, context) is { SeesCluster: true };
 
     private HttpRefusal? RefusalOf(HttpContext context)
     {

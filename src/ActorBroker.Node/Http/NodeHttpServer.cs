@@ -96,6 +96,7 @@ internal sealed class NodeHttpServer : IAsyncDisposable
         routes.MapGet("/health", _health.HealthAsync);
         routes.MapGet("/health/live", HealthRoutes.LiveAsync);
         routes.MapGet("/health/ready", _health.ReadyAsync);
+        routes.MapGet("/health/ok-to-stop", _health.OkToStopAsync);
         routes.MapGet("/metrics", _health.MetricsAsync);
 
 #pragma warning disable ASP0022 // not ambiguous: a parameter takes precedence over a catch-all
