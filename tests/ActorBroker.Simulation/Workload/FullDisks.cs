@@ -10,7 +10,8 @@ namespace ActorBroker.Simulation.Workload;
 
 /// <summary>Small disks are filled by replication and by another program. No acknowledged record is lost, deletions keep working, and
 /// every node recovers in the process that it started with.</summary>
-internal sealed class FullDisks(int seed, int nodeCount, Trace trace) : ClusterScenario(seed, nodeCount, trace, Settings)
+internal sealed class FullDisks(int seed, int nodeCount, Trace trace)
+    : ClusterScenario(seed, nodeCount, trace, $"{Settings}\nbroker.partition.idle-timeout = {(seed % 2 == 0 ? 1 : 60)}s")
 {
     private const string Settings = """
         broker.data-dir = "/data"

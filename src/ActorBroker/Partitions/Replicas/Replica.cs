@@ -228,7 +228,8 @@ internal sealed class Replica : IReplicatedLogHost
     public void TransferLeadership(NodeId? to, bool needsSpace = false) => Drive(raft =>
     {
         var (space, mustLeave) = (Identity.Storage.Space, !needsSpace && (to is null || Assignment.IsDrained));
-        Func<int, bool>? mayLead = mustLeave ? null : node => space.PressureOf(node) == DiskPressure.None;
+        var pressureMax = needsSpace && space.Pressure == DiskPressure.Critical ? DiskPressure.Low : DiskPressure.None;
+        Func<int, bool>? mayLead = mustLeave ? null : node => space.PressureOf(node) <= pressureMax;
         if (GroupPlan.Successor(raft, Assignment.Move, Identity.Name.Partition, to, mayLead) is { } successor)
         {
             raft.Transfer(successor);
