@@ -60,15 +60,18 @@ internal sealed class FullDisks(int seed, int nodeCount, Trace trace)
 
     private async Task FillByReplicationAsync(Node small)
     {
+        await WriteAsync(Steady, Nodes.Length, bytes: 10);
         await WriteBulkAsync(SmallBytes * 3 / 2);
         await RequireAsync("the small node leaves the ISR", () => Image.Topic(Bulk)!.Partitions.All(each => each.OutOfSync is not null));
 
-        // Long enough for the preferred leaders to return, among them that of a partition where the small node is in sync.
+        // It stays in the ISR of idle partitions, and their leaderships would return to it after 30 s.
+        var mend = Isolate(small);
+        await RequireAsync("other nodes lead", () => Image.Topic(Steady)!.Partitions.All(each => each.Leader != small.Id));
+        mend();
         Node[] others = [.. Nodes.Where(node => node != small)];
         var (elections, used) = (small.Directory.Elections, small.Disk.BytesUsed);
         var reads = others.Sum(node => node.Disk.BytesRead);
-        await WriteAsync(Steady, Nodes.Length, bytes: 10);
-        await World.Pause(TimeSpan.FromSeconds(35));
+        await World.Pause(TimeSpan.FromSeconds(45));
         Require("a follower stops before its disk is full", Free(small) >= Mark / 8 && !HasFailedReplica(small));
         Require("a follower that is short of space takes no records", small.Disk.BytesUsed - used < RecordBytes);
         Require("its leaders do not keep sending", others.Sum(node => node.Disk.BytesRead) - reads < Mark);

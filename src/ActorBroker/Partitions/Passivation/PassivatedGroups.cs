@@ -3,6 +3,7 @@ using ActorBroker.Partitions.Hosting;
 using ActorBroker.Partitions.Replicas;
 using ActorBroker.Raft;
 using ActorBroker.Replication;
+using ActorBroker.Storage;
 
 namespace ActorBroker.Partitions.Passivation;
 
@@ -222,6 +223,8 @@ internal sealed class PassivatedGroups
         if (successor != NodeId.None)
         {
             (replica.TransferAt, replica.TransferTo) = (PassivatedReplica.Never, NodeId.None);
+            var mustLeave = _isStopping || replica.Partition.Assigned.IsDrained;
+            successor = mustLeave || _node.Storage.Space.PressureOf(successor.Value) == DiskPressure.None ? successor : NodeId.None;
         }
 
         if (successor != NodeId.None || OwesHeartbeat(replica))

@@ -237,6 +237,11 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
             actor.Logger.Info("{0}: the machine rebooted, and the log was not closed: unflushed records may be missing", Identity.Name);
             StartReplica(mayLackTail: true);
         }
+        else if (log.Recovery.HadFailedFlush && actor.Topic.FlushPolicy != FlushPolicy.BeforeAck)
+        {
+            actor.Logger.Info("{0}: a flush had failed: unflushed records may be missing", Identity.Name);
+            StartReplica(mayLackTail: true);
+        }
         else if (mayHaveRebooted && boot is not null)
         {
             // With the current boot id stored, a mere process crash is not mistaken for a power failure.
