@@ -33,11 +33,11 @@ internal sealed class StreamTable(
 
         var view = cluster.View;
         var leader = view.LeaderOf(partition.Partition);
-        if (leader == NodeId.None || cluster.AddressOf(leader) is null)    // the second: it is gone, and has left its partitions to others
+        if (leader == NodeId.None || cluster.AddressOf(leader) is not { } address)    // the second: it is gone, and others lead now
         {
             RenewSoon();
         }
-        else if (LinkTo(leader) is { IsOpen: true } link)
+        else if (LinkTo(leader, address) is { IsOpen: true } link)
         {
             partition.Stream = ++_lastStream;
             partition.Node = leader;
@@ -218,7 +218,7 @@ internal sealed class StreamTable(
         partition.Stream = 0;
     }
 
-    private Link LinkTo(NodeId node)
+    private Link LinkTo(NodeId node, string address)
     {
         if (!_links.TryGetValue(node, out var link))
         {
@@ -228,10 +228,16 @@ internal sealed class StreamTable(
 
         if (link.Actor.IsNobody() && link.MayOpen)
         {
-            link.MayOpen = false;
-            var (way, timeout) = (cluster.WayTo(node), cluster.Settings.ConnectTimeout);
+            (link.MayOpen, link.Address) = (false, address);
+            var (way, timeout) = (cluster.WayTo(address), cluster.Settings.ConnectTimeout);
             var name = string.Create(CultureInfo.InvariantCulture, $"node-{node}-{++_lastLink}");
             link.Actor = context.ActorOf(Props.Create(() => new ConsumerLinkActor(node, way, timeout)), name);
+        }
+        else if (link.IsOpen && link.Address != address)
+        {
+            // Another node may have the old address, and would keep the session open while it refuses every stream.
+            link.IsOpen = false;
+            link.Actor.Tell(new CloseSession(SessionError.None, $"the node has moved from {link.Address}"), _self);
         }
 
         return link;
@@ -272,6 +278,9 @@ internal sealed class StreamTable(
         public IActorRef Actor { get; set; } = ActorRefs.Nobody;
 
         public bool IsOpen { get; set; }
+
+        /// <summary>Where the session was opened.</summary>
+        public string? Address { get; set; }
 
         /// <summary>False during the pause after an end.</summary>
         public bool MayOpen { get; set; } = true;

@@ -30,7 +30,10 @@ internal sealed class NodeLink(NodeId node)
 
     public IReadOnlyCollection<SentBatch> Unanswered => _sent.Values;
 
-    public void Opening(IActorRef actor) => (State, Actor) = (NodeLinkState.Opening, actor);
+    /// <summary>Where the session was opened.</summary>
+    public string? Address { get; private set; }
+
+    public void Opening(IActorRef actor, string address) => (State, Actor, Address) = (NodeLinkState.Opening, actor, address);
 
     public void Opened(ProducerOpened opened)
     {

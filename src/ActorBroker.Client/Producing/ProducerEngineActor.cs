@@ -200,7 +200,7 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
 
         var view = _shared.Cluster.View;
         var leader = view.LeaderOf(lane.Partition);
-        if (leader == NodeId.None || _shared.Cluster.AddressOf(leader) is null)
+        if (leader == NodeId.None || _shared.Cluster.AddressOf(leader) is not { } address)
         {
             lane.ViewNumber = Math.Max(lane.ViewNumber, view.Number);
             SeekLeader(lane);
@@ -212,7 +212,7 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
             link = _nodes[leader] = new NodeLink(leader);
         }
 
-        if (link.State == NodeLinkState.Open)
+        if (link.State == NodeLinkState.Open && link.Address == address)
         {
             (lane.Link, lane.ViewNumber) = (link, view.Number);
             return link;
@@ -222,7 +222,12 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
         WaitInLine(link, lane);
         if (link.State == NodeLinkState.Idle)
         {
-            OpenLink(link);
+            OpenLink(link, address);
+        }
+        else if (link.State == NodeLinkState.Open)
+        {
+            // Another node may have the old address, and would keep the session open while it refuses every batch.
+            Self.Tell(new LinkLost(SessionError.None, $"the node has moved to {address}"), link.Actor);
         }
 
         return null;
@@ -248,13 +253,13 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
         }
     }
 
-    private void OpenLink(NodeLink link)
+    private void OpenLink(NodeLink link, string address)
     {
         var request = new OpenProducer(_settings.IsIdempotent, _producerId, 0) { TransactionalId = _settings.TransactionalId };
-        var node = _shared.Cluster.WayTo(link.Node);
+        var node = _shared.Cluster.WayTo(address);
         var timeout = _shared.Cluster.Settings.ConnectTimeout;
         var actor = Context.Watch(Context.ActorOf(Props.Create(() => new SessionLinkActor(node, request, timeout))));
-        link.Opening(actor);
+        link.Opening(actor, address);
         _links.Add(actor, link);
     }
 
