@@ -52,6 +52,7 @@ internal static class Program
         ["tiered-clock-jumps"] = (seed, nodes, trace) => new ClockJumps(seed, nodes, trace) { IsTiered = true },
         ["stale-markers"] = (seed, nodes, trace) => new StaleMarkers(seed, nodes, trace),
         ["controller-failure"] = (seed, nodes, trace) => new ControllerFailure(seed, nodes, trace),
+        ["reused-addresses"] = (seed, nodes, trace) => new ReusedAddresses(seed, nodes, trace),
         ["long-timeouts"] = (seed, nodes, trace) => new LongTimeouts(seed, nodes, trace),
         ["admin-failover"] = (seed, nodes, trace) => new AdminFailover(seed, nodes, trace),
     };

@@ -84,6 +84,8 @@ public sealed class SimulationTests(ITestOutputHelper output)
             ("admin-failover", 3),
             ("delete-records", 3),
             ("long-timeouts", 1),
+            ("reused-addresses", 2),
+            ("reused-addresses --seed 4", 1),
             ("controller-failure", 3),
             ("controller-failure --nodes 5", 2),
             ("slow-disks", 2),

@@ -5,7 +5,8 @@ namespace ActorBroker.Simulation.Network;
 /// <summary>A computer on the network. It outlives the processes that run on it.</summary>
 internal sealed class Host(string name)
 {
-    public string Name { get; } = name;
+    /// <summary>Its address, which may change while no process runs.</summary>
+    public string Name { get; set; } = name;
 
     /// <summary>The process that runs now; null: none does.</summary>
     public Machine? Machine { get; set; }

@@ -12,6 +12,8 @@ internal abstract class ClusterScenario(int seed, int nodeCount, Trace trace, st
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100);
     private readonly List<string> _problems = [];
+    private Gossip _gossip = null!;
+    private byte _twins;
 
     public IReadOnlyList<string> Problems => _problems;
 
@@ -60,6 +62,15 @@ internal abstract class ClusterScenario(int seed, int nodeCount, Trace trace, st
         return true;
     }
 
+    /// <summary>Another machine with a node's ID and an empty disk. It is not started, and not among <see cref="Nodes"/>.</summary>
+    protected Node AddTwin(Node node, string address)
+    {
+        var twin = new Node(World, Network, _gossip, node.Id, settings, Lie.None) { Rack = node.Rack, Generation = ++_twins };
+        twin.Host.Name = address;
+        _gossip.Add(twin);
+        return twin;
+    }
+
     /// <summary>Cuts the links between a node and its peers. Clients still reach it.</summary>
     /// <param name="inboundOnly">The peers still receive what the node sends.</param>
     /// <returns>An action that restores the links.</returns>
@@ -97,7 +108,7 @@ internal abstract class ClusterScenario(int seed, int nodeCount, Trace trace, st
     {
         Network = new VirtualNetwork(World);
         var bucket = IsTiered ? new VirtualBucket(World) : null;
-        var gossip = new Gossip(World, Network);
+        var gossip = _gossip = new Gossip(World, Network);
         Nodes = [.. Enumerable.Range(1, nodeCount)
             .Select(id => new Node(World, Network, gossip, new NodeId(id), settings, Lie.None) { Rack = RackOf(id), Bucket = bucket })];
         var started = Nodes[..InitialNodes];

@@ -30,12 +30,14 @@ internal sealed class Gossip(VirtualWorld world, VirtualNetwork network)
     /// <summary>Since when machines want to join.</summary>
     private readonly Dictionary<Machine, TimeSpan> _waiting = [];
 
+    private readonly List<Node> _added = [];
+
     /// <param name="nodes">The first of them founds the cluster, whenever nobody else is there; the others, when they have waited for long enough.</param>
     public void Begin(IReadOnlyList<Node> nodes)
     {
-        for (var turn = 0; turn < nodes.Count; turn++)
+        foreach (var (turn, node) in nodes.Concat(_added).Index())
         {
-            Join(nodes[turn], turn);
+            Join(node, turn);
         }
 
         Hear();
@@ -50,6 +52,9 @@ internal sealed class Gossip(VirtualWorld world, VirtualNetwork network)
 
         world.After(Heartbeat, null, () => Begin(nodes));
     }
+
+    /// <summary>Lets one more node join once it runs.</summary>
+    public void Add(Node node) => _added.Add(node);
 
     /// <summary>Of an actor that tells its parent who is there.</summary>
     public Props MembersOf(Node node)
@@ -68,9 +73,9 @@ internal sealed class Gossip(VirtualWorld world, VirtualNetwork network)
             return;
         }
 
-        if (_members.RemoveAll(member => member.Node == node) > 0)
+        if (_members.RemoveAll(member => member.HostName == node.Host.Name) > 0)
         {
-            return;    // its old self is forgotten first; it asks again
+            return;    // the previous process at its address is forgotten first; it asks again
         }
 
         _waiting.TryAdd(machine, world.Now);
@@ -122,12 +127,13 @@ internal sealed class Gossip(VirtualWorld world, VirtualNetwork network)
     /// <param name="suspicions">For each member, the members that find it unreachable.</param>
     private ImmutableArray<ClusterMember> SeenBy(Node node, ILookup<Member, Member> suspicions)
     {
-        var self = _members.Find(member => member.Node == node);
+        var self = _members.Find(member => member.Node == node && member.HostName == node.Host.Name);
         return self is null ? [] : [.. _members.Select(who => new ClusterMember(
-            RemoteProvider.AddressOf(who.Node.Host.Name),
+            RemoteProvider.AddressOf(who.HostName),
             who.Node.Id,
             MemberStatus.Up,
-            who == self || !suspicions[who].Any(by => Hears(self, by, Unreachable))))];
+            who == self || !suspicions[who].Any(by => Hears(self, by, Unreachable)),
+            who.Folder))];
     }
 
     private sealed class Member(Node node, Machine machine)
@@ -135,6 +141,10 @@ internal sealed class Gossip(VirtualWorld world, VirtualNetwork network)
         public Node Node { get; } = node;
 
         public Machine Machine { get; } = machine;
+
+        public string HostName { get; } = node.Host.Name;
+
+        public Guid Folder { get; } = node.FolderId;
 
         public bool IsUp => Node.Machine == Machine;
     }

@@ -28,6 +28,11 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
 
     public NodeId Id { get; } = id;
 
+    /// <summary>Tells apart the machines that have one node ID.</summary>
+    public byte Generation { get; init; }
+
+    public Guid FolderId => new(Id.Value, (short)_folders, Generation, new byte[8]);
+
     public string Rack { get; init; } = $"rack-{id}";
 
     public Host Host { get; } = network.Add($"node-{id}");
@@ -99,7 +104,7 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
 
         NodeStorage.Register(machine.System, storage);
         IReadOnlyList<IClientListener> listeners = [Host.Listener!];
-        var image = new NodeImage(Id, Host.Name, Port, Rack, RemoteProvider.AddressOf(Host.Name).ToString(), FolderId: new Guid(Id.Value, (short)_folders, 0, new byte[8]));
+        var image = new NodeImage(Id, Host.Name, Port, Rack, RemoteProvider.AddressOf(Host.Name).ToString(), FolderId: FolderId);
         (Metadata, Directory) = (new(), new());
         var views = new NodeViews(Metadata, Directory, null);
         var secret = new byte[PeerKey.Bytes];
@@ -204,5 +209,5 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
     }
 
     /// <summary>Each time another one, in all lives of all nodes.</summary>
-    private Guid NewId() => new(++_ids, (short)Id.Value, 0, new byte[8]);
+    private Guid NewId() => new(++_ids, (short)Id.Value, Generation, new byte[8]);
 }
