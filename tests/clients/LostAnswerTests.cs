@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using ActorBroker.Clients.Acceptance.Drivers;
 using ActorBroker.Clients.Acceptance.Programs;
 using ActorBroker.Clients.Acceptance.Records;
@@ -27,6 +28,28 @@ public sealed class LostAnswerTests
     [InlineData("kafka-java", "none")]
     public Task A_retry_is_not_written_again_by_a_node_that_was_killed_in_between(string name, string codec) =>
         RunAsync(name, codec, new HashSet<int> { 40, 160 }, killNode: true);
+
+    /// <summary>librdkafka gives the aborted batch's sequence number to the next one. The Java client finishes its retry first.</summary>
+    [SkippableTheory]
+    [InlineData("confluent-kafka", true)]
+    [InlineData("kafka-java", false)]
+    public async Task The_transaction_after_an_abort_with_a_lost_response_is_stored_whole(string name, bool reusesSequence)
+    {
+        var client = (ScriptDriver)await ClientDrivers.RequireAsync(name);
+        await using var proxy = new AnswerLosingProxy(new HashSet<int> { 1 });
+        await using var node = await NodeProcess.StartAsync(
+            string.Create(CultureInfo.InvariantCulture, $"broker.kafka.advertised-port={proxy.Port}"));
+        proxy.PassTo(node.Port, whenLost: () => Task.CompletedTask);
+        await node.CreateTopicAsync("aborted", 1);
+        var broker = string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{proxy.Port}");
+
+        var output = await client.AbortAndCommitAsync(broker, "aborted");
+
+        var received = await client.ConsumeAsync(broker, ["aborted"], countMin: 1);
+        Assert.Equal(["first", "second"], received.Select(record => Encoding.UTF8.GetString(record.Value!)));
+        Assert.Equal(1, proxy.AnswersLost);
+        Assert.Equal(reusesSequence, output.Contains("refused UNKNOWN_PRODUCER_ID", StringComparison.Ordinal));
+    }
 
     private static async Task RunAsync(string name, string codec, HashSet<int> lose, bool killNode)
     {

@@ -68,6 +68,24 @@ internal sealed class ProducerState(long producerId, short epoch)
         return firstSequence == Following(last) ? AppendVerdict.Appended : AppendVerdict.OutOfOrderSequence;
     }
 
+    /// <summary>Whether a batch begins with a sequence number that a finished transaction has used in the same epoch.</summary>
+    /// <remarks>librdkafka and kafkajs reuse the numbers of a batch whose response was lost before an abort. Such a batch is no duplicate,
+    /// because the stored one is not part of its transaction. Nor can it be appended: it may be a late retry of the stored one.</remarks>
+    public bool ReusesEndedSequence(BatchView batch, Offset copiedEnd)
+    {
+        if (batch.ProducerEpoch != Epoch || batch.BaseSequence < 0) return false;
+
+        // LastEndAt misses an operator's markers, which have no number, so transactions go by their own start.
+        var endedBefore = !batch.IsTransactional ? LastEndAt
+            : TransactionStart == Offset.None ? new Offset(long.MaxValue) : TransactionStart;
+        for (var i = 0; i < BatchCount && _batches[i].BaseOffset < endedBefore; i++)
+        {
+            if (_batches[i].BaseOffset >= copiedEnd && _batches[i].Covers(batch.BaseSequence)) return true;
+        }
+
+        return false;
+    }
+
     /// <summary>Decides about the marker that is to end the producer's transaction.</summary>
     /// <param name="original">The marker that did, for <see cref="AppendVerdict.Duplicate"/>.</param>
     public AppendVerdict Judge(short epoch, TransactionEnd end, out ProducerBatch original, Offset copiedEnd = default)

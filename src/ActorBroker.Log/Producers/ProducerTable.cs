@@ -47,6 +47,7 @@ internal sealed class ProducerTable(AbortedTransactions? aborted = null)
 
         if (batch.IsControl) return state.Judge(batch.ProducerEpoch, TransactionEnd.Of(batch), out original, CopiedEnd);
         if (!batch.IsTransactional && state.TransactionStart != Offset.None) return AppendVerdict.OutsideOfTransaction;
+        if (state.ReusesEndedSequence(batch, CopiedEnd)) return AppendVerdict.SequenceReused;
         return state.Judge(batch.ProducerEpoch, batch.BaseSequence, batch.LastSequence, out original, CopiedEnd);
     }
 

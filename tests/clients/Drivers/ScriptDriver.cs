@@ -41,6 +41,9 @@ internal class ScriptDriver(string name, ClientProgram program, Func<Task<string
             [.. line[1..], "group", $"broker={broker}", $"topics={topic}", $"group={group}", $"count={count}", "hold=true", .. more]);
     }
 
+    /// <summary>Aborts a transaction once its first response is lost, and then commits "first" and "second".</summary>
+    public Task<string> AbortAndCommitAsync(string broker, string topic) => RunAsync(["abort", $"broker={broker}", $"topic={topic}"]);
+
     /// <summary>One administrative action; returns its lines of output.</summary>
     public async Task<IReadOnlyList<string>> AdministerAsync(string broker, params string[] arguments)
     {

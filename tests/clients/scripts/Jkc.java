@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.apache.kafka.clients.admin.Admin;
@@ -49,6 +50,7 @@ final class Jkc {
         Jkc client = new Jkc(Arrays.copyOfRange(arguments, 1, arguments.length));
         boolean isGood = switch (arguments[0]) {
             case "produce" -> client.options.containsKey("transaction") ? client.produceInTransactions() : client.produce();
+            case "abort" -> client.abortAndCommit();
             case "consume" -> client.consume();
             case "group" -> client.readInGroup();
             case "admin" -> client.administer();
@@ -111,6 +113,30 @@ final class Jkc {
                     end.run();
                 }
             }
+        }
+
+        return true;
+    }
+
+    /** Aborts a transaction whose batch has lost its response, and then commits another. */
+    private boolean abortAndCommit() {
+        String topic = options.get("topic");
+        try (KafkaProducer<byte[], byte[]> producer = newProducer(Map.of("transactional.id", "aborting", "retry.backoff.ms", 1000))) {
+            producer.initTransactions();
+            producer.beginTransaction();
+            producer.send(new ProducerRecord<>(topic, "aborted".getBytes(StandardCharsets.UTF_8)));
+            while (producer.metrics().entrySet().stream().noneMatch(
+                metric -> metric.getKey().name().equals("record-retry-total") && (double) metric.getValue().metricValue() > 0)) {
+                LockSupport.parkNanos(10_000_000);
+            }
+
+            producer.abortTransaction();
+            producer.beginTransaction();
+            for (String value : List.of("first", "second")) {
+                producer.send(new ProducerRecord<>(topic, value.getBytes(StandardCharsets.UTF_8)));
+            }
+
+            producer.commitTransaction();
         }
 
         return true;

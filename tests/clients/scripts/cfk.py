@@ -3,7 +3,7 @@ import os
 import sys
 import time
 
-from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, Producer, TopicPartition
+from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, KafkaException, Producer, TopicPartition, libversion
 from confluent_kafka.admin import AdminClient, NewPartitions, NewTopic
 
 import records
@@ -165,6 +165,34 @@ def admin():
     return 0
 
 
-status = {'produce': produce, 'consume': consume, 'group': group, 'admin': admin}[COMMAND]()
+def abort():
+    """Aborts a transaction whose batch awaits its retry, and then commits two batches in flight together."""
+    errors = []
+    backoff = {'retry.backoff.ms': 5000, **({'retry.backoff.max.ms': 5000} if libversion()[1] >= 0x02030000 else {})}
+    producer = Producer({
+        'bootstrap.servers': BROKER, 'transactional.id': 'aborting', 'batch.num.messages': 1, 'error_cb': errors.append, **backoff})
+    producer.list_topics(OPTIONS['topic'], 30)
+    producer.init_transactions(60)
+    producer.begin_transaction()
+    producer.produce(OPTIONS['topic'], 'aborted')
+    while not errors:
+        producer.poll(0.1)
+    producer.poll(0.5)    # the disconnect is reported before the batch is queued again
+    producer.abort_transaction(60)
+    while True:
+        producer.begin_transaction()
+        try:
+            for value in ('first', 'second'):
+                producer.produce(OPTIONS['topic'], value)
+            producer.commit_transaction(60)
+            return 0
+        except KafkaException as failure:
+            if not failure.args[0].txn_requires_abort():
+                raise
+            print('refused', failure.args[0].name())
+            producer.abort_transaction(60)
+
+
+status = {'abort': abort, 'produce': produce, 'consume': consume, 'group': group, 'admin': admin}[COMMAND]()
 sys.stdout.flush()
 os._exit(status)
