@@ -397,6 +397,30 @@ public sealed class PartitionLog : IDisposable
     /// tombstones were left.</summary>
     public bool HasCleaningAhead => Marks.To < _segments.Active.BaseOffset || Marks.FirstTombstone != Offset.None;
 
+    /// <summary>When the active segment began, by its first timestamp; null if it is empty.</summary>
+    /// <remarks>The last write stands in for a timestamp that cannot be the time of writing, as in a backfill.</remarks>
+    public long? ActiveSinceMs
+    {
+        get
+        {
+            if (_segments.Active.SizeInBytes == 0) return null;
+            var (first, written) = (_segments.Active.FirstTimestamp(), _segments.Active.LastWriteMs(Time()));
+            return first >= 0 && first <= written && written - first <= Settings.SegmentAge.TotalMilliseconds ? first : written;
+        }
+    }
+
+    /// <summary>Closes the active segment, which must not be empty, so that it can be compacted after the next flush.</summary>
+    public void Roll()
+    {
+        EnsureUsable();
+        Check.That(_staged.Count == 0);
+        Change(() =>
+        {
+            _segments.Roll(Settings);
+            OnRolled();
+        });
+    }
+
     /// <summary>Whether compaction has something to do that is worth it.</summary>
     public bool IsCleaningDue(CleaningRules rules)
     {

@@ -123,6 +123,32 @@ public sealed class TransactionsOverKafkaTests
     }
 
     [Fact]
+    public async Task An_open_transaction_times_out_after_a_restart_without_any_request_of_its_producer()
+    {
+        using var folder = new TemporaryFolder();
+        var options = new BrokerNodeOptions { DataFolder = folder.Path };
+        await using (var node = await BrokerNode.StartAsync(options))
+        {
+            await using var client = await KafkaClient.ConnectAsync(node);
+            await client.CreateTopicAsync("t");
+            var producer = new TransactionalClient(client, "abandoned");
+            await producer.BeginAsync();
+            await WriteAsync(producer, "t", "open");
+        }
+
+        var later = new FakeTimeProvider(DateTimeOffset.UtcNow);
+        await using var again = await BrokerNode.StartAsync(options with { Clock = later });
+        await using var reader = await KafkaClient.ConnectAsync(again);
+
+        await Eventually.TrueAsync(async () =>
+        {
+            var hasEnded = await EndsAsync(reader) == (2, 2);
+            later.Advance(TimeSpan.FromSeconds(5));
+            return hasEnded;
+        });
+    }
+
+    [Fact]
     public async Task A_groups_positions_count_when_their_transaction_is_committed()
     {
         await using var node = await BrokerNode.StartAsync();

@@ -3,6 +3,7 @@ using ActorBroker.Partitions.States;
 using ActorBroker.Partitions.Tiering;
 using ActorBroker.Raft;
 using ActorBroker.Replication;
+using ActorBroker.Storage;
 using Akka.Actor;
 
 namespace ActorBroker.Partitions.Upkeep;
@@ -108,6 +109,12 @@ internal sealed class LogUpkeep(PartitionActor actor, ReplicatedLog raft, Partit
         var isTime = _cleaning is null || message is ApplyRetention or CleaningTick or Reconfigure;
         if (isTime || message is Flushed)
         {
+            if (isTime)
+            {
+                leader?.WriteCollected();
+                RollIfDue();
+            }
+
             _cleaning ??= new CleaningRole(log, actor.Identity, actor.Logger, actor.ActorContext);
             _cleaning.Consider(actor.Topic, TombstonesMax, isTime);
         }
@@ -119,6 +126,26 @@ internal sealed class LogUpkeep(PartitionActor actor, ReplicatedLog raft, Partit
             _announced = TombstonesMax;
             leader.WriteCollected();
             raft.Wake();
+        }
+    }
+
+    private void RollIfDue()
+    {
+        var storage = actor.Identity.Storage;
+        if (raft.IsBusy || raft.IsFlushing || log.StagedEnd > log.Offsets.HighWatermark || storage.Space.Pressure == DiskPressure.Critical
+            || !UncompactedTail.Of(log).IsRollDue(actor.Topic, log.SizeInBytes, UpkeepTime.Of(storage.Clock).DeletionMs))
+        {
+            return;
+        }
+
+        log.Roll();
+        if (log.Offsets.Flushed < log.Offsets.End)
+        {
+            flushes.Flush();
+        }
+        else
+        {
+            log.Flush();    // only the indexes are left, for which no background flush starts
         }
     }
 }

@@ -6,11 +6,11 @@ namespace ActorBroker.Partitions.Upkeep;
 /// <summary>What compaction has not reached in a log. The active segment is never compacted, and without appends nothing else closes it.
 /// </summary>
 /// <param name="Bytes">0 if the active segment is empty.</param>
-/// <param name="SinceMs">When the active segment began.</param>
+/// <param name="SinceMs">See <see cref="PartitionLog.ActiveSinceMs"/>.</param>
 internal readonly record struct UncompactedTail(long Bytes, long SinceMs)
 {
     public static UncompactedTail Of(PartitionLog log) =>
-        log.Oldest is (var since, _) ? new(log.BytesFrom(Offset.Max(log.CleanedTo, log.Offsets.Start)), since) : default;
+        log.ActiveSinceMs is { } since ? new(log.BytesFrom(Offset.Max(log.CleanedTo, log.Offsets.Start)), since) : default;
 
     /// <summary>Whether closed segments have records or tombstones that compaction will remove, now or later.</summary>
     public static bool HasClosedSegments(PartitionLog log) => log.SegmentCount > 1 && log.HasCleaningAhead;
