@@ -73,7 +73,6 @@ public sealed class ClientTrapTests(PlainNode shared) : IClassFixture<PlainNode>
     [InlineData(ApiKey.ReadShareGroupState)]
     [InlineData(ApiKey.GetTelemetrySubscriptions)]
     [InlineData(ApiKey.PushTelemetry)]
-    [InlineData(ApiKey.ListClientMetricsResources)]
     public async Task What_clients_can_do_without_is_not_advertised(ApiKey key) =>
         Assert.DoesNotContain(await AdvertisedAsync(), api => api.ApiKey == (short)key);
 

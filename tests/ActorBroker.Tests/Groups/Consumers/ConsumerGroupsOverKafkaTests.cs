@@ -204,6 +204,22 @@ public sealed class ConsumerGroupsOverKafkaTests : IAsyncLifetime
         Assert.Equal(error, (ErrorCode)(await AskAsync(Beat("g", "me", 0), 1)).ErrorCode);
     }
 
+    [Fact]
+    public async Task The_revocation_after_a_subscription_change_reaches_librdkafka_late_but_whole()
+    {
+        var hello = new ApiVersionsRequest { ClientSoftwareName = "librdkafka", ClientSoftwareVersion = "1" };
+        await _client.AskAsync<ApiVersionsResponse>(hello, 3);
+        await AskAsync(Join("g", "me"), 1);
+        var change = Beat("g", "me", 1);
+        change.SubscribedTopicNames = [];
+        var began = TimeProvider.System.GetTimestamp();
+
+        var revoking = await AskAsync(change, 1);
+
+        Assert.True(TimeProvider.System.GetElapsedTime(began) >= TimeSpan.FromMilliseconds(80));
+        Assert.Equal((0, 0), (revoking.ErrorCode, revoking.Assignment!.TopicPartitions.Count));
+    }
+
     private static ConsumerGroupHeartbeatRequest Join(string group, string member, Action<ConsumerGroupHeartbeatRequest>? change = null)
     {
         var request = new ConsumerGroupHeartbeatRequest
