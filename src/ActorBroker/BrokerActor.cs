@@ -70,6 +70,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly IActorRef _partitions;
     private readonly IActorRef _controller;
+    private readonly IActorRef _clock;
     private readonly IActorRef _groups;
     private readonly IActorRef _transactions;
     private readonly List<IActorRef> _waitingForReady = [];
@@ -108,6 +109,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         var serializer = new ControllerSerializer((ExtendedActorSystem)Context.System) { IsForLinks = true };
         var transportSettings = new PeerTransportSettings(identity, Address.Parse(node.AkkaAddress), world.Members, serializer, clock);
         var transport = Context.ActorOf(PeerTransportActor.Props(transportSettings, peers), "transport");
+        _clock = Context.ActorOf(ClockActor.Props(self, storage, image, transport, events), "clock");
         _controller = StartController(node, world, new LocalNode(Self, partitions, transport, watch, image, directory, storage));
         var (groups, metadata, served) = (settings.Groups with { NewId = world.NewId, Events = events }, SeenByClients(), faults?.Partitions ?? directory);
         _groups = Context.ActorOf(Props.Create(() => new GroupsActor(self, groups, metadata, served, clock)), "groups");
@@ -187,6 +189,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         Receive<MajorityReach>(reach => _events?.AddOutage(reach.Lost));
         Receive<WriteEvent>(command => EventWriter().Tell(command));
         Receive<IDeadLetterMessage>(deadLetters.Forward);
+        Receive<IClockRpc>(_clock.Forward);
         Receive<IShareRpc>(_services.Shares.Forward);
         Receive<INodeLetter>(_transactions.Forward);
         Receive<ClusterLeft>(_ => OnLeft());
@@ -211,6 +214,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         }
 
         _started = started.Image;
+        _clock.Tell(new CompareClocks());
         foreach (var topic in started.Image.Topics.Values)
         {
             foreach (var partition in topic.Partitions)

@@ -265,6 +265,7 @@ public sealed class BrokerNode : IAsyncDisposable
             shortage)
         {
             LeaderlessPartitions = leaderless,
+            Clock = ClusterClock.ReadingsOf(NodeStorage.Of(System).Clock).Problem,
         };
     }
 
@@ -320,7 +321,9 @@ public sealed class BrokerNode : IAsyncDisposable
         system.RegisterOnTermination(() => (clock as IDisposable)?.Dispose());
         var bucket = new NodeBucket(settings.ObjectStore, options.Files!, data.Path, clock, options.ObjectStore);
         system.RegisterOnTermination(bucket.Dispose);
-        var storage = new NodeStorage(options.Files!, data.Path, clock) { Bucket = bucket };
+        var isTrusted = options is { Clock: not null, ChecksClock: false };
+        var nodeClock = isTrusted ? clock : ClusterClock.Open(clock, settings.Clock, options.Files!, data.Path);
+        var storage = new NodeStorage(options.Files!, data.Path, nodeClock) { Bucket = bucket };
         try
         {
             storage.TakeOver();
@@ -415,6 +418,9 @@ public sealed record NodeHealth(
 {
     /// <summary>The number of partitions that have a replica on this node and no leader.</summary>
     public int LeaderlessPartitions { get; init; }
+
+    /// <summary>What is wrong with the node's clock, or null. The node still serves clients, so this does not degrade its status.</summary>
+    public string? Clock { get; init; }
 }
 
 /// <summary>A partition that failed after a storage error.</summary>

@@ -53,4 +53,7 @@ public sealed record BrokerNodeOptions
     /// <summary>The clock; null for the system's. A FakeTimeProvider set to the present controls the expiry of records, offsets and
     /// sessions. Requests are served even while it stands still.</summary>
     public TimeProvider? Clock { get; init; }
+
+    /// <summary><see cref="Clock"/> stands for the machine's clock, which may be wrong. Otherwise the node trusts it.</summary>
+    internal bool ChecksClock { get; init; }
 }

@@ -55,6 +55,8 @@ public sealed class ControllerSerializer(ExtendedActorSystem system) : Serialize
         ["written"] = typeof(WrittenForNode),
         ["store-share-state"] = typeof(StoreShareState),
         ["share-state-stored"] = typeof(ShareStateStored),
+        ["clock-request"] = typeof(ClockRequest),
+        ["clock-response"] = typeof(ClockResponse),
         ["find-share-ends"] = typeof(FindShareEnds),
         ["share-ends-found"] = typeof(ShareEndsFound),
     };

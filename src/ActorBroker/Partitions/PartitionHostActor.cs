@@ -265,7 +265,7 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
 
     private void OnApplyRetention(ApplyRetention command)
     {
-        var now = _node.Storage.Clock.GetUtcNow().ToUnixTimeMilliseconds();
+        var now = Log.UpkeepTime.Of(_node.Storage.Clock);
         foreach (var partition in _registry.All)
         {
             partition.Apply(command, now, Self);

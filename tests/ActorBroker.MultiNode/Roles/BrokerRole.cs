@@ -142,7 +142,8 @@ internal static class BrokerRole
 
             try
             {
-                var node = await BrokerNode.StartAsync(new BrokerNodeOptions { IsEmbedded = false, Config = config, Clock = clock }, stop);
+                var options = new BrokerNodeOptions { IsEmbedded = false, Config = config, Clock = clock, ChecksClock = true };
+                var node = await BrokerNode.StartAsync(options, stop);
                 _node.SetResult(node);
                 return node;
             }

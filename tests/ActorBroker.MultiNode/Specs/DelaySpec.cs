@@ -48,9 +48,11 @@ public sealed class DelaySpec(ITestOutputHelper output)
         await cluster.AwaitImagesAsync(image => image.IsWhole(3), "all nodes are there");
         await client.Admin.MovePartitionsAsync([new TopicPartition(Retry, 0)], [new NodeId(leader)]);
         await cluster.AwaitImagesAsync(image => image.Topic(Retry)!.Partitions[0] is { Replicas: [var only], IsMoving: false } && only == leader, "it is the only replica");
-        await cluster[leader].StepClockAsync(TimeSpan.FromHours(1));
+        await Task.WhenAll(cluster.Nodes.Select(node => node.StepClockAsync(TimeSpan.FromHours(1))));
         await ReadAsync(2 * Count);
-        await cluster[leader].StepClockAsync(TimeSpan.Zero);
+        await Task.WhenAll(cluster.Nodes.Select(node => node.StepClockAsync(TimeSpan.Zero)));
+        await cluster.AwaitAllAsync(
+            async node => await client.Admin.DescribeFiguresAsync(new NodeId(node.Id)) is { ClockProblem: null }, "all trust their clocks");
         await SendAsync("last", _ => new(DeliveryHeaders.After, "10"u8.ToArray()));
         await ReadAsync(3 * Count);
 

@@ -62,6 +62,8 @@ internal static class ControllerSamples
         new StoreShareState(new ShareKey("g", Guid.AllBitsSet, 1), 2, Guid.AllBitsSet, 3, [0, 1]),
         new ShareStateStored(new ShareKey("g", Guid.AllBitsSet, 1), Guid.AllBitsSet, 3, ShareStoreOutcome.Fenced, null),
         new FindShareEnds(Guid.AllBitsSet, Guid.AllBitsSet, [0, 1]),
+        new ClockRequest(7),
+        new ClockResponse(2, 7, 1_700_000_000_000, 1_700_000_000_001, null),
         new ShareEndsFound(Guid.AllBitsSet, [7, -1]),
         new DeadLettersPassed(new Guid(1, 2, 3, new byte[8]), "no leader"),
         new PartitionsTold("tx", 9, [new TopicPartition("orders", 1)]),

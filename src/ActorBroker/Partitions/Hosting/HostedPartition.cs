@@ -11,6 +11,8 @@ namespace ActorBroker.Partitions.Hosting;
 /// <param name="route">Where others reach it.</param>
 internal sealed class HostedPartition(TopicPartition name, Guid topicId, TopicSettings settings, Assign assigned, PartitionRef route)
 {
+    private bool _isRedated;
+
     public TopicPartition Name => name;
 
     public Guid TopicId => topicId;
@@ -96,8 +98,9 @@ internal sealed class HostedPartition(TopicPartition name, Guid topicId, TopicSe
     public void SendAssignment() => Actor.Tell(Assigned with { IsGroup = IsGroup });
 
     /// <summary>Activates it only if there may be something to delete.</summary>
-    public void Apply(ApplyRetention command, long nowMs, IActorRef host)
+    public void Apply(ApplyRetention command, Log.UpkeepTime time, IActorRef host)
     {
+        var nowMs = time.DeletionMs;
         if (Actor is { } actor)
         {
             actor.Tell(command);
@@ -105,6 +108,12 @@ internal sealed class HostedPartition(TopicPartition name, Guid topicId, TopicSe
         else if (!IsLeaving && Closed is { } log
             && (log.IsRetentionDue(Settings, nowMs) || log.IsTieringDue(Settings, nowMs) || log.IsCompactionDue(Settings, nowMs)))
         {
+            Route.Tell(command, host);
+        }
+        else if (!IsLeaving && !_isRedated && Closed is { } closed && time.IsFuture(closed.OldestMs))
+        {
+            // An earlier version has summarized a future timestamp. The open log knows when that record was written.
+            _isRedated = true;
             Route.Tell(command, host);
         }
     }

@@ -1,0 +1,16 @@
+using ActorBroker.Replication;
+
+namespace ActorBroker.Membership;
+
+/// <summary>A peer RPC that compares clocks. Sent only in a cluster of version <see cref="Since"/> or later.</summary>
+internal interface IClockRpc : INodeLetter
+{
+    const int Since = 10;
+}
+
+/// <summary>Request for a node's time. Answered by <see cref="ClockResponse"/>.</summary>
+/// <param name="SentMs">The sender's monotonic time, which identifies the round.</param>
+internal sealed record ClockRequest(long SentMs) : IClockRpc;
+
+/// <summary>Reply to <see cref="ClockRequest"/>, with the times of a <see cref="Storage.ClockSample"/> in milliseconds since 1970.</summary>
+internal sealed record ClockResponse(int Node, long SentMs, long MachineMs, long? EstimateMs, long? SupportedMs) : IClockRpc;
