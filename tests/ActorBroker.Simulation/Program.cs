@@ -38,6 +38,8 @@ internal static class Program
         ["full-disks"] = (seed, nodes, trace) => new FullDisks(seed, nodes, trace),
         ["idle-replicas"] = (seed, nodes, trace) => new IdleReplicas(seed, nodes, trace),
         ["missed-changes"] = (seed, nodes, trace) => new MissedChanges(seed, nodes, trace),
+        ["impatient-operator"] = (seed, nodes, trace) => new ImpatientOperator(seed, nodes, trace),
+        ["lost-records"] = (seed, nodes, trace) => new LostRecords(seed, Math.Max(nodes, 5), trace),
         ["slow-opens"] = (seed, nodes, trace) => new SlowOpens(seed, nodes, trace),
         ["delete-records"] = (seed, nodes, trace) => new RecordDeletions(seed, nodes, trace),
         ["tables"] = (seed, nodes, trace) => new TableWriters(seed, nodes, trace) { IsTiered = true },
