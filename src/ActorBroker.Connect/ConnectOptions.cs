@@ -12,10 +12,10 @@ public sealed record ConnectOptions
     /// <summary>The worker's name in connector status.</summary>
     public string Worker { get; init; } = $"{Environment.MachineName}/{Environment.ProcessId}";
 
-    /// <summary>Connectors read and write files below these only; relative paths begin at the first.</summary>
+    /// <summary>The only folders in which connectors may read and write files. Relative paths resolve against the first.</summary>
     public IReadOnlyList<string> Folders { get; init; } = ["connect"];
 
-    /// <summary>Where <c>{file:NAME}</c> is looked for.</summary>
+    /// <summary>The folder in which <c>{file:NAME}</c> is resolved.</summary>
     public string SecretsFolder { get; init; } = "connect-secrets";
 
     /// <summary>Time between lag measurements.</summary>

@@ -5,7 +5,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Connect;
 
-/// <summary>Runs its share of a group's connectors, for the cluster of an actor system's <see cref="BrokerClient"/>. A cluster that is away is waited for.</summary>
+/// <summary>Runs this worker's share of a group's connectors, using the actor system's <see cref="BrokerClient"/>. Waits while the cluster is unreachable.</summary>
 public sealed class ConnectWorker : IAsyncDisposable
 {
     /// <summary>Name of the meter with the connectors' lag and health.</summary>
@@ -25,7 +25,7 @@ public sealed class ConnectWorker : IAsyncDisposable
         return new ConnectWorker(system.ActorOf(Props.Create(() => new WorkerActor(site))), site.Meter);
     }
 
-    /// <summary>Stops its connectors, and leaves them to the other workers. Takes a few seconds at most.</summary>
+    /// <summary>Stops this worker's connectors, so that other workers can take them over. Takes a few seconds at most.</summary>
     public async ValueTask DisposeAsync()
     {
         _actor.Tell(new Stop());

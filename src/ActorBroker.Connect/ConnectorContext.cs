@@ -2,7 +2,7 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Connect;
 
-/// <summary>What a connector is made with.</summary>
+/// <summary>The arguments of a connector's constructor.</summary>
 /// <param name="Lineage">An ID that changes when the connector's offsets are reset.</param>
 /// <param name="Client">Client of the cluster. The framework, not the connector, produces and consumes the records.</param>
 public sealed record ConnectorContext(string Name, string Lineage, ConnectorSettings Settings, BrokerClient Client, TimeProvider Clock);

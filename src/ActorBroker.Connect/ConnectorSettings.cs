@@ -5,10 +5,10 @@ using Akka.Configuration.Hocon;
 namespace ActorBroker.Connect;
 
 /// <summary>Reads a connector's settings and resolves their secrets. A setting that is never read is rejected as unknown.</summary>
-/// <remarks>Every method throws a <see cref="ConnectorException"/> for what is missing or cannot be used.</remarks>
+/// <remarks>Every method throws a <see cref="ConnectorException"/> for a missing or invalid setting.</remarks>
 public sealed partial class ConnectorSettings(IReadOnlyDictionary<string, string> given, ConnectOptions options)
 {
-    /// <summary>Whoever describes a connector could have any other variable of the worker sent to them.</summary>
+    /// <summary>Without a required prefix, a connector's author could exfiltrate any environment variable of the worker.</summary>
     private const string VariablePrefix = "CONNECT_";
     private readonly SortedSet<string> _known = new(StringComparer.Ordinal);
     private readonly HashSet<string> _secrets = [];
@@ -53,7 +53,7 @@ public sealed partial class ConnectorSettings(IReadOnlyDictionary<string, string
     /// <summary>Resolves a path, which must be inside <see cref="ConnectOptions.Folders"/> after following links.</summary>
     public string AllowedPath(string path) => Below(options.Folders, path, "actorbroker.connect.folders");
 
-    /// <summary>The full form of a path that lies in <see cref="ConnectOptions.SecretsFolder"/>, for certificates and keys.</summary>
+    /// <summary>Resolves the path of a certificate or key, which must be inside <see cref="ConnectOptions.SecretsFolder"/>.</summary>
     public string SecretPath(string path) => Below([options.SecretsFolder], path, "actorbroker.connect.secrets-folder");
 
     /// <summary>Redacts a secret from the connector's status and errors.</summary>
@@ -64,10 +64,10 @@ public sealed partial class ConnectorSettings(IReadOnlyDictionary<string, string
         return secret;
     }
 
-    /// <summary>Shows the value as it was given: not for settings that may have a password in them.</summary>
+    /// <summary>Creates the error for an invalid setting. The message includes the raw value, so do not use it for settings that may contain a password.</summary>
     public ConnectorException Wrong(string name, string what) => new($"the setting {name} = {given.GetValueOrDefault(name)} {what}");
 
-    /// <summary>A setting that is there, with the names of its secrets.</summary>
+    /// <summary>Returns the raw value of an existing setting, with its secret references unresolved.</summary>
     internal string Unresolved(string name) => given[name];
 
     internal string Resolve(string text) => SecretName().Replace(text, found => Conceal(ReadSecret(found.Groups[1].Value, found.Groups[2].Value)));
@@ -85,14 +85,15 @@ public sealed partial class ConnectorSettings(IReadOnlyDictionary<string, string
     private static string Below(IReadOnlyList<string> folders, string path, string setting)
     {
         string[] roots = [.. folders.Select(folder => Closed(Path.GetFullPath(folder)))];
-        return roots.Length > 0 && Path.GetFullPath(path, roots[0]) is var full && roots.Any(root => Closed(Real(full)).StartsWith(Closed(Real(root)), StringComparison.Ordinal))
+        var full = roots.Length > 0 ? Path.GetFullPath(path, roots[0]) : path;
+        return roots.Any(root => Closed(Real(full)).StartsWith(Closed(Real(root)), StringComparison.Ordinal))
             ? full
             : throw new ConnectorException($"{path} is outside of what connectors may use, [{string.Join(", ", roots)}]: see the worker's {setting}");
 
         static string Closed(string folder) => Path.EndsInDirectorySeparator(folder) ? folder : folder + Path.DirectorySeparatorChar;
     }
 
-    /// <summary>Where a path leads, step by step as the system goes: <c>..</c> behind a link is the folder above its target.</summary>
+    /// <summary>Resolves symbolic links one component at a time, as the OS does: <c>..</c> after a link is the parent of its target.</summary>
     private static string Real(string path, int links = 0)
     {
         const int LinksMax = 40;
@@ -127,7 +128,7 @@ public sealed partial class ConnectorSettings(IReadOnlyDictionary<string, string
         }
         catch (Exception cause) when (cause is FormatException or OverflowException or ArgumentException)
         {
-            // Told as one that is out of bounds.
+            // Reported below, like a value that is out of range.
         }
 
         throw Wrong(name, $"is not {what} from {min} to {max}");

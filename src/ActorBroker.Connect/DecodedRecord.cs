@@ -11,8 +11,8 @@ internal sealed record DecodedRecord(byte[]? Key, byte[]? Value, DataType? KeyTy
 {
     private static readonly ConditionalWeakTable<DataType, ImmutableDictionary<string, DataType>> Columns = [];
 
-    /// <summary>Why the record could not be decoded: a <see cref="FormatException"/> if that is its own fault.</summary>
-    /// <remarks>It takes effect only when the sink asks for the content, because a sink may be content with the bytes.</remarks>
+    /// <summary>Why the record could not be decoded: a <see cref="FormatException"/> if the record itself is invalid.</summary>
+    /// <remarks>Reported only if the sink reads the decoded content, because some sinks need only the bytes.</remarks>
     public Exception? Failure { get; init; }
 
     /// <exception cref="FormatException">The value is too large.</exception>
@@ -36,7 +36,7 @@ internal sealed record DecodedRecord(byte[]? Key, byte[]? Value, DataType? KeyTy
 
     public ImmutableDictionary<string, DataType> ColumnTypesOfKey() => ColumnsOf(KeyType);
 
-    /// <summary>A JSON property that its schema gives no type is plain JSON, and not a JSON column.</summary>
+    /// <summary>Omits properties that the schema leaves untyped: they are treated as schemaless JSON, not as JSON columns.</summary>
     private static ImmutableDictionary<string, DataType> ColumnsOf(DataType? row) => row is null ? [] : Columns.GetValue(row, type => type
         .Fields.Where(field => !ReferenceEquals(field.Type, JsonShape.Any.Type)).DistinctBy(field => field.Name)
         .ToImmutableDictionary(field => field.Name, field => field.Type.AsColumn()));

@@ -1,6 +1,6 @@
 namespace ActorBroker.Connect;
 
-/// <summary>An endless enumeration for which one can wait a while, do something else, and wait again.</summary>
+/// <summary>Wraps an endless async sequence so that a wait for the next item can time out and be resumed.</summary>
 internal sealed class Feed<T> : IAsyncDisposable
 {
     private readonly CancellationTokenSource _end;
@@ -14,17 +14,17 @@ internal sealed class Feed<T> : IAsyncDisposable
         (_items, _clock) = (items.GetAsyncEnumerator(_end.Token), clock);
     }
 
-    /// <returns>Whether there is something to <see cref="Take"/>.</returns>
+    /// <returns>Whether an item is ready for <see cref="Take"/>.</returns>
     /// <exception cref="ConnectorException">The enumeration has ended.</exception>
     public async ValueTask<bool> WaitAsync(TimeSpan patience)
     {
         _end.Token.ThrowIfCancellationRequested();
         _next ??= _items.MoveNextAsync().AsTask();
         if (!_next.IsCompleted && patience > TimeSpan.Zero) await Task.WhenAny(_next.WaitAsync(patience, _clock));
-        return _next.IsCompleted && (await _next ? true : throw new ConnectorException("the other side has ended the connection"));
+        return _next.IsCompleted && (await _next ? true : throw new ConnectorException("the server closed the connection"));
     }
 
-    /// <summary>The next item is not asked for before the next wait.</summary>
+    /// <summary>Returns the ready item. The next item is requested by the next wait.</summary>
     public T Take()
     {
         _next = null;

@@ -8,10 +8,10 @@ namespace ActorBroker.Connect;
 /// <summary>JSON as connectors read and write it.</summary>
 internal static class JsonText
 {
-    /// <summary>Letters stay letters: none of this goes into a page.</summary>
+    /// <summary>Does not escape non-ASCII or HTML characters: the output is never embedded in a web page.</summary>
     public static readonly JsonSerializerOptions Options = new(JsonSerializerDefaults.Web) { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, MaxDepth = 128 };
 
-    /// <summary>Reads what anybody may have written. Nothing that is asked of the result fails later.</summary>
+    /// <summary>Parses and fully validates untrusted input, so that later access to the result cannot throw.</summary>
     public static JsonObject? ObjectOf(ReadOnlySpan<byte> bytes, out string problem)
     {
         problem = "the value is not a JSON object";
@@ -25,7 +25,7 @@ internal static class JsonText
         {
             if (!Utf8.IsValid(bytes)) return null;
             var read = JsonNode.Parse(bytes, documentOptions: new() { AllowDuplicateProperties = false }) as JsonObject;
-            if (bytes.IndexOf("\\u"u8) >= 0) _ = read?.ToJsonString(Options);    // finds half a surrogate pair
+            if (bytes.IndexOf("\\u"u8) >= 0) _ = read?.ToJsonString(Options);    // throws for an unpaired surrogate
             return read;
         }
         catch (Exception cause) when (cause is JsonException or InvalidOperationException)

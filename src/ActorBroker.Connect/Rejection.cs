@@ -2,5 +2,5 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Connect;
 
-/// <summary>What is to become a dead letter.</summary>
+/// <summary>A rejected record, to be written to the dead letter topic.</summary>
 internal sealed record Rejection(byte[]? Key, byte[]? Value, IReadOnlyList<RecordHeader> Headers, string Origin, string Reason);

@@ -13,20 +13,20 @@ public enum RowAction
     Upsert,
     Delete,
 
-    /// <summary>All rows that came by the record's partition are gone.</summary>
+    /// <summary>Deletes all rows that came from the record's partition.</summary>
     Truncate,
 }
 
-/// <summary>What a record means for a table. It may be a change in Debezium's form, any other JSON object, or a tombstone.</summary>
-/// <param name="Key">The record's key if that is a JSON object; else the field <c>_key</c>, with its text or, where there is none, the record's place.</param>
+/// <summary>A record as a table operation. The record may be a Debezium change event, any other JSON object, or a tombstone.</summary>
+/// <param name="Key">The record's key if it is a JSON object. Otherwise the field <c>_key</c>, which holds the key as text, or the record's partition and offset if it has no key.</param>
 /// <param name="Fields">Empty unless it is an upsert.</param>
-/// <param name="Unchanged">Fields that are left out because they stay as they are.</param>
+/// <param name="Unchanged">Fields that are omitted because their values did not change.</param>
 public sealed record RowChange(ConsumeResult<byte[], byte[]> Record, RowAction Action, JsonObject Key, JsonObject Fields, IReadOnlyList<string> Unchanged)
 {
     /// <summary>The field of a row that lists <see cref="Unchanged"/>.</summary>
     internal const string UnchangedField = "_unchanged";
 
-    /// <summary>Headers that say: the value is a whole row of a database, whatever its fields are called.</summary>
+    /// <summary>Headers that mark the value as a whole database row, even if its fields resemble a change event.</summary>
     internal static readonly IReadOnlyList<RecordHeader> PlainRow = [new("actorbroker.row", [])];
 
     /// <summary>The record is a change in Debezium's form, or a <see cref="PlainRow"/>.</summary>
@@ -112,7 +112,7 @@ public sealed record RowChange(ConsumeResult<byte[], byte[]> Record, RowAction A
         bool IsPlain(string name) => !content.ColumnTypesOfKey().ContainsKey(name);
     }
 
-    /// <summary>Takes their list out of a row.</summary>
+    /// <summary>Removes the list of unchanged fields from a row, and returns it.</summary>
     internal static string[] TakeUnchanged(JsonObject row)
     {
         if (row[UnchangedField] is not JsonArray names) return [];

@@ -8,8 +8,8 @@ internal sealed class RowTopic(ConnectorSettings settings)
     private readonly string _topic = settings.Text("topic", "where the records go");
     private readonly IReadOnlyList<string> _key = settings.List("key");
 
-    /// <param name="row">The fields of the value; null: it has none.</param>
-    /// <returns>Why it cannot be added; null: it is.</returns>
+    /// <param name="row">The fields of the value; null if it has none.</param>
+    /// <returns>Why the record was rejected; null if it was added.</returns>
     public string? Add(SourceBatch batch, byte[] value, JsonObject? row)
     {
         if (_key.FirstOrDefault(name => row?[name] is null) is { } missing) return $"it has no field {missing}, which the setting key names";

@@ -6,7 +6,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Connect;
 
-/// <summary>Records for a sink, those of each partition in order.</summary>
+/// <summary>A batch of records for a sink, in order within each partition.</summary>
 /// <param name="starts">See <see cref="Starts"/>.</param>
 public sealed class SinkBatch(IReadOnlyList<ConsumeResult<byte[], byte[]>> records, IReadOnlyDictionary<TopicPartition, Offset> starts)
 {
@@ -37,7 +37,7 @@ public sealed class SinkBatch(IReadOnlyList<ConsumeResult<byte[], byte[]>> recor
     /// <summary>The connector's offsets began under release 1.0, whose output it has to stay compatible with.</summary>
     internal bool IsOfFirstRelease { get; init; }
 
-    /// <summary>There are no dead letters.</summary>
+    /// <summary>Whether dead letters are disabled.</summary>
     internal bool StopsAtRejection { get; init; }
 
     /// <summary>The name of a record's target: its topic after routing.</summary>
@@ -75,7 +75,7 @@ public sealed class SinkBatch(IReadOnlyList<ConsumeResult<byte[], byte[]>> recor
         }
     }
 
-    /// <summary>Rejects a record for its own fault, and stops the connector for any other.</summary>
+    /// <summary>Rejects an invalid record, and rethrows any other failure, which stops the connector.</summary>
     internal void Fail(ConsumeResult<byte[], byte[]> record, Exception failure) =>
         Reject(record, failure is FormatException ? failure.Message : throw failure);
 }

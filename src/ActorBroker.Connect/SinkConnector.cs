@@ -7,7 +7,7 @@ public abstract class SinkConnector : Connector
 {
     public virtual SinkBatching Batching => new();
 
-    /// <summary>False spares a sink that only passes bytes on the decoding of its records.</summary>
+    /// <summary>False skips decoding, for a sink that only passes bytes through.</summary>
     internal virtual bool DecodesRecords => true;
 
     /// <summary>Validates the target before the first batch.</summary>
@@ -23,8 +23,8 @@ public abstract class SinkConnector : Connector
         Task.CompletedTask;
 }
 
-/// <summary>How records are put together for a sink.</summary>
-/// <param name="BytesMax">The last record may go beyond it.</param>
+/// <summary>How records are batched for a sink.</summary>
+/// <param name="BytesMax">A soft limit, which the last record may exceed.</param>
 /// <param name="Linger">How long the first record waits for others.</param>
 /// <param name="IsRepeatable">Redelivers a batch with the same boundaries, at the cost of an extra transaction.</param>
 public sealed record SinkBatching(int RecordsMax = 5000, int BytesMax = 8 * ByteSizes.MiB, TimeSpan Linger = default, bool IsRepeatable = false);

@@ -5,7 +5,7 @@ namespace ActorBroker.Connect;
 /// <summary>Records and their source offsets, stored in one transaction.</summary>
 public sealed class SourceBatch
 {
-    /// <summary>As the partition of a record: each partition of its topic gets it.</summary>
+    /// <summary>A partition number that sends a record to every partition of its topic.</summary>
     public const int AllPartitions = -1;
 
     private const int RecordsEnough = 20_000;
@@ -29,7 +29,7 @@ public sealed class SourceBatch
     /// <summary>The batch only stores <see cref="Running.SourceResources"/>, and does not report the connector as running.</summary>
     internal bool IsResourcesOnly { get; init; }
 
-    /// <param name="record">Its topic is created where it is missing.</param>
+    /// <param name="record">The record. Its topic is created if it is missing.</param>
     public void Add(in ProducerRecord<byte[], byte[]> record) => Add(record, default);
 
     /// <param name="typedBytes">The approximate size of the typed key and value.</param>
@@ -48,7 +48,7 @@ public sealed class SourceBatch
         _bytes += content.Length;
     }
 
-    /// <summary>What a record takes at most in a batch of its own.</summary>
+    /// <summary>An upper bound on a record's size in a single-record batch.</summary>
     internal static long BytesOf(byte[]? key, byte[]? value, IReadOnlyList<Log.RecordHeader>? headers) =>
         100L + (key?.Length ?? 0) + (value?.Length ?? 0) + (headers?.Sum(header => 10L + (3 * header.Key.Length) + (header.Value?.Length ?? 0)) ?? 0);
 }

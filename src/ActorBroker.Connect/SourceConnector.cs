@@ -3,7 +3,7 @@ using ActorBroker.Connect.Running;
 
 namespace ActorBroker.Connect;
 
-/// <summary>Brings records into topics, each exactly once.</summary>
+/// <summary>Produces records from an external system to topics, exactly once.</summary>
 public abstract class SourceConnector : Connector
 {
     /// <summary>Encodes the source's typed records; null if it has none.</summary>

@@ -26,7 +26,7 @@ internal sealed class Chunk(long number, ObjectRef source, long start, int lengt
     /// <summary>The readers, plus one until the download ends. A pinned chunk keeps its file.</summary>
     public int Pins { get; set; } = 1;
 
-    /// <summary>Its place in the eviction order. Null once it is dropped.</summary>
+    /// <summary>The chunk's node in the LRU list. Null once it is dropped.</summary>
     public LinkedListNode<Chunk>? Place { get; set; }
 }
 

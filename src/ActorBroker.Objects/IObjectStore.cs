@@ -1,8 +1,7 @@
 namespace ActorBroker.Objects;
 
 /// <summary>Objects under one prefix of a bucket, or in one folder. Names are relative, with slashes between their parts.</summary>
-/// <remarks>Safe from any thread, and never blocks the caller. Every method throws <see cref="ObjectStoreException"/>.
-/// Reads and listings see every completed write.</remarks>
+/// <remarks>Thread-safe, and never blocks the caller. Every method throws <see cref="ObjectStoreException"/>. Reads and listings see every completed write.</remarks>
 internal interface IObjectStore : IDisposable
 {
     /// <summary>The URL of the prefix, without credentials or a trailing slash.</summary>

@@ -155,7 +155,7 @@ internal sealed class ObjectCache(IObjectStore store, ILogFiles files, string fo
             _chunks.EndDownload(chunk);
             if (!chunk.IsOnDisk)
             {
-                DeleteEvicted();    // no write does it while the store is away
+                DeleteEvicted();    // no cache write does it while the store is unavailable
             }
 
             chunk.Downloaded.SetResult(failure);

@@ -19,10 +19,10 @@ internal sealed record ObjectStoreOptions(string Url)
 
     public string? KmsKey { get; init; }
 
-    /// <summary>Of an Azure storage account, with its key or a shared access signature.</summary>
+    /// <summary>The connection string of an Azure storage account, with its key or a shared access signature.</summary>
     public string? ConnectionString { get; init; }
 
-    /// <summary>Large transfers get more, by their size.</summary>
+    /// <summary>The base timeout. Large transfers get additional time in proportion to their size.</summary>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     public bool IsS3 => Url.StartsWith(S3Scheme, StringComparison.Ordinal);

@@ -24,7 +24,7 @@ internal sealed record PrefixOwner(long Generation, string ClusterId)
         && long.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var generation) ? new(generation, cluster) : null;
 }
 
-/// <summary>Decides which cluster may write to a prefix. Safe from any thread.</summary>
+/// <summary>Decides which cluster may write to a prefix. Thread-safe.</summary>
 /// <remarks>There is no conditional write. A cluster writes a claim under its own name, and then lists the claims. Of two concurrent
 /// claimants at least one sees the other, so they never both proceed. Claims are never withdrawn.</remarks>
 /// <param name="lease">How long a successful check covers writes.</param>
@@ -80,7 +80,7 @@ internal sealed class PrefixOwnership(IObjectStore store, Func<StoreUser> user, 
         }
     }
 
-    /// <summary>Tells a missing object from a missing store, in which every object is missing. Claims nothing.</summary>
+    /// <summary>Distinguishes a missing object from a missing store, in which every object is missing. Claims nothing.</summary>
     /// <exception cref="ObjectStoreException">The store has no owner, or is unavailable.</exception>
     public async Task RequireClaimedAsync(CancellationToken ct)
     {

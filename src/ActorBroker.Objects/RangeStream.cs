@@ -2,7 +2,7 @@ using ActorBroker.Log.Files;
 
 namespace ActorBroker.Objects;
 
-/// <summary>A read-only, seekable stream over something that is read by position.</summary>
+/// <summary>A read-only, seekable stream over a source with positional reads.</summary>
 internal abstract class RangeStream(long length) : Stream
 {
     public override bool CanRead => true;

@@ -11,7 +11,7 @@ internal delegate Task<int> ReadRange(string name, long position, Memory<byte> i
 /// <summary>Where a query finds tables and schemas.</summary>
 internal interface ITableSource : IDisposable
 {
-    /// <summary>Null: as for <c>consume</c>.</summary>
+    /// <summary>Null selects the same registry as <c>consume</c> does.</summary>
     string? RegistryUrl { get; }
 
     /// <returns>Null if the topic has no table.</returns>

@@ -6,11 +6,11 @@ using Npgsql;
 
 namespace ActorBroker.Connect.Tests;
 
-/// <summary>A shop's database goes to a search table and a lake while worker, node and database are killed in turn: ACTORBROKER_CONNECT_KILLS times, or once each.</summary>
+/// <summary>Replicates a shop's database to a search table and a lake, while the worker, the node and the database are killed in turn: once each, or ACTORBROKER_CONNECT_KILLS times in total.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class ShopTests(PostgresServer server) : IClassFixture<PostgresServer>
 {
-    /// <summary>Triggers take down every row that either table ever has.</summary>
+    /// <summary>Triggers record every version of every row of both tables.</summary>
     private const string Schema = """
         CREATE SEQUENCE versions;
         CREATE TABLE orders (id int PRIMARY KEY, version bigint DEFAULT nextval('versions'), title text, body text, doomed int, amount int DEFAULT 1);
@@ -110,7 +110,7 @@ public sealed class ShopTests(PostgresServer server) : IClassFixture<PostgresSer
             rows.Values.Select(row => string.Join('|', Columns.Select(name => row[name] is decimal exact ? $"{exact:G29}" : row[name]))));
     }
 
-    /// <summary>Short transactions in one half of the rows; in the other, long ones that they overtake, some of which are rolled back.</summary>
+    /// <summary>Runs short transactions on half of the rows, and on the other half long ones that the short ones overtake. Some are rolled back.</summary>
     private static Task ChangeAsync(TestDatabase database, CancellationToken end) => Task.WhenAll(Enumerable.Range(0, 2).Select(async half =>
     {
         var random = new Random(half);

@@ -109,7 +109,7 @@ internal sealed class ExternalCatalog(RestCatalogOptions options) : IDisposable
             await _client.PostAsync("namespaces", space, ct).ConfigureAwait(false);
         }
 
-        // A catalog renumbers the columns of a new table. These get the IDs that they have, and the others are added afterwards.
+        // A catalog renumbers the columns of a new table. The record columns keep their IDs that way; the other columns are added later.
         var schema = Column.ToStruct(Column.OfRecord);
         schema[SchemaId] = 0;
         var table = new JsonObject

@@ -19,12 +19,12 @@ internal sealed record RestCatalogOptions(Uri Url)
     /// <summary>For OAuth 2's client credentials grant.</summary>
     public NetworkCredential? Client { get; init; }
 
-    /// <summary>Null: the catalog's own token endpoint.</summary>
+    /// <summary>Null selects the catalog's token endpoint.</summary>
     public Uri? TokenUrl { get; init; }
 
     public string Scope { get; init; } = "catalog";
 
-    /// <summary>Without the secrets.</summary>
+    /// <summary>Omits the secrets.</summary>
     public override string ToString() => Url.ToString();
 }
 

@@ -13,7 +13,7 @@ internal sealed class TableLocator(BrokerClient client, string group = Connector
     /// <summary>The one namespace of a node's catalog.</summary>
     public const string Namespace = "default";
 
-    /// <summary>The most that a node returns for one read of a table's file.</summary>
+    /// <summary>The maximum size of one read of a table file from a node.</summary>
     public const int ReadBytesMax = 2 * ByteSizes.MiB;
 
     private const int FirstWindow = 32, WindowGrowth = 16, NameLengthMax = 255;
@@ -22,7 +22,7 @@ internal sealed class TableLocator(BrokerClient client, string group = Connector
     /// <summary>The prefix of the names of all of a table's objects.</summary>
     public static string FolderOf(string topic, Guid topicId) => $"{TableFolder.ParentOf(TableNames.ConnectorOf(topic, topicId))}/";
 
-    /// <summary>Whether a name from outside is a relative path that cannot leave its folder.</summary>
+    /// <summary>Whether an untrusted name is a relative path that cannot leave its folder.</summary>
     public static bool IsObjectName(string name) => name.Length <= NameLengthMax && name.Split('/').All(
         part => part is [not '.', ..] && part.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '-' or '_' or '='));
 

@@ -117,7 +117,7 @@ internal static class AvroCodecs
             }
         });
 
-    /// <summary>A union of one type and null is that type; any other is the JSON of its branch.</summary>
+    /// <summary>A union of one type and null maps to that type, nullable. Any other union maps to the JSON of its branch.</summary>
     public static Codec Union(Codec[] branches)
     {
         var nullAt = branches.IndexOf(Null);

@@ -61,7 +61,7 @@ internal sealed class AvroCompiler
             _ => Compile(type["type"], space),
         };
 
-        // Avro defines no other logical type on strings, and has readers ignore what it does not define.
+        // Avro defines no other logical type on strings, and requires readers to ignore undefined ones.
         if (kind == "string" && logical != "uuid") logical = null;
         var other = (type[LogicalType.TypeProperty] ?? type["connect.name"] ?? type["connect.type"]).Text() ?? name;
         var found = LogicalType.Find(logical, raw.Codec.Type, LogicalType.NumberOf(type["precision"]), LogicalType.NumberOf(type["scale"]))

@@ -2,7 +2,7 @@ using ActorBroker.Connect.Rows;
 
 namespace ActorBroker.Connect.Codecs;
 
-/// <summary>Bounds the work for one record or schema: a few bytes can claim endless empty items, or nest without end.</summary>
+/// <summary>Bounds the work for one record or schema: a few bytes can declare unlimited empty items or unlimited nesting.</summary>
 internal sealed class Budget(long valuesMax)
 {
     private const int DepthMax = 100;
@@ -26,7 +26,7 @@ internal sealed class Budget(long valuesMax)
         return value;
     }
 
-    /// <summary>Counts a named type each time that it is used, as everything that walks the type will.</summary>
+    /// <summary>Counts a named type once per use, because every traversal of the type visits it that often.</summary>
     public void Count(DataType type)
     {
         Enter();

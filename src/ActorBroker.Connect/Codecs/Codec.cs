@@ -3,7 +3,7 @@ using ActorBroker.Connect.Schemas.Formats;
 
 namespace ActorBroker.Connect.Codecs;
 
-/// <summary>Reads and writes the values of one type of a schema. Both throw <see cref="FormatException"/> for what does not fit.</summary>
+/// <summary>Reads and writes the values of one schema type. Both throw <see cref="FormatException"/> for a value that does not fit.</summary>
 /// <remarks>The formats' libraries are not used for data: Avro's trusts claimed lengths, and Protobuf's needs generated classes.</remarks>
 internal sealed record Codec(DataType Type, Func<WireBytes, Budget, object?> Read, Action<WireOutput, object> Write)
 {
@@ -13,7 +13,7 @@ internal sealed record Codec(DataType Type, Func<WireBytes, Budget, object?> Rea
     public static Codec Scalar<T>(DataKind kind, Func<WireBytes, T> read, Action<WireOutput, T> write) =>
         new(DataType.Of(kind), (bytes, _) => read(bytes), (output, value) => write(output, (T)value));
 
-    /// <summary>A type that the row model has no place for, as JSON. It is looked up late, so it may contain itself.</summary>
+    /// <summary>Represents a type that the row model lacks as JSON. The inner codec is resolved lazily, so it may be recursive.</summary>
     public static Codec AsJson(Func<Codec> inner) => new(
         DataType.Of(DataKind.Json),
         (bytes, budget) => budget.CountText(RowJson.ToJson(inner().Type, inner().Read(bytes, budget))),

@@ -20,7 +20,7 @@ internal sealed class JsonSchemaCompiler(JsonSchema schema)
         return _known[own] = _budget.Leave(ShapeOf([.. PartsOf(own, [])]));
     }
 
-    /// <summary>A schema with those that apply as well, by <c>$ref</c> and <c>allOf</c>.</summary>
+    /// <summary>Returns a schema and the schemas that it includes through <c>$ref</c> and <c>allOf</c>.</summary>
     private List<JsonObject> PartsOf(JsonObject own, HashSet<JsonObject> seen)
     {
         if (!seen.Add(own)) return [];

@@ -3,8 +3,8 @@ using ActorBroker.Connect.Rows;
 
 namespace ActorBroker.Connect.Codecs;
 
-/// <summary>Reads JSON by a JSON Schema or a Kafka Connect schema.</summary>
-/// <param name="Raw">The type as it stands in the JSON.</param>
+/// <summary>Reads JSON according to a JSON Schema or a Kafka Connect schema.</summary>
+/// <param name="Raw">The type in the JSON, before any logical type is applied.</param>
 internal sealed record JsonShape(DataType Raw)
 {
     public static readonly JsonShape Any = Of(DataKind.Json).OrNull();

@@ -5,7 +5,7 @@ using ActorBroker.Connect.Rows;
 
 namespace ActorBroker.Connect.Codecs;
 
-/// <summary>A type of the row model that a format stores as a simpler one, by the names of Avro, Kafka Connect and Debezium.</summary>
+/// <summary>A row model type that a format stores as a simpler type. Recognizes the type names of Avro, Kafka Connect and Debezium.</summary>
 internal sealed record LogicalType(DataType Type, Func<object, object> FromRaw, Func<object, object> ToRaw)
 {
     /// <summary>The schema property for types that have no standard name in a format.</summary>
@@ -52,7 +52,7 @@ internal sealed record LogicalType(DataType Type, Func<object, object> FromRaw, 
         _ => null,
     };
 
-    /// <param name="parameters">Those of a Kafka Connect schema.</param>
+    /// <param name="parameters">The parameters of a Kafka Connect schema.</param>
     public static LogicalType? Find(string? name, DataType raw, JsonObject? parameters) =>
         Find(name, raw, NumberOf(parameters?["connect.decimal.precision"]), NumberOf(parameters?["scale"]));
 

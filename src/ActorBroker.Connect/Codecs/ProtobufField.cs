@@ -30,14 +30,14 @@ internal sealed record ProtobufField(string Name, int Number, WireType Wire, Cod
 
     public int? Oneof { get; init; }
 
-    /// <summary>What proto2's <c>default</c> option gives an absent field.</summary>
+    /// <summary>The value of an absent field, from proto2's <c>default</c> option.</summary>
     public object? Default { get; init; }
 
     public LogicalType? Map { get; init; }
 
     public DataType Type => Map?.Type ?? (IsRepeated ? DataType.Array(Item.Type) : Item.Type.OrNull(HasPresence && !IsRequired));
 
-    /// <summary>Adds an occurrence of the field to what was read of it so far.</summary>
+    /// <summary>Merges one occurrence of the field into the value read so far.</summary>
     public void Read(ref object? found, WireType wire, WireBytes bytes, Budget budget)
     {
         if (wire != Wire && !(IsRepeated && wire == WireType.Sized))

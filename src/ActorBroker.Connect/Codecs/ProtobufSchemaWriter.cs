@@ -3,10 +3,10 @@ using ActorBroker.Connect.Rows;
 
 namespace ActorBroker.Connect.Codecs;
 
-/// <summary>Writes the .proto of a row type. What Protobuf's types cannot say is in Confluent's <c>field_meta</c> option.</summary>
+/// <summary>Writes the .proto of a row type. Confluent's <c>field_meta</c> option carries what Protobuf's types cannot express.</summary>
 internal sealed partial class ProtobufSchemaWriter
 {
-    /// <summary>Marks a field whose list or items are in messages of their own, because a repeated field has no nulls.</summary>
+    /// <summary>Marks a field whose list or items are wrapped in messages, because a repeated field cannot hold nulls.</summary>
     public const string Wrapped = "actorbroker.wrapped";
     public const string Required = "actorbroker.required";
     public const string ListPrefix = "List_", ItemPrefix = "Nullable_";
@@ -61,7 +61,7 @@ internal sealed partial class ProtobufSchemaWriter
     {
         if (_defined.TryGetValue(type, out var name)) return name;
 
-        // With a capital, it is no keyword and no scalar type.
+        // A capitalized name cannot collide with a keyword or a scalar type.
         name = SchemaNames.Qualified(type.Name).Split('.')[^1];
         name = _defined[type] = _names.Unique(char.ToUpperInvariant(name[0]) + name[1..]);
         var (names, numbers) = (new SchemaNames(ignoresStyle: true), type.Fields.Select(field => field.Number).Append(0).ToHashSet());

@@ -5,7 +5,7 @@ using ActorBroker.Connect.Schemas.Formats;
 
 namespace ActorBroker.Connect.Codecs;
 
-/// <summary>The requests of Confluent's REST API that codecs need, to a registry in this process or behind HTTP.</summary>
+/// <summary>Sends the requests of Confluent's REST API that codecs need, to an in-process or HTTP registry.</summary>
 /// <remarks>Methods throw <see cref="RegistryException"/>.</remarks>
 internal sealed class RegistryClient(Func<RegistryRequest, CancellationToken, Task<RegistryAnswer>> send)
 {
@@ -32,7 +32,7 @@ internal sealed class RegistryClient(Func<RegistryRequest, CancellationToken, Ta
         }
     }
 
-    /// <summary>All that a schema refers to, each after those that it refers to itself.</summary>
+    /// <summary>Returns a schema's transitive references, dependencies first.</summary>
     public async Task<List<Import>> ImportsAsync(SchemaText text, CancellationToken ct)
     {
         var (imports, names) = (new List<Import>(), new HashSet<string>());

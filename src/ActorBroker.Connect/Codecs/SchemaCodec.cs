@@ -5,14 +5,14 @@ using ActorBroker.Connect.Schemas.Formats;
 
 namespace ActorBroker.Connect.Codecs;
 
-/// <summary>Decodes and encodes by one schema of a registry.</summary>
+/// <summary>Decodes and encodes with one registered schema.</summary>
 /// <remarks>Not thread-safe. Methods throw <see cref="FormatException"/>.</remarks>
 internal sealed class SchemaCodec(int id, SchemaText text, IReadOnlyList<Import> imports)
 {
     public const int PrefixBytes = 5;
     private readonly IParsedSchema _schema = Candidate.ParseWith(text, imports);
 
-    /// <summary>By Protobuf message; Avro has one.</summary>
+    /// <summary>Keyed by Protobuf message name. An Avro schema has one entry.</summary>
     private readonly Dictionary<string, Codec> _codecs = [];
     private JsonShape? _shape;
 

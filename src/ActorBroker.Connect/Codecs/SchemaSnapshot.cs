@@ -8,7 +8,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Connect.Codecs;
 
-/// <summary>Converts between JSON and Confluent's wire format without I/O, by the schemas that a registry had at one moment.</summary>
+/// <summary>Converts between JSON and Confluent's wire format without I/O, using a snapshot of a registry's schemas.</summary>
 /// <remarks>Not thread-safe. Conversions throw <see cref="FormatException"/> if the schema is unknown or forbidden, or the data does
 /// not match it.</remarks>
 public sealed class SchemaSnapshot

@@ -9,7 +9,7 @@ internal sealed class WireOutput : IBufferWriter<byte>
 {
     private byte[] _buffer = new byte[256];
 
-    /// <summary>Lowering it takes back what was written.</summary>
+    /// <summary>The number of bytes written. Lowering it discards the tail.</summary>
     public int Length { get; set; }
 
     public ReadOnlySpan<byte> Written => _buffer.AsSpan(0, Length);
@@ -40,7 +40,7 @@ internal sealed class WireOutput : IBufferWriter<byte>
 
     public void ZigZag(long value) => Varint((ulong)((value << 1) ^ (value >> 63)));
 
-    /// <summary>Inserts the length of everything from <paramref name="start"/> on before it.</summary>
+    /// <summary>Inserts a length prefix at <paramref name="start"/> for the bytes written since.</summary>
     public void PrefixLength(int start)
     {
         var size = Length - start;

@@ -3,14 +3,14 @@ using System.Text.Json.Serialization;
 
 namespace ActorBroker.Connect.Files;
 
-/// <summary>How far a file is read, and by what it is known again under any name: its first bytes, and those before the offset.</summary>
-/// <param name="Format">Stays when the file is renamed.</param>
+/// <summary>The read offset in a file, with a fingerprint that identifies the file after a rename: hashes of its first bytes and of the bytes before the offset.</summary>
+/// <param name="Format">Unchanged by a rename.</param>
 internal sealed record FileMark(string Format, long Offset = 0, long HeadBytes = 0, string Head = "", string Tail = "")
 {
     /// <summary>The offset is within a line that was too long.</summary>
     public bool IsSkipping { get; init; }
 
-    /// <summary>When it was written last, once that is a while ago: as long as this and its length stay, it need not be opened.</summary>
+    /// <summary>The modification time, recorded once it is a few seconds old. The file is not reopened while this and its length are unchanged.</summary>
     public DateTime? Written { get; init; }
 
     /// <summary>As detected for the first record of a CSV file, so that later rows cannot change it.</summary>

@@ -3,11 +3,11 @@ using System.Text.RegularExpressions;
 
 namespace ActorBroker.Connect.Files;
 
-/// <param name="IsWanted">False: it is read only if a file that was wanted has been given this name.</param>
-/// <param name="IsRotated">Its writer has gone on to another one.</param>
+/// <param name="IsWanted">Whether the settings select the name. Other files are read only if a selected file was renamed to them.</param>
+/// <param name="IsRotated">Whether the writer has moved on to a newer file.</param>
 internal sealed record ListedFile(string Path, long Length, DateTime Written, bool IsWanted, bool IsRotated);
 
-/// <summary>Which files the settings mean.</summary>
+/// <summary>Lists the files that the settings select.</summary>
 internal sealed partial class FileSelection(ConnectorSettings settings)
 {
     private static readonly string[] NoText = [".gz", ".bz2", ".xz", ".zst", ".zip", ".tmp", ".part", ".xlsx", ".xls", ".ods"];
@@ -30,7 +30,7 @@ internal sealed partial class FileSelection(ConnectorSettings settings)
     public List<ListedFile> List()
     {
         var (folder, pattern) = Directory.Exists(_from) ? (_from, "*") : (Path.GetDirectoryName(_from)!, Path.GetFileName(_from));
-        if (!Directory.Exists(folder)) throw new ConnectorException($"the worker has no folder {folder}: create it, or change the setting from, where * and ? stand in the file's name only");
+        if (!Directory.Exists(folder)) throw new ConnectorException($"the worker has no folder {folder}: create it, or change the setting from, in which only the file name may have * and ?");
         List<ListedFile> files = [];
         foreach (var entry in new DirectoryInfo(folder).EnumerateFiles())
         {

@@ -3,10 +3,10 @@ using ActorBroker.Client.Connectors;
 
 namespace ActorBroker.Connect.Files;
 
-/// <summary>The lines of files that grow and are rotated. Its positions: a <see cref="FileMark"/> for each path.</summary>
+/// <summary>Tails files that grow and are rotated. Its source offsets are a <see cref="FileMark"/> for each path.</summary>
 internal sealed class FileSource(ConnectorContext context) : SourceConnector
 {
-    /// <summary>Two writes within this may leave a file with the same date.</summary>
+    /// <summary>Two writes within this interval may give a file the same modification time.</summary>
     private static readonly TimeSpan DateGrain = TimeSpan.FromSeconds(3);
     private readonly FileSelection _selection = new(context.Settings);
     private readonly LineReader _reader = new(context.Settings);
@@ -22,7 +22,7 @@ internal sealed class FileSource(ConnectorContext context) : SourceConnector
             ct.ThrowIfCancellationRequested();
             var (survey, batch) = (new FileSurvey(_selection, marks), new SourceBatch());
 
-            // A look in the middle of a rotation may miss a file, or take it for new: a change counts when it is seen twice.
+            // A scan during a rotation may miss a file or mistake it for a new one, so a change counts only when two scans agree.
             if (survey.Agrees(marks) || new FileSurvey(_selection, marks).Agrees(survey.Marks))
             {
                 Fill(batch, survey);
@@ -53,10 +53,11 @@ internal sealed class FileSource(ConnectorContext context) : SourceConnector
             if (!survey.Marks.TryGetValue(listed.Path, out var mark) || mark.IsDoneWith(listed)) continue;
             using var file = OpenFile.At(listed.Path);
             var age = context.Clock.GetUtcNow().UtcDateTime - listed.Written;
-            var takesLastLine = age >= _settle && (listed.IsRotated || _lastLine == "take" || (_lastLine == "auto" && mark.Format != "lines"));
+            var mayLackLineEnd = listed.IsRotated || _lastLine == "take" || (_lastLine == "auto" && mark.Format != "lines");
+            var takesLastLine = age >= _settle && mayLackLineEnd;
             for (var before = -1L; before < mark.Offset && mark.Offset < listed.Length && !batch.IsFull;)
             {
-                // Rotated just now: its rest comes before the files behind it.
+                // The file was just rotated. Stop, because its remainder must precede the later files.
                 if (file is null || _reader.Read(file, listed.Path, mark, takesLastLine ? listed.Length : null, age >= _settle, batch) is not { } after)
                 {
                     return;

@@ -1,6 +1,6 @@
 namespace ActorBroker.Connect.Files;
 
-/// <summary>One look at the folder: which file each mark belongs to by now, and which files are new.</summary>
+/// <summary>One scan of the folder: matches the checkpoints to the current files, and finds new files.</summary>
 internal sealed class FileSurvey
 {
     public FileSurvey(FileSelection selection, IReadOnlyDictionary<string, FileMark> before)
@@ -8,7 +8,8 @@ internal sealed class FileSurvey
         Files = selection.List();
         foreach (var listed in Files.Where(listed => listed.Length > 0))
         {
-            if (before.TryGetValue(listed.Path, out var mark) && (mark.IsDoneWith(listed) || Fits(mark, listed.Path))) Marks[listed.Path] = mark;
+            if (!before.TryGetValue(listed.Path, out var mark)) continue;
+            if (mark.IsDoneWith(listed) || Fits(mark, listed.Path)) Marks[listed.Path] = mark;
         }
 
         var wanted = Files.Where(listed => listed.IsWanted && listed.Length > 0).Select(listed => listed.Path).ToHashSet();
@@ -18,13 +19,15 @@ internal sealed class FileSurvey
             using var file = listed.IsWanted ? OpenFile.At(listed.Path) : homeless.Count > 0 ? OpenStranger(listed.Path) : null;
             if (file is not { Length: > 0 }) continue;
             var mayBeCopy = FileSelection.OriginalOf(listed.Path) is var original && original != listed.Path && wanted.Contains(original);
-            if ((Claim(homeless, listed.Path, file) ?? (listed.IsWanted ? Begin(selection, listed.Path, file, mayBeCopy) : null)) is { } mark) Marks[listed.Path] = mark;
+            var mark = Claim(homeless, listed.Path, file);
+            if (mark is null && listed.IsWanted) mark = Begin(selection, listed.Path, file, mayBeCopy);
+            if (mark is not null) Marks[listed.Path] = mark;
         }
     }
 
     public List<ListedFile> Files { get; }
 
-    /// <summary>By path, of all files that are to be read.</summary>
+    /// <summary>The checkpoints of all files to read, by path.</summary>
     public Dictionary<string, FileMark> Marks { get; } = [];
 
     public bool Agrees(IReadOnlyDictionary<string, FileMark> other) =>
@@ -44,7 +47,7 @@ internal sealed class FileSurvey
         }
         catch (Exception cause) when (cause is UnauthorizedAccessException or IOException)
         {
-            return null;    // somebody else's file in the same folder
+            return null;    // an unrelated, unreadable file in the same folder
         }
     }
 
@@ -52,7 +55,7 @@ internal sealed class FileSurvey
     {
         var index = homeless.FindIndex(each => each.Value.Fits(file));
 
-        // Lines that came between copying and truncating were read, and are not in the copy.
+        // With copytruncate, lines written between the copy and the truncation were read but are missing from the copy.
         if (index < 0) index = homeless.FindIndex(each => each.Key != path && each.Key == FileSelection.OriginalOf(path) && file.Length < each.Value.Offset && each.Value.Begins(file));
         if (index < 0) return null;
         var mark = homeless[index].Value;
@@ -60,7 +63,7 @@ internal sealed class FileSurvey
         return file.Length < mark.Offset ? mark.At(file, file.Length) : mark;
     }
 
-    /// <returns>Null: it is a copy whose original is not truncated yet.</returns>
+    /// <returns>Null if the file is a copy whose original is not truncated yet.</returns>
     private static FileMark? Begin(FileSelection selection, string path, OpenFile file, bool mayBeCopy)
     {
         var mark = new FileMark(selection.FormatOf(path));

@@ -2,7 +2,7 @@ using ActorBroker.Connect.Text;
 
 namespace ActorBroker.Connect.Files;
 
-/// <summary>Makes records and dead letters of a piece of a file.</summary>
+/// <summary>Converts a chunk of a file to records and dead letters.</summary>
 internal sealed class LineReader(ConnectorSettings settings)
 {
     /// <summary>Enough for the sample of line ends in any encoding, and for the first rows of most tables.</summary>
@@ -19,9 +19,9 @@ internal sealed class LineReader(ConnectorSettings settings)
             : TextOptions.ParseSeparator(text) ?? throw settings.Wrong("separator", TextOptions.SeparatorRule),
     };
 
-    /// <param name="finalLength">Where the last line ends even without a line break; null if more of it may come.</param>
+    /// <param name="finalLength">The length at which the last line ends even without a line break; null if the line may still grow.</param>
     /// <param name="isSettled">Whether the file has not changed for a while.</param>
-    /// <returns>The mark after what was added; null if the file is no longer the one of the mark.</returns>
+    /// <returns>The checkpoint after the added records; null if the file no longer matches the given checkpoint.</returns>
     public FileMark? Read(OpenFile file, string path, FileMark mark, long? finalLength, bool isSettled, SourceBatch batch)
     {
         try

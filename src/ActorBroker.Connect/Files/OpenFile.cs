@@ -3,14 +3,14 @@ using Microsoft.Win32.SafeHandles;
 
 namespace ActorBroker.Connect.Files;
 
-/// <summary>A file that others may write, cut, rename or delete meanwhile.</summary>
+/// <summary>An open file that other processes may write, truncate, rename or delete.</summary>
 internal sealed class OpenFile(SafeFileHandle handle) : IDisposable
 {
     public const int SampleBytes = 4096;
 
     public long Length => RandomAccess.GetLength(handle);
 
-    /// <returns>Null: it is gone.</returns>
+    /// <returns>Null if the file does not exist.</returns>
     public static OpenFile? At(string path)
     {
         try
@@ -31,7 +31,7 @@ internal sealed class OpenFile(SafeFileHandle handle) : IDisposable
         return bytes.AsSpan(0, filled);
     }
 
-    /// <summary>Of the last <see cref="SampleBytes"/> before an offset.</summary>
+    /// <summary>Hashes the last <see cref="SampleBytes"/> bytes before an offset.</summary>
     public string HashBefore(long end) => Convert.ToHexStringLower(SHA256.HashData(Read(Math.Max(0, end - SampleBytes), (int)Math.Min(end, SampleBytes))), 0, 8);
 
     public void Dispose() => handle.Dispose();

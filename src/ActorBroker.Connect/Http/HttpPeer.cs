@@ -5,12 +5,12 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Connect.Http;
 
-/// <summary>A server as the settings describe it: address, login, patience. Messages name its host only, as paths and queries have tokens in them.</summary>
+/// <summary>An HTTP client for the configured server, with its credentials, timeout and retries. Error messages name only the host, because paths and queries may contain tokens.</summary>
 internal sealed class HttpPeer : IDisposable
 {
     private const int ExcerptLetters = 500;
 
-    /// <summary>To conceal a shorter value of a header would garble every message.</summary>
+    /// <summary>Redacting shorter header values would garble every message.</summary>
     private const int SecretLettersMin = 8;
     private static readonly TimeSpan PauseMax = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan RetryAfterMax = TimeSpan.FromHours(1);
@@ -23,7 +23,7 @@ internal sealed class HttpPeer : IDisposable
     private readonly BackoffSettings _pauses;
     private HttpClient? _client;
 
-    /// <param name="setting">The one that has the address.</param>
+    /// <param name="setting">The name of the setting that holds the URL.</param>
     public HttpPeer(ConnectorContext context, string setting)
     {
         (_settings, _clock, _setting) = (context.Settings, context.Clock, setting);
@@ -47,7 +47,7 @@ internal sealed class HttpPeer : IDisposable
 
     public override string ToString() => Address.GetLeftPart(UriPartial.Authority);
 
-    /// <summary>Asks until the answer is one that asking again would not change.</summary>
+    /// <summary>Sends a request, and retries it until the response is not retriable.</summary>
     /// <param name="request">Called for each attempt.</param>
     /// <exception cref="ConnectorException">The retries are used up.</exception>
     public async Task<HttpAnswer> SendAsync(Func<HttpRequestMessage> request, int bytesMax, CancellationToken ct)
@@ -61,13 +61,13 @@ internal sealed class HttpPeer : IDisposable
                 if (!HttpAnswer.MayPass(answer.Status)) return answer;
                 trouble = Describe(answer);
 
-                // Also after the last attempt: the next run would not know of it.
+                // Honor Retry-After on the last attempt too, because the restarted connector would not know of it.
                 var wish = answer.Headers.RetryAfter?.Delta ?? (answer.Headers.RetryAfter?.Date - (answer.Headers.Date ?? _clock.GetUtcNow()));
                 if (wish > TimeSpan.Zero) await Task.Delay(wish < RetryAfterMax ? wish.Value : RetryAfterMax, _clock, ct);
             }
             catch (Exception cause) when (cause is HttpRequestException or IOException or OperationCanceledException && !ct.IsCancellationRequested)
             {
-                trouble = cause is OperationCanceledException ? $"{this} does not answer within {_timeout} (timeout)" : $"{this} is unreachable: {cause.GetBaseException().Message}";
+                trouble = cause is OperationCanceledException ? $"{this} did not respond within {_timeout} (timeout)" : $"{this} is unreachable: {cause.GetBaseException().Message}";
             }
 
             if (attempt == Retries) throw new ConnectorException($"{trouble}; tried {attempt + 1} times (retries)");
@@ -80,7 +80,7 @@ internal sealed class HttpPeer : IDisposable
 
     public string Describe(HttpAnswer answer)
     {
-        // Concealed before it is cut: half a secret would not be found.
+        // Redact before truncating: a partial secret would not be matched.
         var said = _settings.WithoutSecrets(Encoding.UTF8.GetString(answer.Body));
         var remedy = answer.Status switch
         {
@@ -89,7 +89,8 @@ internal sealed class HttpPeer : IDisposable
             404 or 405 or 410 => $" (see the setting {_setting})",
             _ => "",
         };
-        return $"{this} answers {answer.Status}{remedy} {string.Concat(said.Take(ExcerptLetters).Select(letter => char.IsControl(letter) ? ' ' : letter))}".TrimEnd();
+        var excerpt = string.Concat(said.Take(ExcerptLetters).Select(letter => char.IsControl(letter) ? ' ' : letter));
+        return $"{this} answers {answer.Status}{remedy} {excerpt}".TrimEnd();
     }
 
     public void Dispose() => _client?.Dispose();
@@ -119,7 +120,7 @@ internal sealed class HttpPeer : IDisposable
     {
         var handler = new SocketsHttpHandler
         {
-            AllowAutoRedirect = false,    // would take the headers to another host
+            AllowAutoRedirect = false,    // a redirect would send the headers to another host
             UseCookies = false,
             AutomaticDecompression = DecompressionMethods.All,
             PooledConnectionLifetime = TimeSpan.FromMinutes(5),

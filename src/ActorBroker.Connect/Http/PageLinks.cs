@@ -6,7 +6,7 @@ namespace ActorBroker.Connect.Http;
 /// <param name="first">The address of the first page.</param>
 internal sealed partial class PageLinks(Uri first)
 {
-    /// <summary>The configured path and query parameters, which may hold secrets, each with what stands for it in a stored link.</summary>
+    /// <summary>The configured path and query parameters, which may hold secrets, each with its placeholder in a stored link.</summary>
     private readonly (string Text, string Stored)[] _parts =
     [
         (first.AbsolutePath, "{path}"),

@@ -9,12 +9,11 @@ using ActorBroker.Client.Connectors;
 
 namespace ActorBroker.Connect.Http;
 
-/// <summary>Asks an address again and again, and makes records of the items that the answer before did not have.</summary>
-/// <remarks>Its positions: <c>cursor</c>; <c>etag</c>, of the answer for that cursor; <c>seen</c>, a hash of each item of the last answer;
-/// <c>largest</c>, the most items that an answer has had; <c>alarm</c>; <c>links</c>, which release 1.0 did not store.</remarks>
+/// <summary>Polls a URL, and produces a record for each item that the previous response did not contain.</summary>
+/// <remarks>Source offsets: <c>cursor</c>; <c>etag</c>, of the response for that cursor; <c>seen</c>, a hash of each item of the last response; <c>largest</c>, the highest item count of a response; <c>alarm</c>; <c>links</c>, which release 1.0 did not store.</remarks>
 internal sealed class PollSource(ConnectorContext context) : SourceConnector
 {
-    /// <summary>Their hashes have to fit in one record.</summary>
+    /// <summary>The hashes of all items must fit in one record.</summary>
     private const int ItemsMax = 50_000;
     private const string LinkCursor = "header:Link";
     private readonly HttpPeer _peer = new(context, "from");
@@ -59,7 +58,7 @@ internal sealed class PollSource(ConnectorContext context) : SourceConnector
         }
     }
 
-    /// <summary>A server does not say how much more it has.</summary>
+    /// <summary>Reports only alarms: the server does not reveal its backlog.</summary>
     public override Task<ConnectorLag?> MeasureAsync(IReadOnlyDictionary<string, string> positions, CancellationToken ct) =>
         Task.FromResult(positions.TryGetValue("alarm", out var alarm) ? new ConnectorLag(0, "records", alarm) : null);
 
@@ -159,7 +158,7 @@ internal sealed class PollSource(ConnectorContext context) : SourceConnector
             : poll.Items.Select(item => CursorAt(item, _itemCursor)).LastOrDefault(text => text is not null)
                 ?? throw context.Settings.Wrong("item-cursor", $"is not a field of any item that {_peer} returns");
 
-        // Pages have nothing in common, but "since this item" may mean "with it".
+        // Pages do not overlap, but an item cursor may be inclusive.
         Place after = cursor == before.Cursor
             ? new(cursor, poll.ETag, seen) { Alarm = poll.Unread ?? WhyStuck(poll, before) }
             : new(cursor, null, _itemCursor is null ? null : seen);

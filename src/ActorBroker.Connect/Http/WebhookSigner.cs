@@ -4,13 +4,13 @@ using System.Text;
 
 namespace ActorBroker.Connect.Http;
 
-/// <summary>Signatures as Standard Webhooks has them: one for each secret, so that a secret can be replaced without a pause.</summary>
+/// <summary>Signs requests according to Standard Webhooks, once for each secret, so that secrets can be rotated without downtime.</summary>
 internal sealed class WebhookSigner(ConnectorSettings settings)
 {
     private const int KeyBytesMin = 24;
     private readonly byte[][] _keys = [.. settings.List("secret").Select(secret => KeyOf(settings.Conceal(secret.Replace("whsec_", "", StringComparison.Ordinal))))];
 
-    /// <returns>Empty: there is no secret.</returns>
+    /// <returns>An empty string if no secret is configured.</returns>
     public string Sign(string id, long seconds, byte[] body) => string.Join(' ', _keys.Select(key =>
         $"v1,{Convert.ToBase64String(HMACSHA256.HashData(key, (byte[])[.. Encoding.UTF8.GetBytes($"{id}.{seconds}."), .. body]))}"));
 

@@ -6,7 +6,7 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Connect.Http;
 
-/// <summary>Posts each record, one after the other.</summary>
+/// <summary>Sends one POST request per record, sequentially.</summary>
 internal sealed class WebhookSink(ConnectorContext context) : SinkConnector
 {
     private const int AnswerBytesMax = 64 * 1024;
@@ -24,7 +24,7 @@ internal sealed class WebhookSink(ConnectorContext context) : SinkConnector
 
     internal override bool DecodesRecords { get; } = context.Settings.Flag("decode", context.Settings.OptionalText("content-type") is null);
 
-    /// <summary>Few: after a failure all of a batch are posted again.</summary>
+    /// <summary>Batches are small, because a failure repeats the whole batch.</summary>
     public override SinkBatching Batching => new(RecordsMax: 50);
 
     public override async Task WriteAsync(SinkBatch batch, CancellationToken ct)
@@ -34,7 +34,7 @@ internal sealed class WebhookSink(ConnectorContext context) : SinkConnector
             if (Decode(record, batch) is not { } decoded) continue;
             var answer = await _peer.SendAsync(() => RequestOf(decoded, batch.TargetOf(record)), AnswerBytesMax, ct);
 
-            // Any other refusal is about the connector, and would make a dead letter of every record.
+            // Any other error status concerns the connector's settings, and would turn every record into a dead letter.
             if (answer.Status is 400 or 409 or 413 or 422) batch.Reject(record, _peer.Describe(answer));
             else if (!answer.IsSuccess) throw new ConnectorException(_peer.Describe(answer));
         }
@@ -59,7 +59,8 @@ internal sealed class WebhookSink(ConnectorContext context) : SinkConnector
 
     private HttpRequestMessage RequestOf(ConsumeResult<byte[], byte[]> record, string topic)
     {
-        var id = $"msg_{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{context.Name} {context.Lineage} {record.TopicPartition} {record.Offset}")), 0, 16)}";
+        var identity = Encoding.UTF8.GetBytes($"{context.Name} {context.Lineage} {record.TopicPartition} {record.Offset}");
+        var id = $"msg_{Convert.ToHexStringLower(SHA256.HashData(identity), 0, 16)}";
         var (body, seconds) = (record.Value ?? [], context.Clock.GetUtcNow().ToUnixTimeSeconds());
         var request = new HttpRequestMessage(HttpMethod.Post, _peer.Address)
         {

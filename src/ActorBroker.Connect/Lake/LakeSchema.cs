@@ -5,7 +5,7 @@ using ActorBroker.Connect.Rows;
 namespace ActorBroker.Connect.Lake;
 
 /// <summary>The columns of one directory of Parquet files. They are stored with the offsets, and only grow and widen.</summary>
-/// <remarks>Each task stores its own note and merges those of all tasks, so none can undo another's widening.</remarks>
+/// <remarks>Each task stores its columns in a separate note and merges the notes of all tasks, so no task can undo another's widening.</remarks>
 internal sealed class LakeSchema
 {
     /// <summary>Each row costs a cell in each column, and all names have to fit one stored record.</summary>
@@ -52,7 +52,7 @@ internal sealed class LakeSchema
         return true;
     }
 
-    /// <summary>Settles the columns for the rows that were added, and stores them in the batch's notes.</summary>
+    /// <summary>Finalizes the column types for the added rows, and stores them in the batch's notes.</summary>
     public DataType Store(IEnumerable<Dictionary<string, JsonNode?>> rows)
     {
         // A number that fitted a decimal may not fit the double that a later one demands.

@@ -6,7 +6,7 @@ using ActorBroker.Connect.Rows;
 namespace ActorBroker.Connect.Lake;
 
 /// <summary>Writes the history of topics as files, one for each batch, partition and day or hour.</summary>
-/// <remarks>A batch that comes again has the same records, and its files the same names: they take the place of themselves.</remarks>
+/// <remarks>A replayed batch has the same records and file names, so it overwrites its earlier files.</remarks>
 internal sealed class LakeSink : SinkConnector
 {
     private const string Timestamp = "_timestamp", Before = "_before";

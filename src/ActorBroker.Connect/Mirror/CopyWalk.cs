@@ -2,15 +2,15 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Connect.Mirror;
 
-/// <summary>Translates positions by walking along the copy of a partition, past the records that a group has read at the source, and past no other.</summary>
-/// <remarks>Groups are mostly close to each other: what was read for one serves the next.</remarks>
+/// <summary>Translates committed offsets by scanning the mirrored partition up to the first record that the group has not consumed at the source.</summary>
+/// <remarks>Groups usually have similar offsets, so the scanned ranges are cached for the next group.</remarks>
 internal sealed class CopyWalk(MirroredPartition partition, Offset end)
 {
     private const int SlicesMax = 16;
     private readonly Queue<Stretch> _read = [];
 
-    /// <param name="original">The group's position at the source.</param>
-    /// <returns>How far it has come, and whether that is all there is to go for now.</returns>
+    /// <param name="original">The group's committed offset at the source.</param>
+    /// <returns>The translated offset, and whether it is final. It is not if the scan limit was reached.</returns>
     public async Task<(Offset Position, bool IsThere)> WalkAsync(Offset from, Offset original, CancellationToken ct)
     {
         for (var slices = 0; from < end; slices++)

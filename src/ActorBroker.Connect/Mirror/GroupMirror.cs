@@ -4,16 +4,16 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Connect.Mirror;
 
-/// <summary>Moves groups forward here as they move at the source, while they have no members here.</summary>
+/// <summary>Advances the committed offsets of mirrored groups to match the source, while the groups have no members in the target cluster.</summary>
 internal sealed class GroupMirror(BrokerAdmin there, BrokerAdmin here, MirrorSettings settings)
 {
-    /// <summary>Those that stand before a record that they have not read: there is nothing to look up until they move.</summary>
+    /// <summary>Groups whose target offset is already at their first unconsumed record. They need no translation until an offset changes.</summary>
     private HashSet<Standing> _settled = [];
 
-    /// <summary>Some group had too far to go for one turn.</summary>
+    /// <summary>Whether a translation reached its scan limit in the last pass.</summary>
     public bool IsBehind { get; private set; }
 
-    /// <summary>What has failed in the last turn. Records, and other groups, do not wait for it.</summary>
+    /// <summary>The first error of the last pass. An error blocks neither records nor other groups.</summary>
     public string? Trouble { get; private set; }
 
     public async Task AlignAsync(Dictionary<TopicPartition, MirroredPartition> mirrored, CancellationToken ct)
@@ -47,7 +47,8 @@ internal sealed class GroupMirror(BrokerAdmin there, BrokerAdmin here, MirrorSet
         List<Move> moves = [];
         if (standings.Length == 0) return moves;
         TopicPartition[] copies = [.. standings.Select(standing => mirrored[standing.Partition].Here.Partition)];
-        var (starts, ends) = (await here.OffsetsAsync(copies, OffsetSpec.Earliest, ct: ct), await here.OffsetsAsync(copies, Partitions.CommittedEnd, ct: ct));
+        var starts = await here.OffsetsAsync(copies, OffsetSpec.Earliest, ct: ct);
+        var ends = await here.OffsetsAsync(copies, Partitions.CommittedEnd, ct: ct);
         foreach (var readers in standings.GroupBy(standing => mirrored[standing.Partition]))
         {
             var copy = readers.Key.Here.Partition;
@@ -64,7 +65,7 @@ internal sealed class GroupMirror(BrokerAdmin there, BrokerAdmin here, MirrorSet
         return moves;
     }
 
-    /// <summary>The walk has taken time: what somebody has committed meanwhile stays. A group that has got members is refused by its coordinator.</summary>
+    /// <summary>Keeps any offset that was committed during the translation. The coordinator rejects the commit if the group has gained members.</summary>
     private async Task MoveAsync(string group, IEnumerable<Move> moves, CancellationToken ct)
     {
         var own = await here.GroupOffsetsAsync(group, ct: ct);
@@ -85,7 +86,7 @@ internal sealed class GroupMirror(BrokerAdmin there, BrokerAdmin here, MirrorSet
         }
     }
 
-    /// <param name="Partition">At the source.</param>
+    /// <param name="Partition">The source partition.</param>
     private sealed record Standing(string Group, TopicPartition Partition, CommittedOffset There, Offset Here);
 
     private sealed record Move(string Group, TopicPartition Copy, Offset From, CommittedOffset To);

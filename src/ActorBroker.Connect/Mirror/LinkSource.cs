@@ -34,7 +34,7 @@ internal sealed class LinkSource : SourceConnector
             Interval = MirrorSettings.IntervalOf(settings),
         };
 
-        // Now, before the common settings count as known: a link would silently ignore a mask or a route.
+        // Check before the common settings are read and become known: a link would silently ignore a mask or a route.
         settings.RefuseUnknown();
     }
 

@@ -4,9 +4,8 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Connect.Mirror;
 
-/// <summary>The positions of a mirror, and the batch that will store their changes.</summary>
-/// <remarks><c>orders-3</c>: the next offset at the source; <c>topic orders</c>: its ids there and here; <c>settings orders</c>: as they were there last;
-/// <c>alarm …</c>: what a person should know.</remarks>
+/// <summary>The source offsets of a mirror, and the batch that will store their changes.</summary>
+/// <remarks>Entries: <c>orders-3</c>, the next offset at the source; <c>topic orders</c>, the topic IDs at the source and the target; <c>settings orders</c>, the last known settings at the source; <c>alarm …</c>, a message for the operator.</remarks>
 internal sealed class MirrorPositions(IReadOnlyDictionary<string, string> stored)
 {
     private const string AlarmPrefix = "alarm ";
@@ -27,7 +26,7 @@ internal sealed class MirrorPositions(IReadOnlyDictionary<string, string> stored
 
     public Offset? NextOf(TopicPartition partition) => this[$"{partition}"] is { } text ? new Offset(long.Parse(text, CultureInfo.InvariantCulture)) : null;
 
-    /// <param name="text">Null: it is over.</param>
+    /// <param name="text">Null clears the alarm.</param>
     public void Alarm(string subject, string? text) => this[AlarmPrefix + subject] = text;
 
     public void ForgetOffsets(string topic)

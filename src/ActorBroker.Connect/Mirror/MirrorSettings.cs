@@ -4,7 +4,7 @@ using ActorBroker.Connect.Running;
 
 namespace ActorBroker.Connect.Mirror;
 
-/// <summary>Which cluster is mirrored, and what of it.</summary>
+/// <summary>The source cluster of a mirror, and the topics and groups to copy.</summary>
 internal sealed class MirrorSettings(ConnectorContext context)
 {
     private static readonly string[] LoginTexts = ["security.protocol", "sasl.mechanism", "sasl.username"];
@@ -21,7 +21,7 @@ internal sealed class MirrorSettings(ConnectorContext context)
 
     public bool SkipsGaps { get; } = context.Settings.Choice("gaps", "stop", "skip") == "skip";
 
-    /// <summary>Between two looks at topics, settings and groups.</summary>
+    /// <summary>The interval at which topics, settings and groups are synchronized.</summary>
     public TimeSpan Interval { get; } = IntervalOf(context.Settings);
 
     public bool HasGroups => _groups is not ["off"];

@@ -4,7 +4,7 @@ using ActorBroker.Client.Connectors;
 
 namespace ActorBroker.Connect.Mirror;
 
-/// <summary>Copies topics, their settings and the positions of their groups from another cluster, to which it writes nothing.</summary>
+/// <summary>Copies topics, their settings and committed offsets from another cluster. It never writes to the source.</summary>
 internal sealed class MirrorSource(ConnectorContext context) : SourceConnector
 {
     private const int AlarmsShown = 5;
@@ -44,7 +44,8 @@ internal sealed class MirrorSource(ConnectorContext context) : SourceConnector
         var alarms = _settings.Unmatched(topics).Select(pattern => $"the source has no topic {pattern} yet").Concat(known.Alarms);
         var alarm = string.Join("; ", alarms.Take(AlarmsShown)) is [_, ..] text ? text : null;
         if (Partitions.Of(topics) is not [_, ..] partitions) return new(0, "records", alarm);
-        var (starts, ends) = (await there.OffsetsAsync(partitions, OffsetSpec.Earliest, ct: ct), await there.OffsetsAsync(partitions, Partitions.CommittedEnd, ct: ct));
+        var starts = await there.OffsetsAsync(partitions, OffsetSpec.Earliest, ct: ct);
+        var ends = await there.OffsetsAsync(partitions, Partitions.CommittedEnd, ct: ct);
         return new(partitions.Sum(each => Math.Max(0, ends[each].Offset - (known.NextOf(each) ?? starts[each].Offset))), "records", alarm);
     }
 }

@@ -5,7 +5,7 @@ using Record = ActorBroker.Client.ConsumeResult<byte[]?, byte[]?>;
 
 namespace ActorBroker.Connect.Mirror;
 
-/// <summary>How a mirror looks into partitions, on either side.</summary>
+/// <summary>Helpers for reading partitions of the source and the target.</summary>
 internal static class Partitions
 {
     public const int SliceBytes = ByteSizes.MiB;
@@ -15,7 +15,7 @@ internal static class Partitions
     public static TopicPartition[] Of(params IEnumerable<TopicDescription> topics) =>
         [.. topics.SelectMany(topic => topic.Partitions.Select(partition => new TopicPartition(topic.Name, partition.Number)))];
 
-    /// <summary>Unpacks one batch at a time: a slice may be many times larger than it came.</summary>
+    /// <summary>Decompresses one batch at a time, because a slice may expand to many times its size.</summary>
     public static IEnumerable<Record> RecordsOf(BatchSlice slice, TopicPartition partition)
     {
         foreach (var piece in slice.Pieces)
@@ -29,7 +29,7 @@ internal static class Partitions
 
     private static List<Record> Unpack(ReadOnlySpan<byte> piece, ref int at, TopicPartition partition)
     {
-        _ = BatchView.Read(piece[at..], int.MaxValue, out var batch);    // was checked when it came
+        _ = BatchView.Read(piece[at..], int.MaxValue, out var batch);    // validated when it was fetched
         at += batch.SizeInBytes;
         List<Record> records = [];
         using var reader = new RecordReader(batch);

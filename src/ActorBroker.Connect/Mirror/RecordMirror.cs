@@ -4,7 +4,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Connect.Mirror;
 
-/// <summary>Fills batches with the committed records of the source, its partitions taking turns.</summary>
+/// <summary>Fills batches with the source's committed records, round-robin over its partitions.</summary>
 internal sealed class RecordMirror(BrokerAdmin there, MirrorSettings settings, MirrorPositions positions)
 {
     private const int ReadsAtOnce = 4;
@@ -49,7 +49,7 @@ internal sealed class RecordMirror(BrokerAdmin there, MirrorSettings settings, M
         }
     }
 
-    /// <returns>Where to go on.</returns>
+    /// <returns>The next offset to read.</returns>
     private Offset Add(BatchSlice slice, TopicPartition partition, Trail trail, RecordRules rules)
     {
         var nowMs = settings.Source.Clock.GetUtcNow().ToUnixTimeMilliseconds();

@@ -18,11 +18,11 @@ internal sealed class SchemaImport(BrokerAdmin source, string topic, BrokerClien
     private readonly PartitionBatches _log = new(source, new(topic, 0));
     private readonly Dictionary<(string Subject, int Version), Entry> _versions = [];
 
-    /// <summary>Status entries for what the registry here has no equivalent of.</summary>
+    /// <summary>Status entries for features that the target registry does not support.</summary>
     private readonly Dictionary<string, string> _omitted = [];
     private bool _hasUnreadable;
 
-    // What the registry here does not reflect yet.
+    // Changes that are not yet applied to the target registry.
     private readonly HashSet<(string Subject, int Version)> _changed = [];
     private readonly List<Entry> _erased = [];
     private readonly Dictionary<string, string?> _levels = [];
@@ -197,7 +197,7 @@ internal sealed class SchemaImport(BrokerAdmin source, string topic, BrokerClien
             answer = answer.Status == 200 ? await CallAsync("POST", version.Path[..^1], body, "", ct) : answer;
         }
 
-        // Also after an earlier run that ended in between.
+        // Reset the mode unconditionally: an earlier run may have stopped in the middle of an import.
         var reset = await CallAsync("DELETE", mode, null, "", ct);
         return reset.Status >= 500 ? reset : answer;
     }

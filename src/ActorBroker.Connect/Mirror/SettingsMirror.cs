@@ -5,23 +5,23 @@ using ActorBroker.Messages.Delivery;
 
 namespace ActorBroker.Connect.Mirror;
 
-/// <summary>Passes on what changes in the settings of topics. What somebody sets here stays until the same setting changes there.</summary>
+/// <summary>Copies changes of topic settings. A value that is set on the target stays until the same setting changes at the source.</summary>
 internal sealed class SettingsMirror(BrokerAdmin here, MirrorPositions positions)
 {
     private const string Limit = "max.message.bytes";
     private const int LimitMin = 16 * ByteSizes.MiB;
 
-    /// <summary>Also where they are the source's defaults: those of this cluster might delete what that one keeps.</summary>
+    /// <summary>Copied even if they are defaults at the source, because the target's defaults might delete records that the source retains.</summary>
     private static readonly string[] Keeping = ["cleanup.policy", "retention.ms", "retention.bytes"];
 
-    /// <summary>Beginnings of names that are about a cluster's machines, or would change or refuse the records' times.</summary>
+    /// <summary>Prefixes of settings that are not copied: they are cluster-specific, or would overwrite or reject record timestamps.</summary>
     private static readonly string[] Local =
         ["min.insync.", "unclean.", "leader.", "follower.", "remote.", "local.", "link.", "table.", "message.timestamp."];
 
-    /// <param name="isFollowed">False for a copy that has records already, which another retention might delete.</param>
+    /// <param name="isFollowed">False if the target topic already has records, which another retention might delete.</param>
     public void Begin(string topic, bool isFollowed) => positions[NameOf(topic)] = isFollowed ? "{}" : null;
 
-    /// <param name="entries">Null: the source does not tell them.</param>
+    /// <param name="entries">Null if the source does not return the settings.</param>
     public async Task AlignAsync(string topic, string copy, IReadOnlyList<ConfigEntry>? entries, CancellationToken ct)
     {
         if (positions[NameOf(topic)] is not { } stored) return;
@@ -43,12 +43,12 @@ internal sealed class SettingsMirror(BrokerAdmin here, MirrorPositions positions
     private static Dictionary<string, string> Wanted(IReadOnlyList<ConfigEntry> entries)
     {
         var wanted = entries.Where(entry => entry.Value is not null && (entry.Source == ConfigSource.Topic || entry.Name == Limit || Keeping.Contains(entry.Name)))
-            .Where(entry => !DeliverySettingNames.MakesWait(entry.Name))    // what is copied has waited
+            .Where(entry => !DeliverySettingNames.MakesWait(entry.Name))    // the source has already applied the delay
             .Where(entry => !Local.Any(start => entry.Name.StartsWith(start, StringComparison.Ordinal))).ToDictionary(entry => entry.Name, entry => entry.Value!);
         wanted["message.timestamp.type"] = "CreateTime";
         wanted["message.timestamp.after.max.ms"] = $"{long.MaxValue}";
 
-        // There the limit is about compressed records, which have a header less.
+        // The source's limit applies to compressed records, without the mirror's header.
         wanted[Limit] = $"{Math.Max(LimitMin, long.Parse(wanted.GetValueOrDefault(Limit, "0"), CultureInfo.InvariantCulture))}";
         return wanted;
     }

@@ -7,12 +7,12 @@ namespace ActorBroker.Connect.Mirror;
 /// <summary>A partition at the source, and its copy.</summary>
 internal sealed record MirroredPartition(PartitionBatches There, PartitionBatches Here, Trail Trail, RecordRules Rules);
 
-/// <summary>Sees that each topic of the source has its copy here, with as many partitions.</summary>
+/// <summary>Ensures that each source topic has a target topic with at least as many partitions.</summary>
 internal sealed class TopicMirror(BrokerAdmin there, BrokerAdmin here, MirrorSettings settings, MirrorPositions positions)
 {
     private readonly SettingsMirror _configs = new(here, positions);
 
-    /// <returns>By the partition at the source.</returns>
+    /// <returns>The mirrored partitions, by source partition.</returns>
     public async Task<Dictionary<TopicPartition, MirroredPartition>> AlignAsync(CancellationToken ct)
     {
         var cluster = await here.DescribeClusterAsync(ct: ct);
@@ -37,7 +37,7 @@ internal sealed class TopicMirror(BrokerAdmin there, BrokerAdmin here, MirrorSet
             var name = settings.Route(topic.Name);
             if (OwnNames.HasPrefix(name)) throw new ConnectorException($"{topic.Name} is routed to {name}: names that begin with __ are reserved for internal topics");
 
-            // Two mirrors that rename would make empty copies of each other's copies without end.
+            // Otherwise, two renaming mirrors in opposite directions would create empty copies of each other's copies forever.
             if (!copies.TryGetValue(name, out var copy) && name != topic.Name && await IsUnusedAsync(there, topic, ct)) continue;
             copy ??= await here.EnsureTopicAsync(new NewTopic(name, topic.Partitions.Length), ct);
             var trail = new Trail(source, own, topic.Name, await PairAsync(topic, copy, ct), name);
@@ -68,7 +68,7 @@ internal sealed class TopicMirror(BrokerAdmin there, BrokerAdmin here, MirrorSet
         return nodes.Values.SelectMany(entries => entries).FirstOrDefault(entry => entry.Name == "audit.topic")?.Value;
     }
 
-    /// <returns>The id that the topic had when its copy was begun; brokers before Kafka 2.8 have none.</returns>
+    /// <returns>The source topic's ID when mirroring began. Brokers before Kafka 2.8 have no topic IDs.</returns>
     private async Task<string> PairAsync(TopicDescription topic, TopicDescription copy, CancellationToken ct)
     {
         if (positions[$"topic {topic.Name}"]?.Split(' ') is [var id, var copyId] && copyId == $"{copy.Id}")

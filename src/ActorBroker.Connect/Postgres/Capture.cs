@@ -1,6 +1,6 @@
 namespace ActorBroker.Connect.Postgres;
 
-/// <summary>What the parts of one run of the source share.</summary>
+/// <summary>The state that the components of one run of the source share.</summary>
 internal sealed record Capture(
     SourceSettings Settings,
     Database Database,
@@ -12,7 +12,7 @@ internal sealed record Capture(
 {
     public void Add(in Change change) => Records.Add(Progress.Batch, change);
 
-    /// <summary>The origin of rows that are read, not changed, at a position.</summary>
+    /// <summary>The origin of snapshot rows at a WAL position.</summary>
     public ChangeOrigin SnapshotAt(ChangePosition position) => new(position, null, Clock.GetUtcNow().ToUnixTimeMilliseconds());
 
     /// <summary>Whether a table is read again when its columns change. An outbox would repeat its events.</summary>

@@ -37,7 +37,7 @@ internal sealed class CapturePlan(Capture capture)
         await AcceptRequestsAsync(ct);
     }
 
-    /// <summary>Repeats the checks of the start. The server reports new columns only with the next change, and much else never.</summary>
+    /// <summary>Repeats the startup checks. The server reports new columns only with the next change, and many other alterations not at all.</summary>
     /// <param name="mayReschedule">False while the stream catches up with a snapshot.</param>
     /// <returns>Whether the stream must end for a new plan.</returns>
     public async Task<bool> ReviewAsync(bool mayReschedule, CancellationToken ct)
@@ -61,7 +61,7 @@ internal sealed class CapturePlan(Capture capture)
     private Task<TableLayout> LayoutAsync(SourceTable table, CancellationToken ct) =>
         TableLayout.ReadAsync(capture.Database, table, _settings, ct);
 
-    /// <summary>Requests stay in the settings, so each token counts once, and those from before a reset do not count.</summary>
+    /// <summary>Requests stay in the settings, so each token is accepted once. Tokens from before an offset reset are ignored.</summary>
     private async Task AcceptRequestsAsync(CancellationToken ct)
     {
         const string Prefix = "request ";

@@ -1,6 +1,6 @@
 namespace ActorBroker.Connect.Postgres;
 
-/// <summary>Where a change is from.</summary>
+/// <summary>The WAL position, transaction and time of a change.</summary>
 /// <param name="Transaction">Null for a snapshot.</param>
 internal readonly record struct ChangeOrigin(ChangePosition Position, uint? Transaction, long TimeMs);
 

@@ -23,7 +23,7 @@ internal sealed class ChangeDecoder(Capture capture, SourceTable[] tables, Incre
 
     private bool IsNew => !_origin.Position.IsBefore(_progress.Next!.Value);
 
-    /// <summary>All transactions that were committed before this WAL position have arrived.</summary>
+    /// <summary>Records that all transactions committed before this WAL position have arrived.</summary>
     public void Reach(ulong place)
     {
         Reached = Math.Max(Reached, place);
@@ -170,7 +170,7 @@ internal sealed class ChangeDecoder(Capture capture, SourceTable[] tables, Incre
         capture.Add(change);
     }
 
-    /// <summary>Whether the snapshot will bring this row with this change. Until then, readers would lack its TOAST values.</summary>
+    /// <summary>Whether the pending snapshot will emit this row, including this change. Before that, readers would lack its TOAST values.</summary>
     private async Task<bool> IsYetToComeAsync(SourceTable table, string?[] row, CancellationToken ct)
     {
         if (_progress[table] is not { IsDone: false, IsRepeated: false } at) return false;

@@ -74,7 +74,7 @@ internal sealed class ChangeStream(Capture capture, CapturePlan plan, ulong? unt
         {
             if (!await feed.WaitAsync((batch.Records.Count > 0 || isLogBusy ? Linger : IdlePause) - clock.GetElapsedTime(began)))
             {
-                // The position of the last keepalive. If a transaction begins just now, it is not beyond its commit.
+                // The position of the last keepalive. It cannot exceed the commit position of a transaction that is about to arrive.
                 if (!decoder.IsInTransaction) decoder.Reach(Math.Min((ulong)replication.LastReceivedLsn, until ?? ulong.MaxValue));
                 break;
             }

@@ -4,12 +4,12 @@ using Npgsql;
 
 namespace ActorBroker.Connect.Postgres;
 
-/// <summary>One connection to PostgreSQL, opened when it is needed first.</summary>
+/// <summary>One connection to PostgreSQL, opened on first use.</summary>
 internal sealed class Database(string address) : IAsyncDisposable
 {
     private NpgsqlConnection? _connection;
 
-    /// <summary>Reads a setting that is a connection string of Npgsql.</summary>
+    /// <summary>Reads a setting that is an Npgsql connection string.</summary>
     public static string AddressOf(ConnectorContext context, string setting)
     {
         const string Example = "Host=db;Database=shop;Username=me;Password={env:CONNECT_PASSWORD}";
@@ -17,7 +17,7 @@ internal sealed class Database(string address) : IAsyncDisposable
         var address = new NpgsqlConnectionStringBuilder();
         try
         {
-            // Secrets are put in afterwards where they are parts: a password may have semicolons and quotes.
+            // Secrets are resolved after the string is split, because a password may contain semicolons and quotes.
             var text = settings.Text(setting, $"the database, like '{Example}'");
             var given = settings.Unresolved(setting);
             var parts = new DbConnectionStringBuilder { ConnectionString = given.StartsWith('{') ? text : given };
@@ -35,7 +35,7 @@ internal sealed class Database(string address) : IAsyncDisposable
             if (address[key] is string { Length: > 0 } file) address[key] = settings.SecretPath(file);
         }
 
-        if (string.IsNullOrEmpty(address.Password) && address.Passfile is null) address.Password = "-";    // or Npgsql sends those of the worker's account
+        if (string.IsNullOrEmpty(address.Password) && address.Passfile is null) address.Password = "-";    // otherwise Npgsql sends the password of the worker's OS account
         if (!address.ShouldSerialize("GSS Encryption Mode")) address.GssEncryptionMode = GssEncryptionMode.Disable;
         if (!address.ShouldSerialize("Command Timeout")) address.CommandTimeout = 600;
         (address.Pooling, address.TcpKeepAliveTime) = (false, 30);
@@ -58,7 +58,7 @@ internal sealed class Database(string address) : IAsyncDisposable
 
     public async Task<int> VersionAsync(CancellationToken ct) => (await OpenAsync(ct)).PostgreSqlVersion.Major;
 
-    /// <summary>A command whose results are text, as the server prints them. Arguments, <c>$1</c> and on, take the type that their place asks for.</summary>
+    /// <summary>Creates a command that returns its results in text format. The server infers the types of the arguments <c>$1</c>, <c>$2</c> and so on.</summary>
     public async Task<NpgsqlCommand> CommandAsync(string sql, CancellationToken ct, params string[] arguments)
     {
         var command = new NpgsqlCommand(sql, await OpenAsync(ct)) { AllResultTypesAreUnknown = true };

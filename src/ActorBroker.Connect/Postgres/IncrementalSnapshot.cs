@@ -10,7 +10,7 @@ internal sealed class IncrementalSnapshot(Capture capture, SourceTable[] tables)
     private readonly Database _database = capture.Database;
     private readonly Queue<SourceTable> _tables = new(tables.Where(table => capture.Progress[table].Incremental is not null));
 
-    /// <summary>Transactions that may have been streamed but are not visible yet. Null until the first look at a table.</summary>
+    /// <summary>Transactions that may have been streamed but are not visible yet. Null until the table is first checked.</summary>
     private HashSet<uint>? _writers;
     private Chunk? _chunk;
     private int _rowsThatFit = 100;

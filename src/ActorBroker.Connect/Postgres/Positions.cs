@@ -4,11 +4,10 @@ using NpgsqlTypes;
 
 namespace ActorBroker.Connect.Postgres;
 
-/// <summary>The place of a change among all: where its transaction's commit is in the server's log, and its number in that transaction.
-/// A change's own place in the log is neither unique nor rising.</summary>
+/// <summary>Orders changes by the LSN of their transaction's commit, then by their index in the transaction. A change's own LSN is neither unique nor increasing.</summary>
 internal readonly record struct ChangePosition(ulong Commit, long Index)
 {
-    /// <summary>Of the position before which all changes are in the topics.</summary>
+    /// <summary>The name of the source offset before which all changes are in the topics.</summary>
     public const string Name = "changes";
 
     public static ChangePosition? Read(IReadOnlyDictionary<string, string> positions) =>
@@ -21,10 +20,10 @@ internal readonly record struct ChangePosition(ulong Commit, long Index)
     public override string ToString() => $"{new NpgsqlLogSequenceNumber(Commit)}#{Index}";
 }
 
-/// <summary>How far the snapshot of a table is.</summary>
-/// <param name="Id">With <paramref name="Shape"/> and <paramref name="Layout"/>: of the table when its rows were read.</param>
-/// <param name="After">The last key that is in the topic; null: none, or all.</param>
-/// <param name="IsRepeated">The topic has had all rows before.</param>
+/// <summary>The progress of a table's snapshot.</summary>
+/// <param name="Id">The table's OID when its rows were read. <paramref name="Shape"/> and <paramref name="Layout"/> are from the same moment.</param>
+/// <param name="After">The last key that is in the topic; null before the first chunk and after the last.</param>
+/// <param name="IsRepeated">Whether an earlier snapshot has already written all rows.</param>
 internal sealed record SnapshotPosition(bool IsDone = false, string[]? After = null, bool IsRepeated = false, uint Id = 0, string Shape = "", TableLayout? Layout = null)
 {
     public const string Prefix = "snapshot ";

@@ -5,8 +5,7 @@ using ActorBroker.Connect.Running;
 namespace ActorBroker.Connect.Postgres;
 
 /// <summary>Captures the rows of tables, and then their changes, by logical replication.</summary>
-/// <remarks>One rule keeps rows from going back in time: a snapshot is written at its own position in the order of changes. So an
-/// interrupted snapshot continues with a new one, after the changes up to that one. So does a table that is added or altered.</remarks>
+/// <remarks>A snapshot is always written at its WAL position in the order of changes, so a row never reverts to an older state. An interrupted snapshot therefore resumes with a new snapshot, after the changes up to its position. The same applies to an added or altered table.</remarks>
 internal sealed class PostgresSource : SourceConnector
 {
     private const string EncodingOffset = "encoding";
@@ -120,7 +119,7 @@ internal sealed class PostgresSource : SourceConnector
         var server = await ServerHistory.FollowAsync(_settings.Address, progress[ServerHistory.Name], next, ct);
         if (server is not null && !await _slot.ReachesAsync(next, ct))
         {
-            // Stored, because nothing would show it once the WAL has grown again.
+            // Store the finding, because it is undetectable once the WAL has grown past the offset again.
             yield return new SourceBatch { Positions = { [ServerHistory.Name] = $"set back {server}" } };
             server = null;
         }
@@ -143,7 +142,7 @@ internal sealed class PostgresSource : SourceConnector
         if (ownership != stored) yield return ownership.ToBatch();
         progress.Batch.Positions[SourceResources.Name] = ownership.ToString();
 
-        // The first batch reports the connector as running. What no snapshot would bring must be in the slot from then on.
+        // The first batch reports the connector as running. From then on, the slot must capture every change that no snapshot covers.
         var defersStart = isFirstStart && (!_settings.SnapshotsFirst || !ownership.HasSlot || _settings.Outbox is not null);
         if (!defersStart) yield return progress.TakeBatch();
         await capture.Publication.PublishAsync(plan.Tables, ct);

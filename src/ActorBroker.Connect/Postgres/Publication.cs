@@ -1,7 +1,7 @@
 namespace ActorBroker.Connect.Postgres;
 
 /// <summary>The publication that a connector reads. A comment marks one that it created; any other is never altered or dropped.</summary>
-/// <param name="token">Tells this connector from one with the same name in another cluster.</param>
+/// <param name="token">Distinguishes this connector from one with the same name in another cluster.</param>
 internal sealed class Publication(Database database, string name, string token)
 {
     /// <summary>Whether the row of <c>pg_attribute</c> is a published column, given <see cref="EntrySql"/>.</summary>

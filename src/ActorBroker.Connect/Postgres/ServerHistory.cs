@@ -3,14 +3,14 @@ using Npgsql.Replication;
 
 namespace ActorBroker.Connect.Postgres;
 
-/// <summary>A place in the log means the same changes only on the same server, and on a timeline that has branched off behind it.</summary>
+/// <summary>Detects a changed server history. An LSN identifies the same changes only on the same server, and on timelines that branched off after it.</summary>
 internal static class ServerHistory
 {
-    /// <summary>Of the position that has system identifier and timeline.</summary>
+    /// <summary>The name of the source offset that holds the system identifier and the timeline.</summary>
     public const string Name = "server";
 
-    /// <param name="known">What this has returned before; null: nothing.</param>
-    /// <returns>What the server is now; null: its history does not have all that was read.</returns>
+    /// <param name="known">The previous result; null on the first call.</param>
+    /// <returns>The server's current identity; null if its history lacks changes that were read.</returns>
     public static async Task<string?> FollowAsync(string address, string? known, ChangePosition? next, CancellationToken ct)
     {
         await using var replication = new LogicalReplicationConnection(address);
@@ -20,12 +20,12 @@ internal static class ServerHistory
         if (known == now || known?.Split('/') is not [var system, var timeline] || next is not { } position) return now;
         if (system != server.SystemId || server.Timeline == 1) return null;
 
-        // Each line: an earlier timeline, where it was left, and why.
+        // Each line holds a parent timeline, the LSN of the switch, and the reason.
         var history = (string)(await ReadSingleRow(replication, $"TIMELINE_HISTORY {server.Timeline}", ct))[1];
         return history.Split('\n').Any(line => line.Split('\t') is [var left, var place, ..] && left == timeline && ChangePosition.Lsn(place) >= position.Commit) ? now : null;
     }
 
-    /// <summary>What <see cref="ReplicationConnection.TimelineHistory"/> of Npgsql 10 calls before it fails: it takes for bytes what servers send as text.</summary>
+    /// <summary>The private method behind <see cref="ReplicationConnection.TimelineHistory"/>, which fails in Npgsql 10 because it expects bytes where servers send text.</summary>
     [UnsafeAccessor(UnsafeAccessorKind.Method)]
     private static extern Task<object[]> ReadSingleRow(ReplicationConnection connection, string command, CancellationToken ct);
 }

@@ -3,7 +3,7 @@ using Npgsql.Replication;
 
 namespace ActorBroker.Connect.Postgres;
 
-/// <summary>The database at one WAL position: with all that was committed before it, and nothing else.</summary>
+/// <summary>A consistent view of the database at one WAL position.</summary>
 internal sealed class Snapshot(Capture capture) : IAsyncDisposable
 {
     private readonly Database _database = new(capture.Settings.Address);
@@ -26,7 +26,7 @@ internal sealed class Snapshot(Capture capture) : IAsyncDisposable
         return _origin.Position;
     }
 
-    /// <summary>The rows of a table that its topic does not have yet. Without a key to resume from, those are always all.</summary>
+    /// <summary>Reads the rows that the table's topic does not have yet. A table without a key cannot resume, so it is read in full.</summary>
     public async IAsyncEnumerable<SourceBatch> ReadAsync(SourceTable table, [EnumeratorCancellation] CancellationToken ct)
     {
         await _database.QueryAsync("SAVEPOINT unlocked", ct);

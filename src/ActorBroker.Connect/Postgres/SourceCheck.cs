@@ -6,7 +6,7 @@ internal sealed class SourceCheck(Database database, SourceSettings settings, Pu
     /// <summary>Names the offset that lists what patterns select but the connector cannot capture.</summary>
     public const string Skipped = "skipped";
 
-    /// <summary>The first version whose pgoutput passes on messages, which heartbeats are.</summary>
+    /// <summary>The first version whose pgoutput forwards logical messages, which heartbeats need.</summary>
     private const int VersionMin = 14;
     private const int SkippedListedMax = 10;
 
@@ -37,7 +37,7 @@ internal sealed class SourceCheck(Database database, SourceSettings settings, Pu
             else (progress[table].Id == 0 ? skipped : problems).Add($"{problem}, or add it to exclude-tables");
         }
 
-        // Brokers take two names that differ only in dots and underscores for the same.
+        // Topic names that differ only in dots and underscores collide.
         problems.AddRange(tables.GroupBy(table => records.TopicOf(table).Replace('.', '_')).Where(same => same.Count() > 1)
             .Select(same => $"{string.Join(" and ", same)} would share the topic {records.TopicOf(same.First())}: give each a connector"));
         if (problems.Count > 0) throw new ConnectorException(string.Join("; ", problems));

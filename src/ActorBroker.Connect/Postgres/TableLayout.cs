@@ -5,7 +5,7 @@ namespace ActorBroker.Connect.Postgres;
 /// <summary>The parts of a table's definition that can change its records without any row change.</summary>
 /// <param name="Columns">With their numbers, so that a column that is dropped and added again differs.</param>
 /// <param name="Key">Numbers and types of its columns. Integers of all sizes are one type, because their JSON is the same.</param>
-/// <param name="Labels">Of the enums that it uses, with their numbers.</param>
+/// <param name="Labels">The labels of the enums that the table uses, with their OIDs.</param>
 /// <param name="Filter">The publication's row filter.</param>
 /// <param name="Composites">The attributes of composite columns, in a typed encoding.</param>
 /// <param name="KeySchema">With the registry, a key's bytes hold its schema ID, so any change of the schema changes every key.</param>
@@ -30,11 +30,11 @@ internal sealed record TableLayout(
         static uint Widened(uint type) => type is ColumnType.Int2 or ColumnType.Int4 ? ColumnType.Int8 : type;
     }
 
-    /// <summary>Whether rows that were read then would be read the same now. A label that is added changes none.</summary>
+    /// <summary>Whether rows read with the earlier layout would be read identically now. An added enum label changes no row.</summary>
     public bool Keeps(TableLayout before) =>
         KeepsKeys(before) && (Columns, Composites) == (before.Columns, before.Composites) && !before.Labels.Except(Labels).Any();
 
-    /// <summary>Whether a new snapshot overwrites every row that was read then.</summary>
+    /// <summary>Whether a new snapshot overwrites every row that was read with the earlier layout.</summary>
     public bool KeepsKeys(TableLayout before) => (Key, Filter, KeySchema) == (before.Key, before.Filter, before.KeySchema);
 
     public int? NumberOf(string column) => Regex.Match($" {Columns}", $" ([0-9]{{1,4}}):{Regex.Escape(column)}:") is { Success: true } found

@@ -4,7 +4,7 @@ using static ActorBroker.Connect.Postgres.Database;
 
 namespace ActorBroker.Connect.Postgres;
 
-/// <summary>Resolves domains, arrays and composite types. It caches them, so an instance serves one look at the catalog.</summary>
+/// <summary>Resolves domains, arrays and composite types. Results are cached, so create a new instance to see catalog changes.</summary>
 internal sealed class TypeCatalog(Database database, SourceSettings settings)
 {
     private const int MoneyDigits = 19;

@@ -21,7 +21,7 @@ internal sealed record DataType(DataKind Kind)
 
     public static DataType Of(DataKind kind) => new(kind);
 
-    /// <summary>A scale outside 0 to <paramref name="precision"/>, which few formats have, gives a decimal without limits.</summary>
+    /// <summary>A scale outside 0 to <paramref name="precision"/>, which few formats support, gives an unconstrained decimal.</summary>
     public static DataType Decimal(int precision, int scale) => scale >= 0 && scale <= precision && precision <= DecimalValue.DigitsMax
         ? new(DataKind.Decimal) { Precision = precision, Scale = scale }
         : new(DataKind.Decimal);

@@ -16,7 +16,7 @@ internal static class RowJson
 
     public static readonly JsonWriterOptions WriterOptions = new() { Encoder = JsonText.Options.Encoder, SkipValidation = true };
 
-    /// <summary>Names repeat in JSON, so a small binary value can stand for a huge text.</summary>
+    /// <summary>JSON repeats field names, so a small binary value can expand to a huge text.</summary>
     private const int BytesMax = 256 * ByteSizes.MiB;
     private static readonly JsonDocumentOptions ReaderOptions = new() { MaxDepth = 256 };
     private static readonly CultureInfo Invariant = CultureInfo.InvariantCulture;
@@ -94,7 +94,7 @@ internal static class RowJson
             var element = JsonElement.Parse(json, ReaderOptions);
             if (json.IndexOf("\\u"u8) < 0) return element;
 
-            // Half a surrogate pair would otherwise fail whoever reads that string.
+            // Reject an unpaired surrogate now; it would otherwise throw when the string is read.
             using var check = new Utf8JsonWriter(Stream.Null);
             element.WriteTo(check);
             return element;

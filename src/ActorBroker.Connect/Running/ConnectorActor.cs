@@ -10,7 +10,7 @@ namespace ActorBroker.Connect.Running;
 /// <summary>One task of a connector's revision: runs it under supervision, measures it even while paused, and reports its status.</summary>
 internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
 {
-    /// <summary>This many dead letters in a row point at the target or the settings, and not at single records.</summary>
+    /// <summary>This many consecutive dead letters suggest a problem with the target or the settings, not with single records.</summary>
     private const int DeadLettersInRowMax = 100;
     private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan StallTime = TimeSpan.FromMinutes(1);
@@ -42,7 +42,7 @@ internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
         Receive<RunFailed>(OnFailed);
         Receive<MeasureTick>(_ => OnTick());
         Receive<Measured>(OnMeasured);
-        Receive<Status.Failure>(_ => _told = null);    // a status was not stored: told again with the next tick
+        Receive<Status.Failure>(_ => _told = null);    // the status was not stored; publish it again on the next tick
         Receive<Stop>(_ => OnStop());
     }
 
@@ -79,13 +79,13 @@ internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
         _deadLettersInRow = progressed.Records > 0 ? 0 : _deadLettersInRow + progressed.DeadLetters;
         _status = _status with { Records = _status.Records + progressed.Records, DeadLetters = _status.DeadLetters + progressed.DeadLetters };
 
-        // To have started again is not yet to be past what it has failed at.
+        // A restart does not prove recovery: a failing connector must process a record first.
         if (_status.State != ConnectorState.Failing || progressed.Records + progressed.DeadLetters > 0) Enter(ConnectorState.Running);
     }
 
     private void OnFailed(RunFailed failed)
     {
-        if (failed.Reason != _status.Error) _log.Warning("Connector {0} has failed, and is started again: {1}", _description.Name, failed.Reason);
+        if (failed.Reason != _status.Error) _log.Warning("Connector {0} failed; restarting: {1}", _description.Name, failed.Reason);
         (_status, _openedAt) = (_status with { State = ConnectorState.Failing, Error = failed.Reason, Failures = _status.Failures + 1 }, null);
         TellStatus();
     }

@@ -4,30 +4,30 @@ using Akka.Event;
 
 namespace ActorBroker.Connect.Running;
 
-/// <summary>Event: a connector was measured.</summary>
-/// <param name="Linger">How long records may wait on purpose.</param>
-/// <param name="Trouble">Why that has failed; null: it has not.</param>
+/// <summary>Event: the result of a lag measurement.</summary>
+/// <param name="Linger">How long the connector deliberately holds records back.</param>
+/// <param name="Trouble">Why the measurement failed; null if it succeeded.</param>
 internal sealed record Measured(
     ConnectorLag? Lag, ImmutableDictionary<string, string>? Positions = null, TimeSpan Linger = default, string? Trouble = null)
     : IDeadLetterSuppression
 {
-    /// <summary>A topic setting has switched it off. That is reported as paused, because released clients know no other state.</summary>
+    /// <summary>A topic setting has disabled the connector. It is reported as paused, because released clients know no other state.</summary>
     public bool IsDisabled { get; init; }
 }
 
-/// <summary>All that is done with a connector's code: each time with a new object, outside of any actor, and with no secret in what it throws.</summary>
+/// <summary>Invokes a connector's code. Each call creates a new instance, runs outside any actor, and redacts secrets from exceptions.</summary>
 internal sealed class ConnectorJobs(WorkerSite site, ConnectorDescription description, ConnectorTask task)
 {
     private const int ReasonLettersMax = 2000;
     private static readonly TimeSpan MeasureTimeout = TimeSpan.FromSeconds(30);
     private readonly SourceResources _resources = new(site, $"{description.Kind} {description.Name}");
 
-    /// <summary>Works towards the description's goal.</summary>
+    /// <summary>Runs the connector, or cleans up after it if its goal is deletion.</summary>
     public async Task RunAsync(Action<Progressed> tell, CancellationToken ct)
     {
         if (description.Goal == ConnectorGoal.Delete)
         {
-            // One that has never stored a position has set up nothing, and may have settings that cannot be used.
+            // A connector that never stored an offset has created nothing, and its settings may be invalid.
             var positions = await _resources.AddToAsync(await site.Catalog.ReadPositionsAsync(description, ct: ct), ct);
             if (!positions.IsEmpty)
             {
@@ -51,7 +51,7 @@ internal sealed class ConnectorJobs(WorkerSite site, ConnectorDescription descri
         });
     }
 
-    /// <param name="positions">Null: not known yet.</param>
+    /// <param name="positions">The connector's offsets; null if they are not loaded yet.</param>
     public async Task<Measured> MeasureAsync(ImmutableDictionary<string, string>? positions, CancellationToken ct)
     {
         using var timeout = new CancellationTokenSource(MeasureTimeout, site.Options.Clock);
@@ -91,7 +91,8 @@ internal sealed class ConnectorJobs(WorkerSite site, ConnectorDescription descri
         catch (Exception cause)
         {
             var root = cause.GetBaseException().Message;
-            var reason = settings.WithoutSecrets(cause is ConnectorException || cause.Message.Contains(root, StringComparison.Ordinal) ? cause.Message : $"{cause.Message}: {root}");
+            var namesRoot = cause is ConnectorException || cause.Message.Contains(root, StringComparison.Ordinal);
+            var reason = settings.WithoutSecrets(namesRoot ? cause.Message : $"{cause.Message}: {root}");
             throw new ConnectorException(reason[..Math.Min(reason.Length, ReasonLettersMax)].ReplaceLineEndings(" "));
         }
     }

@@ -6,12 +6,12 @@ using ActorBroker.Client.Connectors;
 
 namespace ActorBroker.Connect.Running;
 
-/// <summary>All that one run of a connector writes to the cluster: records, dead letters and positions, together or not at all.</summary>
+/// <summary>The transactional writer of one connector run: commits records, dead letters and offsets atomically.</summary>
 internal sealed class ConnectorLog(
     WorkerSite site, ConnectorDescription description, CommonSettings common, Action<Progressed> tell, ConnectorTask? task = null)
     : IAsyncDisposable
 {
-    /// <summary>Of topics that are created here: rows are larger than events.</summary>
+    /// <summary>The record size limit of created topics. Database rows are larger than typical events.</summary>
     private const int RecordBytesMax = 16 * ByteSizes.MiB;
     private const int ExcerptMax = 2000;
     private const string LimitSetting = "max.message.bytes";
@@ -63,8 +63,8 @@ internal sealed class ConnectorLog(
     public async Task ReloadAsync(CancellationToken ct) =>
         Positions = await site.Catalog.ReadPositionsAsync(description, waitsForTransactions: true, ct);
 
-    /// <summary>Creates a topic that is missing.</summary>
-    /// <param name="isFresh">Not as it was when this was asked first.</param>
+    /// <summary>Returns a topic's partition count and record size limit, and creates the topic if it is missing.</summary>
+    /// <param name="isFresh">Whether to bypass the cache.</param>
     public async ValueTask<(int Partitions, long BytesMax)> TopicAsync(string topic, bool isFresh, CancellationToken ct)
     {
         if (!isFresh && _topics.TryGetValue(topic, out var known)) return known;
@@ -89,7 +89,7 @@ internal sealed class ConnectorLog(
         }
     }
 
-    /// <param name="done">Records that the connector is further by.</param>
+    /// <param name="done">The number of processed records, for the status.</param>
     public async Task CommitAsync(
         IReadOnlyList<ProducerRecord<byte[], byte[]>> records, IReadOnlyList<Rejection> rejections, IDictionary<string, string?> positions, int done, CancellationToken ct)
     {
@@ -130,7 +130,7 @@ internal sealed class ConnectorLog(
         throw new ConnectorException($"no connector writes to {topic}: names that begin with __ are reserved for internal topics");
     }
 
-    /// <summary>The producer waits for a topic that was deleted until its records time out. A new run makes it again, and knows that it is new.</summary>
+    /// <summary>Fails early if a topic was deleted, because the producer would wait until its records time out. The next run recreates the topic.</summary>
     private async Task SendAsync(List<ProducerRecord<byte[], byte[]>> records, CancellationToken ct)
     {
         Task sent = Task.WhenAll(records.Select(record => _producer.SendAsync(record, ct)));

@@ -5,7 +5,7 @@ using ActorBroker.Client.Connectors;
 namespace ActorBroker.Connect.Running;
 
 /// <summary>The statuses of one worker's connectors, as metrics.</summary>
-/// <remarks>Any thread.</remarks>
+/// <remarks>Thread-safe.</remarks>
 internal sealed class ConnectorMeter : IDisposable
 {
     private readonly Meter _meter = new(ConnectWorker.MeterName);
@@ -13,8 +13,8 @@ internal sealed class ConnectorMeter : IDisposable
 
     public ConnectorMeter()
     {
-        Gauge("lag", "What the source has beyond what is stored, in the connector's own unit.", status => status.Lag?.Amount);
-        Flag("stuck", "1 while it fails, or is stalled.", status => status.State is ConnectorState.Failing or ConnectorState.Stalled);
+        Gauge("lag", "Lag behind the source, in the connector's unit.", status => status.Lag?.Amount);
+        Flag("stuck", "1 while the connector is failing or stalled.", status => status.State is ConnectorState.Failing or ConnectorState.Stalled);
         Flag("alarm", "1 while its source needs attention, such as a replication slot that retains too much WAL.",
             status => status.Lag?.Alarm is not null);
         _meter.CreateObservableCounter("actorbroker.connector.records", () => Each(status => status.Records), "{record}", "Records delivered since the connector started on this worker.");
@@ -23,7 +23,7 @@ internal sealed class ConnectorMeter : IDisposable
 
     public void Show(string connector, int task, ConnectorStatus status) => _statuses[(connector, task)] = status;
 
-    /// <summary>Unless a newer revision is shown by now.</summary>
+    /// <summary>Removes a task's status, unless a newer revision has replaced it.</summary>
     public void Forget(string connector, int task, ConnectorStatus status) =>
         _statuses.TryRemove(KeyValuePair.Create((connector, task), status));
 

@@ -1,6 +1,6 @@
 namespace ActorBroker.Connect.Running;
 
-/// <summary>Resumes a connector's own code on the thread pool, whichever thread of its host completes what it awaits.</summary>
+/// <summary>Resumes a connector's code on the thread pool, regardless of which thread completes the awaited task.</summary>
 internal sealed class PoolContext : SynchronizationContext
 {
     public static readonly PoolContext Instance = new();

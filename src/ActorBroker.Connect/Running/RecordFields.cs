@@ -29,7 +29,7 @@ internal sealed class RecordFields
     public bool IsRemoval => _operation is "d" or "t";
 
     /// <param name="name">A field, a path with dots, <c>_op</c> or <c>_topic</c>.</param>
-    /// <returns>False if the record does not say what the field holds.</returns>
+    /// <returns>False if the field's value is unknown, because the record does not carry it.</returns>
     public bool TryGet(string name, out string? text)
     {
         text = name switch { "_op" => _operation, "_topic" => _topic, _ => null };

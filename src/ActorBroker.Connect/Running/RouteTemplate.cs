@@ -5,7 +5,7 @@ namespace ActorBroker.Connect.Running;
 /// <summary>A target's name with the placeholders <c>{topic}</c> and <c>{field:NAME}</c>.</summary>
 internal sealed partial class RouteTemplate(string text)
 {
-    /// <summary>Routing by a field with unique values must not create topics without end.</summary>
+    /// <summary>Routing by a field with unique values must not create unlimited topics.</summary>
     private const int TargetsMax = 1000;
     private readonly Dictionary<string, string> _targets = [];
 

@@ -2,7 +2,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Connect.Running;
 
-/// <summary>One run of a connector. Stops when that fails: its supervisor makes the next one.</summary>
+/// <summary>One run of a connector. Stops if the run fails, and the backoff supervisor starts the next.</summary>
 /// <param name="owner">The <see cref="ConnectorActor"/>.</param>
 internal sealed class RunActor(ConnectorJobs jobs, IActorRef owner, CancellationToken end) : UntypedActor
 {

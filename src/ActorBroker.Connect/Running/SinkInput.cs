@@ -11,16 +11,16 @@ namespace ActorBroker.Connect.Running;
 /// <param name="decodes">False for a sink that passes bytes on.</param>
 internal sealed class SinkInput(RecordCodecs codecs, CommonSettings common, bool decodes)
 {
-    /// <summary>Of one partition. They are stored in one note.</summary>
+    /// <summary>The limit per partition, whose routes are stored in one note.</summary>
     private const int RoutesMax = 1000;
 
     /// <summary>The targets that each partition has been routed to by a field.</summary>
     private readonly Dictionary<TopicPartition, HashSet<string>> _routes = [];
 
-    /// <summary>Spares the registry a request for each record of a batch.</summary>
+    /// <summary>Caches unknown schema IDs for one batch, to avoid a registry request per record.</summary>
     private readonly Dictionary<int, UnknownSchemaException> _unknown = [];
 
-    /// <summary>Ends the run of a sink that reads rows. Any other sink does not have to wait for the registry again.</summary>
+    /// <summary>Cached, so that a sink that passes bytes through does not wait for the registry again. It ends the run of a sink that reads rows.</summary>
     private ConnectorException? _registryFailure;
 
     /// <returns>The records for the sink. The others are filtered out, or rejected in the batch.</returns>

@@ -8,13 +8,11 @@ using Record = ActorBroker.Client.ConsumeResult<byte[], byte[]>;
 
 namespace ActorBroker.Connect.Running;
 
-/// <summary>Takes the records of topics to a sink, batch by batch.</summary>
-/// <remarks>Its positions: <c>orders-3</c>, the next offset; <c>writing orders-3</c>, where a repeatable batch ends that is under way; <c>topic orders</c>,
-/// the id of the topic that these are about; <c>tasks</c>, how many tasks wrote them.
-/// Tasks share these entries, each writing its own.</remarks>
+/// <summary>Consumes topics and delivers their records to a sink in batches.</summary>
+/// <remarks>Stored offsets: <c>orders-3</c>, the next offset; <c>writing orders-3</c>, the end of the repeatable batch in flight; <c>topic orders</c>, the ID of the topic that the offsets refer to; <c>tasks</c>, the task count that wrote them. All tasks share one set of entries, and each writes those of its partitions.</remarks>
 internal sealed class SinkRun(WorkerSite site, SinkConnector sink, CommonSettings common, ConnectorLog log)
 {
-    public const string WayBack = "`actorbroker connect offsets NAME --reset` starts over with what is there";
+    public const string WayBack = "`actorbroker connect offsets NAME --reset` starts over with the retained records";
     private const string Note = "note ";
 
     /// <summary>Marks offsets that began under release 1.0, which stored no task count.</summary>
@@ -23,7 +21,7 @@ internal sealed class SinkRun(WorkerSite site, SinkConnector sink, CommonSetting
     /// <summary>An idle sink checks its target once in this many lag measurements.</summary>
     private const int IdleRoundsMax = 5;
 
-    /// <summary>Without any wait, a batch would end with each answer of a node.</summary>
+    /// <summary>Without a minimum linger, every fetch response would end a batch.</summary>
     private static readonly TimeSpan LingerMin = TimeSpan.FromMilliseconds(20);
     private static readonly OffsetSpec CommittedEnd = OffsetSpec.Latest with { IsolationLevel = IsolationLevel.ReadCommitted };
     private readonly SinkBatching _batching = sink.Batching;
@@ -40,7 +38,7 @@ internal sealed class SinkRun(WorkerSite site, SinkConnector sink, CommonSetting
         var starts = await admin.OffsetsAsync(partitions, OffsetSpec.Earliest, ct: ct);
         var ends = await admin.OffsetsAsync(partitions, CommittedEnd, ct: ct);
 
-        // The positions in a topic that was created again are those of other records.
+        // The offsets of a recreated topic refer to the records of the deleted one.
         var same = topics.Where(topic => positions.GetValueOrDefault(IdOf(topic)) == $"{topic.Id}").Select(topic => topic.Name).ToHashSet();
         return new(partitions.Sum(each => Math.Max(0, ends[each].Offset - NextOf(each))), "records", alarm);
 
@@ -96,7 +94,7 @@ internal sealed class SinkRun(WorkerSite site, SinkConnector sink, CommonSetting
         foreach (var (name, id) in topics.Select(topic => (IdOf(topic), $"{topic.Id}")))
         {
             if (!log.Positions.TryGetValue(name, out var known)) ids[name] = id;
-            else if (known != id) throw new ConnectorException($"{name} was deleted and created again, so that its offsets mean other records: {WayBack}");
+            else if (known != id) throw new ConnectorException($"{name} was deleted and created again, so the stored offsets refer to other records: {WayBack}");
         }
 
         if (ids.Count > 0) await log.CommitAsync([], [], ids, 0, ct);
@@ -113,7 +111,7 @@ internal sealed class SinkRun(WorkerSite site, SinkConnector sink, CommonSetting
         return consumer;
     }
 
-    /// <summary>The batch that was under way when the run before ended.</summary>
+    /// <summary>Redelivers the batch that was in flight when the previous run ended.</summary>
     private async Task RepeatAsync(TopicPartition[] partitions, CancellationToken ct)
     {
         var ends = partitions.Where(each => log.Positions.ContainsKey(Writing(each))).ToDictionary(each => each, each => OffsetOf(log.Positions, Writing(each))!.Value);
@@ -122,7 +120,7 @@ internal sealed class SinkRun(WorkerSite site, SinkConnector sink, CommonSetting
         await DeliverAsync(await consumer.ToListAsync(ct), ends, ct);
     }
 
-    /// <summary>Until there are other partitions to read.</summary>
+    /// <summary>Consumes until the set of partitions changes.</summary>
     private async Task FollowAsync(TopicPartition[] partitions, CancellationToken ct)
     {
         await using var consumer = Read(partitions);
@@ -137,7 +135,7 @@ internal sealed class SinkRun(WorkerSite site, SinkConnector sink, CommonSetting
                 lookedAt = _clock.GetTimestamp();
             }
 
-            // The consumer is past the marks of transactions, too, and never past a record that was not taken yet.
+            // The consumer's position skips transaction markers, but never a record that is not yet delivered.
             var ends = partitions.Select(each => (each, Position: consumer.Position(each)))
                 .Where(at => at.Position > (OffsetOf(log.Positions, $"{at.each}") ?? Offset.Zero)).ToDictionary(at => at.each, at => at.Position!.Value);
             foreach (var record in records.Where(record => ends.GetValueOrDefault(record.TopicPartition) <= record.Offset)) ends[record.TopicPartition] = record.Offset + 1;
@@ -181,8 +179,13 @@ internal sealed class SinkRun(WorkerSite site, SinkConnector sink, CommonSetting
         };
         changed.AddRange(await _input.PrepareAsync(records, batch, ct));
         if (changed.Count > 0) await sink.WriteAsync(batch, ct);
-        Rejection[] rejections = [.. records.Where(record => batch.Rejected.ContainsKey((record.TopicPartition, record.Offset))).Select(record =>
-            new Rejection(record.Key, record.Value, record.Headers, $"{record.TopicPartition}@{record.Offset}", batch.Rejected[(record.TopicPartition, record.Offset)]))];
+        Rejection[] rejections =
+        [
+            .. from record in records
+               let key = (record.TopicPartition, record.Offset)
+               where batch.Rejected.ContainsKey(key)
+               select new Rejection(record.Key, record.Value, record.Headers, $"{record.TopicPartition}@{record.Offset}", batch.Rejected[key]),
+        ];
         var positions = batch.Notes.ToDictionary(each => Note + each.Key, string? (each) => each.Value);
         foreach (var (partition, end) in ends) (positions[$"{partition}"], positions[Writing(partition)]) = ($"{end}", null);
         await log.CommitAsync([], rejections, positions, records.Count - rejections.Length, ct);

@@ -6,7 +6,7 @@ namespace ActorBroker.Connect.Running;
 /// <summary>Transforms and encodes the batches of a source, and commits each in one transaction.</summary>
 internal sealed class SourceRun(SourceConnector source, Transforms transforms, ConnectorLog log, SourceResources resources)
 {
-    /// <summary>Starts the offsets <c>route TOPIC TARGET</c>, which record where a route by field has sent rows.</summary>
+    /// <summary>The prefix of the offsets <c>route TOPIC TARGET</c>, which record the targets of field-based routing.</summary>
     private const string RouteOffset = "route";
     private readonly List<Record> _records = [];
     private readonly HashSet<string> _compacted = [];

@@ -7,8 +7,7 @@ using Akka.Event;
 
 namespace ActorBroker.Connect.Running;
 
-/// <summary>A member of the group that reads the descriptions: has a <see cref="ConnectorActor"/> for each
-/// task placed in its partitions.</summary>
+/// <summary>A member of the consumer group on the connector descriptions topic. Runs a <see cref="ConnectorActor"/> for each task that is placed in its assigned partitions.</summary>
 internal sealed class WorkerActor : ReceiveActor, IWithTimers, IDisposable
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(2);
@@ -45,15 +44,15 @@ internal sealed class WorkerActor : ReceiveActor, IWithTimers, IDisposable
 
     protected override void PostStop() => _end.Cancel();
 
-    /// <summary>After a restart, the previous instance's consumer reports its end, which must not undo this one's assignment.</summary>
+    /// <summary>Drops messages from the previous incarnation's consumer, which would undo the current assignment after a restart.</summary>
     protected override bool AroundReceive(Receive receive, object message) => message is OfInstance sent
         ? sent.End != _end.Token || base.AroundReceive(receive, sent.Message)
         : base.AroundReceive(receive, message);
 
-    /// <summary>A connector that has stopped is made anew, as long as it is wanted.</summary>
+    /// <summary>Stops a failed child. Reconciliation recreates it if its task is still assigned.</summary>
     protected override SupervisorStrategy SupervisorStrategy() => Akka.Actor.SupervisorStrategy.StoppingStrategy;
 
-    /// <summary>A record is only the sign to read the catalog: it may be one of long ago.</summary>
+    /// <summary>Joins the group. A consumed record may be stale, so it only triggers a reload of the catalog.</summary>
     private static async Task BeMemberAsync(WorkerSite site, IActorRef self, CancellationToken ct)
     {
         var topic = await site.Catalog.Descriptions.EnsureAsync(ct);

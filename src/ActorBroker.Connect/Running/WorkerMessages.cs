@@ -4,13 +4,13 @@ using ActorBroker.Client.Connectors;
 
 namespace ActorBroker.Connect.Running;
 
-/// <summary>What all connectors of a worker have in common.</summary>
+/// <summary>The services that all connectors of a worker share.</summary>
 internal sealed record WorkerSite(BrokerClient Client, ConnectorCatalog Catalog, ConnectOptions Options, ConnectorMeter Meter);
 
 /// <summary>Command: end the work, then stop.</summary>
 internal sealed record Stop
 {
-    /// <summary>Work that takes longer to end is left behind: its successor fences it.</summary>
+    /// <summary>Work that takes longer to stop is abandoned; its successor fences it.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 }
 
@@ -18,7 +18,7 @@ internal sealed record Stop
 internal sealed record RunBegan(Task Run);
 
 /// <summary>Event: a batch is stored, or there was nothing to store.</summary>
-/// <param name="Positions">All, as they are now.</param>
+/// <param name="Positions">All of the connector's current offsets.</param>
 internal sealed record Progressed(ImmutableDictionary<string, string> Positions, int Records, int DeadLetters);
 
 /// <summary>Event: a run has failed.</summary>

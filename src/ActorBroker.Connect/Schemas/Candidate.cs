@@ -5,14 +5,14 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Connect.Schemas;
 
-/// <summary>The schema in the body of a request, found to be valid.</summary>
+/// <summary>The parsed and validated schema of a request body.</summary>
 internal sealed record Candidate(SchemaText Text, IParsedSchema Parsed)
 {
     private const int BytesMax = 512 * 1024;
     private const int ReferencesMax = 100;
     private const int ReferencedLettersMax = 2 * 1024 * 1024;
 
-    /// <summary>The ID that an import asks for.</summary>
+    /// <summary>The ID that an import requests.</summary>
     public int? Id { get; private init; }
 
     public int? Version { get; private init; }
@@ -63,11 +63,11 @@ internal sealed record Candidate(SchemaText Text, IParsedSchema Parsed)
         }
         catch (Exception cause)
         {
-            throw RegistryException.InvalidSchema(cause.Message);    // parsers throw all kinds
+            throw RegistryException.InvalidSchema(cause.Message);    // the parsers throw many exception types
         }
     }
 
-    /// <summary>The last of these versions that has this schema.</summary>
+    /// <summary>Returns the last of the given versions that has this schema.</summary>
     public SubjectVersion? FindIn(RegistryState state, IEnumerable<SubjectVersion> versions) => versions.LastOrDefault(each => state.Text(each.Id).Fingerprint == Text.Fingerprint);
 
     /// <summary>Checks what only new schemas must satisfy: those that are stored or imported stay usable.</summary>
@@ -75,9 +75,9 @@ internal sealed record Candidate(SchemaText Text, IParsedSchema Parsed)
 
     private static SubjectVersion Find(RegistryState state, SchemaReference reference, bool withDeleted) =>
         state.VersionsOf(reference.Subject, withDeleted).FindLast(each => reference.Version == -1 || each.Version == reference.Version)
-        ?? throw RegistryException.InvalidSchema($"it refers to version {reference.Version} of subject '{reference.Subject}', which is not there. Register that first.");
+        ?? throw RegistryException.InvalidSchema($"it refers to version {reference.Version} of subject '{reference.Subject}', which does not exist. Register it first.");
 
-    /// <summary>Each behind those that it refers to itself. Of two with one name the first counts.</summary>
+    /// <summary>Returns a schema's transitive references, dependencies first. Of two references with the same name, the first wins.</summary>
     public static List<Import> ImportsOf(RegistryState state, SchemaText text)
     {
         var (imports, names, letters) = (new List<Import>(), new HashSet<string>(), 0);

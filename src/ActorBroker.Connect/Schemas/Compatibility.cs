@@ -1,6 +1,6 @@
 namespace ActorBroker.Connect.Schemas;
 
-/// <summary>The levels of compatibility: who has to be able to read whom.</summary>
+/// <summary>The compatibility levels, and the check of a new schema against earlier versions.</summary>
 internal static class Compatibility
 {
     public const string Default = "BACKWARD";
@@ -10,8 +10,8 @@ internal static class Compatibility
     public static string Checked(string? level) => Array.Find(Levels, each => each.Equals(level, StringComparison.OrdinalIgnoreCase))
         ?? throw new RegistryException(RegistryError.InvalidLevel, $"'{level}' is not a compatibility level. Use one of: {string.Join(", ", Levels)}.");
 
-    /// <param name="earlier">The oldest first.</param>
-    /// <returns>Null: the candidate may follow them.</returns>
+    /// <param name="earlier">The earlier versions, oldest first.</param>
+    /// <returns>Why the candidate is incompatible; null if it is compatible.</returns>
     public static string? FindProblem(RegistryState state, string level, Candidate candidate, IEnumerable<SubjectVersion> earlier, CancellationToken ct)
     {
         if (level == None) return null;

@@ -2,13 +2,13 @@ using Akka.Actor;
 
 namespace ActorBroker.Connect.Schemas;
 
-/// <summary>An actor that does jobs one after the other, each to its end, and never on a thread that waits for sockets.</summary>
-/// <param name="system">Null for a single caller, whose jobs need no actor to take turns.</param>
+/// <summary>Runs jobs one at a time in an actor, so never on a network thread.</summary>
+/// <param name="system">Null for a single caller, whose jobs run inline.</param>
 internal sealed class Lane(ActorSystem? system)
 {
     private readonly IActorRef? _actor = system?.ActorOf(Props.Create(() => new LaneActor()));
 
-    /// <param name="ct">A job that nobody waits for is not begun.</param>
+    /// <param name="ct">A job that is cancelled before its turn does not start.</param>
     public Task<T> RunAsync<T>(Func<Task<T>> job, CancellationToken ct)
     {
         if (_actor is null) return job();

@@ -4,8 +4,8 @@ using ActorBroker.Connect.Schemas.Formats;
 
 namespace ActorBroker.Connect.Schemas;
 
-/// <summary>Shows people what serializers have written with one schema of the registry: a zero, the schema's id in four bytes, and the data.</summary>
-/// <remarks>Any thread. The bytes may be anybody's: nothing is allocated by a length that they claim, and depth and work have limits.</remarks>
+/// <summary>Decodes payloads of one registered schema for display. The wire format is a zero byte, a four-byte schema ID, and the data.</summary>
+/// <remarks>Thread-safe. Safe for untrusted input: no allocation depends on a declared length, and depth and work are limited.</remarks>
 public sealed class PayloadDecoder
 {
     private const int PrefixBytes = 5;
@@ -16,13 +16,13 @@ public sealed class PayloadDecoder
     /// <summary><c>AVRO</c>, <c>PROTOBUF</c> or <c>JSON</c>.</summary>
     public string SchemaType { get; }
 
-    /// <returns>Null: it does not begin as those do that have a schema.</returns>
+    /// <returns>The schema ID; null if the payload lacks the wire format's prefix.</returns>
     public static int? SchemaIdOf(ReadOnlySpan<byte> payload) =>
         payload is [0, ..] && payload.Length >= PrefixBytes && BinaryPrimitives.ReadInt32BigEndian(payload[1..]) is > 0 and var id ? id : null;
 
-    /// <param name="payload">With its first five bytes.</param>
-    /// <param name="bytesMax">About so long the JSON gets; then it ends, wherever it is.</param>
-    /// <exception cref="FormatException">It is not what the schema describes.</exception>
+    /// <param name="payload">The key or value, including its five-byte prefix.</param>
+    /// <param name="bytesMax">The JSON is truncated at about this length.</param>
+    /// <exception cref="FormatException">The payload does not match the schema.</exception>
     public (string Json, bool IsCut) Decode(ReadOnlyMemory<byte> payload, int bytesMax)
     {
         var data = payload[PrefixBytes..];

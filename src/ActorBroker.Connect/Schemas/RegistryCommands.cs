@@ -2,10 +2,10 @@ using System.Collections.Immutable;
 
 namespace ActorBroker.Connect.Schemas;
 
-/// <summary>Decides on requests that change the registry.</summary>
+/// <summary>Validates requests that modify the registry, and returns the change to store.</summary>
 internal static class RegistryCommands
 {
-    /// <summary>Every node that is asked holds all schemas in its memory.</summary>
+    /// <summary>Every node that serves requests holds all schemas in memory.</summary>
     private const long LettersMax = 64 * 1024 * 1024;
     private const int VersionsMax = 100_000;
     private const int UserShares = 8;
@@ -21,7 +21,8 @@ internal static class RegistryCommands
 
     public static Decision Register(RegistryState state, RegistryRequest request, string subject, CancellationToken ct)
     {
-        var (candidate, versions, level) = (Candidate.Of(state, request), state.VersionsOf(subject, withDeleted: false), state.LevelOf(subject));
+        var candidate = Candidate.Of(state, request);
+        var (versions, level) = (state.VersionsOf(subject, withDeleted: false), state.LevelOf(subject));
         if (candidate.Id is { } id) return RegistryModes.ImportVersion(state, request, subject, candidate, id);
         if (candidate.FindIn(state, versions) is { } known) return new(new SchemaView(state.Text(known.Id), known));
         candidate.CheckAsNew(ct);
@@ -65,7 +66,8 @@ internal static class RegistryCommands
     public static Decision DeleteSubject(RegistryState state, string subject, bool isPermanent)
     {
         var (all, live) = (state.Subject(subject, withDeleted: true), state.VersionsOf(subject, withDeleted: false));
-        CheckOrder($"Subject '{subject}'", live.IsEmpty, isPermanent, isPermanent ? RegistryError.SubjectNotSoftDeleted : RegistryError.SubjectSoftDeleted);
+        var error = isPermanent ? RegistryError.SubjectNotSoftDeleted : RegistryError.SubjectSoftDeleted;
+        CheckOrder($"Subject '{subject}'", live.IsEmpty, isPermanent, error);
         var change = Delete(state, isPermanent ? all : live, isPermanent);
         return new(change.Versions, change);
     }
@@ -73,11 +75,12 @@ internal static class RegistryCommands
     public static Decision DeleteVersion(RegistryState state, string subject, string version, bool isPermanent)
     {
         var found = state.Version(subject, version, withDeleted: isPermanent || !RegistryState.IsLatest(version));
-        CheckOrder($"Version {found.Version} of subject '{subject}'", found.IsDeleted, isPermanent, isPermanent ? RegistryError.VersionNotSoftDeleted : RegistryError.VersionSoftDeleted);
+        var error = isPermanent ? RegistryError.VersionNotSoftDeleted : RegistryError.VersionSoftDeleted;
+        CheckOrder($"Version {found.Version} of subject '{subject}'", found.IsDeleted, isPermanent, error);
         return new(found.Version, Delete(state, [found], isPermanent));
     }
 
-    /// <param name="subject">Null: for all that have none of their own.</param>
+    /// <param name="subject">Null for the global default.</param>
     public static Decision SetLevel(RegistryState state, RegistryRequest request, string? subject)
     {
         var given = RegistryJson.Read<Dictionary<string, object?>>(request.Body.Span);
@@ -112,11 +115,11 @@ internal static class RegistryCommands
         normalize = state.SettingOf(subject, Normalize) is { } flag ? bool.Parse(flag) : (bool?)null,
     };
 
-    /// <summary>Softly first, and then for good.</summary>
+    /// <summary>Requires a soft delete before a permanent one.</summary>
     private static void CheckOrder(string what, bool isDeleted, bool isPermanent, RegistryError error)
     {
         if (isDeleted == isPermanent) return;
-        throw new RegistryException(error, isDeleted ? $"{what} was soft deleted. Set permanent=true to delete it for good." : $"{what} is not soft deleted. Delete it without permanent=true first.");
+        throw new RegistryException(error, isDeleted ? $"{what} was soft deleted. Set permanent=true to delete it permanently." : $"{what} is not soft deleted. Delete it without permanent=true first.");
     }
 
     private static VersionsDeleted Delete(RegistryState state, ImmutableList<SubjectVersion> versions, bool isPermanent)

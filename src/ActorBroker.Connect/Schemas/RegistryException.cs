@@ -1,6 +1,6 @@
 namespace ActorBroker.Connect.Schemas;
 
-/// <summary>The error codes of Confluent's interface. The first three digits are the status of HTTP.</summary>
+/// <summary>The error codes of Confluent's REST API. The first three digits are the HTTP status.</summary>
 internal enum RegistryError
 {
     BadRequest = 400,
@@ -26,7 +26,7 @@ internal enum RegistryError
     TimedOut = 50002,
 }
 
-/// <summary>A request that the registry refuses; the caller is told the message.</summary>
+/// <summary>A rejected request. The message is returned to the client.</summary>
 internal sealed class RegistryException(RegistryError error, string message) : Exception(message)
 {
     public RegistryError Error => error;

@@ -6,7 +6,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Connect.Schemas;
 
-/// <summary>Answers a request that changes nothing. Lists have only what the caller may see.</summary>
+/// <summary>Serves read-only requests. Lists contain only what the client is authorized to describe.</summary>
 internal sealed class RegistryQueries(RegistryState state, RegistryRequest request)
 {
     private const int ListedLettersMax = 4 * 1024 * 1024;
@@ -23,7 +23,7 @@ internal sealed class RegistryQueries(RegistryState state, RegistryRequest reque
     {
         var page = Page(request.Flag("latestOnly") ? Listed().GroupBy(each => each.Subject, (_, versions) => versions.Last()) : Listed());
         return page.Sum(each => (long)state.Text(each.Id).Schema.Length) is > ListedLettersMax and var letters
-            ? throw new RegistryException(RegistryError.BadRequest, $"These schemas have {letters} characters, and an answer has {ListedLettersMax} at most. Use offset and limit.")
+            ? throw new RegistryException(RegistryError.BadRequest, $"These schemas have {letters} characters, and a response has {ListedLettersMax} at most. Use offset and limit.")
             : page.Select(ViewOf).ToArray();
     }
 
@@ -36,7 +36,7 @@ internal sealed class RegistryQueries(RegistryState state, RegistryRequest reque
     public object ReferencedBy(string subject, string version) =>
         Page(state.UsersOf(state.Version(subject, version, withDeleted: true), withDeleted: false).Where(IsShown).Select(each => each.Id).Distinct());
 
-    /// <summary>Also after a soft delete: records that were written with it are still read.</summary>
+    /// <summary>Also returns a soft-deleted schema, because records that use it may still be consumed.</summary>
     public SchemaView Schema(string id) => new(TextOf(Holders(id)[0]));
 
     public PayloadDecoder Decoder(string id)
@@ -51,7 +51,7 @@ internal sealed class RegistryQueries(RegistryState state, RegistryRequest reque
 
     public object Level(string? subject) => RegistryCommands.HasConfig(state, subject) || request.Flag("defaultToGlobal")
         ? RegistryCommands.ConfigOf(state, subject)
-        : throw new RegistryException(RegistryError.LevelNotSet, $"Subject '{subject}' has no compatibility level of its own. Set defaultToGlobal=true for the one that counts.");
+        : throw new RegistryException(RegistryError.LevelNotSet, $"Subject '{subject}' has no compatibility level of its own. Set defaultToGlobal=true to get the effective level.");
 
     public SchemaView LookUp(string subject)
     {
@@ -59,7 +59,7 @@ internal sealed class RegistryQueries(RegistryState state, RegistryRequest reque
         return ViewOf(Candidate.Of(state, request).FindIn(state, versions) ?? throw new RegistryException(RegistryError.SchemaNotFound, $"Schema not found in subject '{subject}'."));
     }
 
-    /// <param name="version">Null: against all that a registration would be held against.</param>
+    /// <param name="version">Null tests against all versions that a registration would be checked against.</param>
     public object Test(string subject, string? version, CancellationToken ct)
     {
         var live = state.VersionsOf(subject, withDeleted: false);
@@ -83,7 +83,7 @@ internal sealed class RegistryQueries(RegistryState state, RegistryRequest reque
         return state.All(withDeleted: true).Where(each => each.Subject.StartsWith(prefix, StringComparison.Ordinal) && IsShown(each));
     }
 
-    /// <summary>The versions with an id; the caller has to be allowed to see one of them.</summary>
+    /// <summary>Returns the versions that have a schema ID. The client must be authorized to describe one of them.</summary>
     private SubjectVersion[] Holders(string id)
     {
         var number = NumberOf(id);

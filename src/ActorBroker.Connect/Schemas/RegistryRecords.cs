@@ -4,12 +4,12 @@ using System.Text.Json.Serialization;
 
 namespace ActorBroker.Connect.Schemas;
 
-/// <summary>A schema as it was first given.</summary>
+/// <summary>A schema as it was first registered.</summary>
 /// <param name="Type">AVRO, JSON or PROTOBUF.</param>
-/// <param name="Fingerprint">The same for schemas that differ only in how they are written.</param>
+/// <param name="Fingerprint">Equal for schemas that differ only in formatting.</param>
 internal sealed record SchemaText(string Type, string Schema, IReadOnlyList<SchemaReference> References, string Fingerprint = "");
 
-/// <param name="Name">What the schema calls the other one: a type, an address or a file.</param>
+/// <param name="Name">The name under which the schema is imported: a type name, a URI or a file name.</param>
 internal sealed record SchemaReference(string Name, string Subject, int Version);
 
 internal sealed record SubjectVersion(string Subject, int Version, int Id, bool IsDeleted = false, string? User = null);
@@ -21,13 +21,13 @@ internal sealed record SubjectVersion(string Subject, int Version, int Id, bool 
 [JsonDerivedType(typeof(LevelSet), "level")]
 internal abstract record RegistryChange
 {
-    /// <summary>How many changes its writer knew. Of those with one number the first in the topic counts.</summary>
+    /// <summary>The number of changes that the writer had read. Of several changes with the same number, the first in the topic wins.</summary>
     public int Number { get; init; }
 }
 
 internal sealed record VersionAdded(string Subject, int Version, int Id, string? User = null) : RegistryChange
 {
-    /// <summary>Where the id is new. It is stored in a record of its own, which can be erased.</summary>
+    /// <summary>Set if the ID is new. It is stored in a separate record, so that it can be deleted.</summary>
     [JsonIgnore]
     public SchemaText? Text { get; init; }
 
@@ -42,8 +42,8 @@ internal sealed record VersionsDeleted(string Subject, IReadOnlyList<int> Versio
     public override string ToString() => $"delete {(IsPermanent ? "for good " : "")}of {Subject} version {string.Join(", ", Versions)}";
 }
 
-/// <param name="Subject">Null: for all that have none of their own.</param>
-/// <param name="Level">Null: it is taken back.</param>
+/// <param name="Subject">Null for the global default.</param>
+/// <param name="Level">Null removes the level.</param>
 internal sealed record LevelSet(string? Subject = null, string? Level = null) : RegistryChange
 {
     /// <summary>Another setting that changes too. Version 1.0.0 ignores it here, but could not read a new kind of change.</summary>
@@ -56,7 +56,7 @@ internal sealed record LevelSet(string? Subject = null, string? Level = null) : 
         + (Setting is null ? "" : $", and {Setting} to {Value ?? "the default"}");
 }
 
-/// <summary>The JSON of records, requests and answers.</summary>
+/// <summary>The JSON serialization of records, requests and responses.</summary>
 internal static class RegistryJson
 {
     private static readonly JsonSerializerOptions Options = new(JsonSerializerDefaults.Web)
@@ -71,7 +71,7 @@ internal static class RegistryJson
 
     public static RegistryAnswer Answer(object value, int status = 200) => new(status, JsonSerializer.Serialize(value, Options));
 
-    /// <param name="what">As the error calls it.</param>
+    /// <param name="what">The name of the input in the error message.</param>
     public static T Read<T>(ReadOnlySpan<byte> json, string what = "The body", RegistryError error = RegistryError.BadRequest)
     {
         try

@@ -2,18 +2,18 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Connect.Schemas;
 
-/// <summary>A request of HTTP to a <see cref="SchemaRegistry"/>.</summary>
-/// <param name="Path">Its parts between slashes, each unescaped.</param>
-/// <param name="Query">The value of a parameter; null: it is not given.</param>
+/// <summary>An HTTP request to a <see cref="SchemaRegistry"/>.</summary>
+/// <param name="Path">The unescaped path segments.</param>
+/// <param name="Query">Returns the value of a query parameter, or null if it is absent.</param>
 public sealed record RegistryRequest(string Method, IReadOnlyList<string> Path, Func<string, string?> Query, ReadOnlyMemory<byte> Body)
 {
-    /// <summary>Whether the caller may do something with a topic; without one: with the cluster. Never asked by two threads at a time.</summary>
+    /// <summary>Authorizes an operation on a topic, or on the cluster if the topic is null. Never called concurrently.</summary>
     public Func<AccessOperation, string?, bool> Allows { get; init; } = (_, _) => true;
 
-    /// <summary>Who has only a share of the registry's room; null: the caller has all.</summary>
+    /// <summary>The user whose storage quota applies; null for no quota.</summary>
     public string? User { get; init; }
 
-    /// <summary>Takes down what was changed; with a reason: what was not allowed.</summary>
+    /// <summary>Writes a change to the audit log, or a denied operation with its reason.</summary>
     public Action<string, string?> Audit { get; init; } = (_, _) => { };
 
     internal bool WantsDeleted => Flag("deleted") || WantsOnlyDeleted;
@@ -24,7 +24,7 @@ public sealed record RegistryRequest(string Method, IReadOnlyList<string> Path, 
 
     internal bool MaySee(string subject) => Allows(AccessOperation.Describe, TopicOf(subject));
 
-    /// <param name="subject">Null: the registry as a whole.</param>
+    /// <param name="subject">Null for the whole registry.</param>
     internal void Demand(AccessOperation operation, string? subject)
     {
         var topic = subject is null ? null : TopicOf(subject);
@@ -34,12 +34,12 @@ public sealed record RegistryRequest(string Method, IReadOnlyList<string> Path, 
         throw new RegistryException(RegistryError.Forbidden, $"This needs the permission {lack}. An administrator can grant it: actorbroker access allow.");
     }
 
-    /// <summary>Whose rights count for a subject.</summary>
+    /// <summary>The topic whose ACLs apply to a subject.</summary>
     private static string TopicOf(string subject) =>
         subject.EndsWith("-value", StringComparison.Ordinal) || subject.EndsWith("-key", StringComparison.Ordinal) ? subject[..subject.LastIndexOf('-')] : subject;
 }
 
-/// <param name="Status">Of HTTP.</param>
+/// <param name="Status">The HTTP status code.</param>
 public sealed record RegistryAnswer(int Status, string Body)
 {
     public const string ContentType = "application/vnd.schemaregistry.v1+json";

@@ -3,27 +3,26 @@ using System.Globalization;
 
 namespace ActorBroker.Connect.Schemas;
 
-/// <summary>What follows from the records of the topic up to some offset: the same in every node, whatever compaction has taken away.</summary>
-/// <remarks>Each attempt at a change has a token of its own in its keys, so that no record is ever replaced by a rival's.</remarks>
+/// <summary>The registry's state after the topic's records up to some offset. It is the same on every node, regardless of compaction.</summary>
+/// <remarks>Each attempted change has a unique token in its keys, so compaction never replaces its records with a concurrent writer's.</remarks>
 internal sealed record RegistryState
 {
     public const string ChangeKey = "change/";
 
-    /// <summary>Begins the token of an imported ID below <see cref="LastId"/>. Version 1.0.0 would erase its text as unused, so that is
-    /// stored under a key which that version skips.</summary>
+    /// <summary>The token prefix of an imported ID below <see cref="LastId"/>. Version 1.0.0 would delete the schema text as unused, so it is stored under a key that this version ignores.</summary>
     public const string ImportedToken = "imported/";
     private const string TextKey = "text/";
 
-    /// <summary>The tokens of the changes that count, by number.</summary>
+    /// <summary>The tokens of the accepted changes, by change number.</summary>
     public ImmutableList<string> History { get; private init; } = [];
 
-    /// <summary>By token.</summary>
+    /// <summary>The schema texts, by token.</summary>
     public ImmutableDictionary<string, SchemaText> Texts { get; private init; } = ImmutableDictionary<string, SchemaText>.Empty;
 
-    /// <summary>The token of each id that a version has.</summary>
+    /// <summary>The token of each schema ID that is in use.</summary>
     public ImmutableDictionary<int, string> Tokens { get; private init; } = ImmutableDictionary<int, string>.Empty;
 
-    /// <summary>By subject; that of all under the empty name.</summary>
+    /// <summary>The compatibility levels, by subject. The global default is under the empty subject.</summary>
     public ImmutableDictionary<string, string> Levels { get; private init; } = ImmutableDictionary<string, string>.Empty;
 
     public int LastId { get; private init; }
@@ -36,14 +35,14 @@ internal sealed record RegistryState
     private ImmutableSortedDictionary<string, ImmutableList<SubjectVersion>> Subjects { get; init; } =
         ImmutableSortedDictionary.Create<string, ImmutableList<SubjectVersion>>(StringComparer.Ordinal);
 
-    /// <summary>By subject and version.</summary>
+    /// <summary>Returns all versions, ordered by subject and version.</summary>
     public IEnumerable<SubjectVersion> All(bool withDeleted) => Subjects.Values.SelectMany(versions => versions).Where(each => withDeleted || !each.IsDeleted);
 
-    /// <summary>The oldest first; none where there is no such subject.</summary>
+    /// <summary>Returns a subject's versions, oldest first; empty for an unknown subject.</summary>
     public ImmutableList<SubjectVersion> VersionsOf(string subject, bool withDeleted) =>
         Subjects.GetValueOrDefault(subject, []).RemoveAll(each => each.IsDeleted && !withDeleted);
 
-    /// <summary>The versions of a subject that has to be there.</summary>
+    /// <summary>Returns a subject's versions, and throws for an unknown subject.</summary>
     public ImmutableList<SubjectVersion> Subject(string subject, bool withDeleted) =>
         VersionsOf(subject, withDeleted) is { IsEmpty: false } versions ? versions : throw new RegistryException(RegistryError.SubjectNotFound, $"Subject '{subject}' not found.");
 
@@ -86,7 +85,7 @@ internal sealed record RegistryState
     public IEnumerable<SubjectVersion> UsersOf(SubjectVersion used, bool withDeleted) =>
         All(withDeleted).Where(each => Text(each.Id).References.Any(reference => reference.Subject == used.Subject && reference.Version == used.Version));
 
-    /// <summary>With the next record of the topic. Keys of strangers are passed over.</summary>
+    /// <summary>Applies the next record of the topic. Unknown keys are ignored.</summary>
     public RegistryState After(string key, byte[]? value)
     {
         var token = key.StartsWith(TextKey, StringComparison.Ordinal) ? key[TextKey.Length..] : key;
@@ -142,7 +141,7 @@ internal sealed record RegistryState
             : set.Value is null ? Settings.Remove((subject, name)) : Settings.SetItem((subject, name), set.Value),
     };
 
-    /// <summary>A subject's level goes with its last version.</summary>
+    /// <summary>Soft-deletes versions. Deleting a subject's last version also removes its compatibility level.</summary>
     private RegistryState Hidden(VersionsDeleted deleted)
     {
         var versions = VersionsOf(deleted.Subject, withDeleted: true).ConvertAll(each => deleted.Versions.Contains(each.Version) ? each with { IsDeleted = true } : each);

@@ -3,11 +3,11 @@ using Akka.Actor;
 
 namespace ActorBroker.Connect.Schemas;
 
-/// <summary>A schema registry with Confluent's REST interface, for the cluster of an actor system's <see cref="BrokerClient"/>. Any number of them can serve one cluster.</summary>
-/// <remarks>Any thread. It ends with the system.</remarks>
+/// <summary>A schema registry with Confluent's REST API, for the cluster of an actor system's <see cref="BrokerClient"/>. Any number of instances can serve one cluster.</summary>
+/// <remarks>Thread-safe. It stops with the actor system.</remarks>
 public sealed class SchemaRegistry
 {
-    /// <summary>Where all is kept; made by the first request.</summary>
+    /// <summary>The topic that stores the registry. The first request creates it.</summary>
     public const string Topic = OwnNames.Schemas;
 
     private readonly SchemaStore _store;
@@ -32,9 +32,9 @@ public sealed class SchemaRegistry
         return Task.FromResult(Refusal(RegistryError.NoSuchRoute, $"This registry has no {line}."));
     }
 
-    /// <summary>What makes the data of a schema readable.</summary>
-    /// <param name="allows">As <see cref="RegistryRequest.Allows"/>: the caller has to be allowed to describe a subject that has the schema.</param>
-    /// <exception cref="FormatException">There is no such schema, or not for this caller, or the registry cannot be read; the message says which.</exception>
+    /// <summary>Returns a decoder for payloads of a schema.</summary>
+    /// <param name="allows">As <see cref="RegistryRequest.Allows"/>: a schema needs Describe on one of its subjects.</param>
+    /// <exception cref="FormatException">The schema does not exist, the caller is not authorized, or the registry cannot be read.</exception>
     public async Task<PayloadDecoder> FindDecoderAsync(int id, Func<Messages.AccessOperation, string?, bool> allows, CancellationToken ct)
     {
         var request = new RegistryRequest("GET", [], _ => null, default) { Allows = allows };

@@ -6,8 +6,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Connect.Schemas;
 
-/// <summary>The registry's topic. It needs no leader among the nodes: each writes what it has decided, reads on, and decides again if another one was first.</summary>
-/// <remarks>Any thread. It reads only when it is asked.</remarks>
+/// <summary>Stores the registry in its topic, with optimistic concurrency instead of a leader: a node appends its change, reads the topic, and retries if another node's change came first.</summary>
+/// <remarks>Thread-safe. It reads the topic only on demand.</remarks>
 internal sealed class SchemaStore(BrokerClient client, ActorSystem? system, Func<Guid> newId)
 {
     private static readonly TopicPartition Partition = new(SchemaRegistry.Topic, 0);
@@ -15,16 +15,16 @@ internal sealed class SchemaStore(BrokerClient client, ActorSystem? system, Func
     private readonly Lane _reading = new(system);
     private readonly Lane _deciding = new(system);
 
-    /// <summary>Owner: the lane that reads.</summary>
+    /// <summary>Accessed only by jobs of <see cref="_reading"/>.</summary>
     private (Guid Topic, long Next, RegistryState State) _known = (Guid.Empty, 0, new());
 
-    /// <summary>With every change that was answered before, by whichever node.</summary>
+    /// <summary>Returns a state that includes every change that any node has acknowledged.</summary>
     public Task<RegistryState> ReadAsync(CancellationToken ct) => _reading.RunAsync(() => CatchUpAsync(ct), ct);
 
-    /// <summary>For what parses schemas: one at a time, so that all callers together take one core at most.</summary>
+    /// <summary>Runs a query that parses schemas. Such queries run one at a time, so that together they use at most one core.</summary>
     public Task<T> ExamineAsync<T>(Func<RegistryState, T> examine, CancellationToken ct) => _deciding.RunAsync(async () => examine(await ReadAsync(ct)), ct);
 
-    /// <param name="decide">Called until its change counts, or it wants none.</param>
+    /// <param name="decide">Called again until its change is accepted, or it returns no change.</param>
     public Task<Decision> ChangeAsync(Func<RegistryState, Decision> decide, CancellationToken ct) => _deciding.RunAsync(
         async () =>
         {
@@ -44,7 +44,7 @@ internal sealed class SchemaStore(BrokerClient client, ActorSystem? system, Func
     {
         if (change.Number == 0)
         {
-            // A client that asked for the topic may have had it made with the defaults, by which records expire.
+            // A client may have auto-created the topic with the default retention, which would delete schemas.
             await _client.Admin.AlterConfigsAsync(Partition.Topic, new Dictionary<string, string> { ["cleanup.policy"] = "compact" }, ct: ct);
         }
 
@@ -87,6 +87,6 @@ internal sealed class SchemaStore(BrokerClient client, ActorSystem? system, Func
     }
 }
 
-/// <param name="Answer">For the caller, once the change counts.</param>
-/// <param name="Change">Null: all is as it is wanted.</param>
+/// <param name="Answer">The response to send once the change is accepted.</param>
+/// <param name="Change">Null if nothing needs to change.</param>
 internal sealed record Decision(object Answer, RegistryChange? Change = null);

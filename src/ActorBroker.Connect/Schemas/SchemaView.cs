@@ -2,7 +2,7 @@ using ActorBroker.Connect.Schemas.Formats;
 
 namespace ActorBroker.Connect.Schemas;
 
-/// <summary>A schema in an answer. What is null is left out.</summary>
+/// <summary>A schema in a response. Null properties are omitted.</summary>
 internal sealed class SchemaView(SchemaText text, SubjectVersion? version = null)
 {
     public string? Subject => version?.Subject;
@@ -11,7 +11,7 @@ internal sealed class SchemaView(SchemaText text, SubjectVersion? version = null
 
     public int? Id => version?.Id;
 
-    /// <summary>Clients from before there were other types do not know the field.</summary>
+    /// <summary>Omitted for Avro, because clients that support only Avro do not know the field.</summary>
     public string? SchemaType => text.Type == AvroSchema.Type ? null : text.Type;
 
     public IReadOnlyList<SchemaReference>? References => text.References.Count == 0 ? null : text.References;

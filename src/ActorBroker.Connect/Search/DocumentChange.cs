@@ -4,12 +4,12 @@ using System.Text.Json.Nodes;
 
 namespace ActorBroker.Connect.Search;
 
-/// <summary>What a record does to a document.</summary>
-/// <param name="Origin">The partition, with its topic's id: only offsets of the same one can be compared.</param>
+/// <summary>The change that a record makes to a document.</summary>
+/// <param name="Origin">The partition and its topic ID. Only offsets of the same origin are comparable.</param>
 /// <param name="Lineage">Tells documents from before an offset reset apart.</param>
 internal sealed record DocumentChange(RowChange Row, string Index, string Origin, string Lineage)
 {
-    /// <summary>The field of each document that says where it has come from.</summary>
+    /// <summary>The metadata field in which each document records its origin.</summary>
     public const string OwnField = "actorbroker";
 
     /// <summary>A longer id, or an empty one, fails the whole request.</summary>
@@ -17,13 +17,13 @@ internal sealed record DocumentChange(RowChange Row, string Index, string Origin
 
     public string Id { get; } = IdOf(Row.Key);
 
-    /// <summary>The record's own, or after a reset that of the newer document which it replaces.</summary>
+    /// <summary>The record's offset, or after a reset the offset of the newer document that it replaces.</summary>
     public long Offset { get; init; } = Row.Record.Offset.Value;
 
     /// <summary>The document that unchanged fields are taken from.</summary>
     public JsonObject? Stored { get; init; }
 
-    /// <summary>From 1: a document of version 0 cannot be deleted by a query.</summary>
+    /// <summary>Starts at 1, because a document with version 0 cannot be deleted by a query.</summary>
     public long Version => Offset + 1;
 
     /// <summary>After a reset a document is rebuilt from all its records, since the last one may lack unchanged fields.</summary>
@@ -31,7 +31,7 @@ internal sealed record DocumentChange(RowChange Row, string Index, string Origin
     public bool Rebuilds(JsonNode own) =>
         Row.Action == RowAction.Upsert && ((string?)own["lineage"] != Lineage || (long?)own["replayed"] < Row.Record.Offset.Value);
 
-    /// <summary>Its lines in a bulk. An update takes no external version, so the whole document is written.</summary>
+    /// <summary>Returns the change's lines in a bulk request. An update cannot have an external version, so the whole document is written.</summary>
     /// <param name="masked">These fields may be stored in the clear, from before the mask was set.</param>
     public byte[] Lines(IReadOnlySet<string> masked)
     {
@@ -43,8 +43,10 @@ internal sealed record DocumentChange(RowChange Row, string Index, string Origin
         var stored = Stored ?? [];
         foreach (var name in Row.Unchanged)
         {
-            // One that was flattened is stored as its parts.
-            var kept = stored.Where(field => stored.ContainsKey(name) ? field.Key == name : field.Key.StartsWith($"{name}_", StringComparison.Ordinal) && !Row.Fields.ContainsKey(field.Key)).ToList();
+            // A flattened field is stored as its members.
+            var kept = stored.ContainsKey(name)
+                ? stored.Where(field => field.Key == name).ToList()
+                : [.. stored.Where(field => field.Key.StartsWith($"{name}_", StringComparison.Ordinal) && !Row.Fields.ContainsKey(field.Key))];
             foreach (var (part, content) in kept)
             {
                 var isHidden = content is not null && (masked.Contains(name) || masked.Contains(part));

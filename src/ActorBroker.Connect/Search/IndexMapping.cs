@@ -143,7 +143,7 @@ internal sealed class IndexMapping(string index, JsonObject mapping, RowChange r
 
         bool IsNumber() => type is null || type.IsNumber() || double.TryParse(JsonText.TextOf(value), CultureInfo.InvariantCulture, out _);
 
-        // Unless coerce is set, either way, the server drops a fraction without a word.
+        // Unless coerce is set explicitly, treat a fraction as an error: the server would silently drop it.
         bool IsCut() => field["coerce"] is null && TypeWidening.Infer(value)?.Kind != DataKind.Int64
             && double.TryParse(JsonText.TextOf(value), CultureInfo.InvariantCulture, out var number) && double.IsFinite(number)
             && !double.IsInteger(number);

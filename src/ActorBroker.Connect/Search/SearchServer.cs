@@ -3,8 +3,8 @@ using ActorBroker.Connect.Http;
 
 namespace ActorBroker.Connect.Search;
 
-/// <summary>What became of one change in a bulk.</summary>
-/// <param name="Error">Its type; null: it is done.</param>
+/// <summary>The result of one change in a bulk request.</summary>
+/// <param name="Error">The error type; null on success.</param>
 internal sealed record BulkItem(int Status, string? Error, string? Reason)
 {
     /// <summary>Whether the document caused the error. The status does not tell: a missing pipeline is a 400 too.</summary>
@@ -78,8 +78,8 @@ internal sealed class SearchServer(HttpPeer peer)
             .Select(item => new BulkItem((int)item["status"]!, (string?)item["error"]?["type"], (string?)item["error"]?["reason"]))];
     }
 
-    /// <summary>The documents as they are now, refreshed or not; null for one that there is not.</summary>
-    /// <param name="isOriginEnough">Without their other fields.</param>
+    /// <summary>Reads documents in real time, regardless of index refresh. A missing document is null.</summary>
+    /// <param name="isOriginEnough">Whether to read only the sink's metadata field.</param>
     public async Task<JsonObject?[]> GetAsync(IReadOnlyList<DocumentChange> changes, bool isOriginEnough, CancellationToken ct)
     {
         if (changes.Count == 0) return [];
@@ -93,7 +93,7 @@ internal sealed class SearchServer(HttpPeer peer)
         })];
     }
 
-    /// <summary>Deletes what has come by the same partition before: done again, it takes nothing that has come since.</summary>
+    /// <summary>Deletes the documents from earlier offsets of the same partition, so a repeated truncate keeps later documents.</summary>
     public async Task TruncateAsync(DocumentChange change, CancellationToken ct)
     {
         var (index, failure) = (Uri.EscapeDataString(change.Index), $"the index {change.Index} is not emptied");

@@ -4,10 +4,10 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Connect.Search;
 
-/// <summary>Keeps indexes of Elasticsearch or OpenSearch equal to topics. Offsets are the documents' versions: the server refuses what comes late.</summary>
+/// <summary>Replicates topics to Elasticsearch or OpenSearch indexes. Offsets are the external document versions, so the server rejects stale writes.</summary>
 internal sealed class SearchSink : SinkConnector
 {
-    /// <summary>Documents that are read at once. Fields are left out as unchanged because they are large.</summary>
+    /// <summary>The number of stored documents that are read at once. It is small, because fields are omitted as unchanged only if they are large.</summary>
     private const int PartialMax = 16;
 
     /// <summary>The servers' metadata fields, which a document may not contain, and the sink's own.</summary>
@@ -49,7 +49,7 @@ internal sealed class SearchSink : SinkConnector
                 continue;
             }
 
-            // What unchanged fields are taken from has to be there first.
+            // The document that supplies the unchanged fields must be written first.
             if (row.Unchanged.Count > 0 && (partial.Count == PartialMax || touched.Contains((change.Index, change.Id)))) await FlushAsync();
             (row.Unchanged.Count > 0 ? partial : whole).Add(change);
             touched.Add((change.Index, change.Id));
@@ -119,7 +119,7 @@ internal sealed class SearchSink : SinkConnector
                 continue;
             }
 
-            // Losing against a version that is not an offset of the same partition does not mean being older.
+            // A conflict with a version from another origin does not mean that the record is stale.
             batch.Reject(change.Row.Record, $"the document {change.Id} of {change.Index} has a higher version from "
                 + $"{origin ?? "another writer"}, and this is {change.Origin}: "
                 + "keep each key in one partition, and fill a new index (route)");

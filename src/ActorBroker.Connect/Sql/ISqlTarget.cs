@@ -39,7 +39,7 @@ internal interface ISqlTarget : IAsyncDisposable
 /// <param name="Key">The columns of the primary key.</param>
 internal sealed record TableShape(string[] Key, HashSet<string> Columns)
 {
-    /// <param name="columns">The name of each, and 0 unless it is in the key.</param>
+    /// <param name="columns">One row per column: its name, and "0" unless it is in the primary key.</param>
     public static TableShape? Of(List<string?[]> columns) => columns.Count == 0 ? null
         : new([.. columns.Where(column => column[1] != "0").Select(column => column[0]!)], [.. columns.Select(column => column[0]!)]);
 }

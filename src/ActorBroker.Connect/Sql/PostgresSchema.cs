@@ -76,7 +76,7 @@ internal sealed class PostgresSchema(Database database, ConnectorSettings settin
             return isNumeric ? TypeWidening.AnyDecimal : wider;
         }
 
-        // Text that the column cannot parse is the fault of its record. A type that has outgrown the column is not.
+        // Unparseable text is an error of that record. A field type that is wider than the column is an error of the table.
         var isOutgrown = needed.IsDeclared ? needed.Type!.Kind != DataKind.String : isUnmarked && isInferable;
         var values = needed.Values.Select(value => column.InputOf(value, needed.IsDeclared ? needed.Type : null));
         if (!isOutgrown || await HoldsAsync(has, values, isExact: false, ct)) return null;

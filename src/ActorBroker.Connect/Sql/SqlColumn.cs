@@ -3,7 +3,7 @@ using ActorBroker.Connect.Rows;
 
 namespace ActorBroker.Connect.Sql;
 
-/// <summary>What some rows need of one column.</summary>
+/// <summary>The type and the values that a set of rows has for one column.</summary>
 internal sealed class SqlColumn
 {
     /// <summary>Holds all values; null if there is neither a schema nor a value.</summary>

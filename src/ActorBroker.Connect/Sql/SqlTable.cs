@@ -37,7 +37,7 @@ internal sealed class SqlTable(ISqlTarget target, string table, HashSet<string> 
         await ApplyOrRejectAsync(rows[start..], ct);
     }
 
-    /// <summary>What is left to do for each key: first delete, then write.</summary>
+    /// <summary>Reduces the changes to one net result per key. The deletes must be applied before the writes.</summary>
     private static (List<SqlRow> Deleted, IEnumerable<SqlRow> Written) Collapse(RowChange[] rows, string[] key, JsonNode origin)
     {
         List<SqlRow> deleted = [];
@@ -72,7 +72,7 @@ internal sealed class SqlTable(ISqlTarget target, string table, HashSet<string> 
             : new DataException(keys);
     }
 
-    /// <summary>Finds the rows that the database refuses by halving.</summary>
+    /// <summary>Applies rows, and bisects a rejected batch to find the bad rows.</summary>
     private async Task ApplyOrRejectAsync(RowChange[] rows, CancellationToken ct)
     {
         if (rows.Length == 0) return;

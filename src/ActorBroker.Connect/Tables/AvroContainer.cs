@@ -4,7 +4,7 @@ using Avro.IO;
 namespace ActorBroker.Connect.Tables;
 
 /// <summary>An Avro container file with one block.</summary>
-/// <remarks>The library's file writer prints the schema anew, in a form that loses Iceberg's logical type for maps.</remarks>
+/// <remarks>The library's file writer re-serializes the schema in a form that loses Iceberg's logical type for maps.</remarks>
 internal static class AvroContainer
 {
     private static readonly byte[] Magic = "Obj\u0001"u8.ToArray(), Sync = "ActorBrokerTable"u8.ToArray();

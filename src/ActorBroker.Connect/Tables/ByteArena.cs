@@ -8,7 +8,7 @@ internal sealed class ByteArena
 {
     private const int LengthBits = 29, StartBits = 16, ChunkBytes = 1 << StartBits, PageBytes = ColumnVector.PageLength * sizeof(long);
 
-    /// <summary>A batch outlives several collections, which would copy all of it and pause the broker meanwhile.</summary>
+    /// <summary>Pooled, because a batch survives several garbage collections, which would copy it and pause the broker.</summary>
     private static readonly ConcurrentQueue<byte[]> FreeChunks = [];
     private static readonly ConcurrentQueue<long[]> FreePages = [];
     private readonly List<byte[]> _chunks = [[]];

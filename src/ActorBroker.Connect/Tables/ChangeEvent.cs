@@ -5,8 +5,8 @@ using ActorBroker.Connect.Rows;
 
 namespace ActorBroker.Connect.Tables;
 
-/// <summary>What a record means for a current-state table: as <see cref="RowChange"/>, but without converting the row to JSON.</summary>
-/// <param name="Typed">The row, if it has a schema; otherwise <paramref name="Json"/> is.</param>
+/// <summary>A record as an operation on a current-state table: like <see cref="RowChange"/>, but without converting the row to JSON.</summary>
+/// <param name="Typed">The row if it has a schema; otherwise the row is in <paramref name="Json"/>.</param>
 internal readonly record struct ChangeEvent(RowAction Action, bool IsEnvelope, TypedValue? Typed, byte[]? Json)
 {
     /// <exception cref="FormatException">The record is a malformed change event.</exception>

@@ -28,7 +28,7 @@ internal sealed class ColumnMetrics(int id, DataKind kind)
     private long _present;
     private bool _isUnbounded = kind == DataKind.Uuid;
 
-    /// <param name="slots">Those that are not null.</param>
+    /// <param name="slots">The slots of the non-null values.</param>
     public void Add(ColumnVector column, ReadOnlySpan<int> slots, int rowCount)
     {
         (_rows, _present) = (_rows + rowCount, _present + slots.Length);

@@ -5,7 +5,7 @@ namespace ActorBroker.Connect.Tables;
 /// <summary>Chooses the data files to rewrite. Files of similar size are merged, so that a row is rewritten only a few times.</summary>
 internal static class MergePlan
 {
-    /// <summary>Of one step. It bounds the step's memory, and how long new records wait for it.</summary>
+    /// <summary>The limit for one merge step. It bounds the step's memory, and how long new records wait for it.</summary>
     private const long WeightMax = 64 * ByteSizes.MiB;
     private const int FilesMax = 64;
 

@@ -1,6 +1,6 @@
 namespace ActorBroker.Connect.Tables;
 
-/// <summary>The work on committed versions that must not delay commits: telling an external catalog, and deleting files.</summary>
+/// <summary>The work on committed versions that must not delay commits: publishing to an external catalog, and deleting files.</summary>
 internal sealed class TableBackground(TableSite site, TimeProvider clock) : IAsyncDisposable
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(2);

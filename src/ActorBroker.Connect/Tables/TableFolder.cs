@@ -16,7 +16,7 @@ internal sealed class TableFolder(IObjectStore store, string location, Guid writ
     /// <summary>Holds a connector's table, and those from before its offsets were reset.</summary>
     public static string ParentOf(string connector) => $"tables/{connector}";
 
-    /// <returns>The largest number for a file that no writer has named.</returns>
+    /// <returns>The version in the file's name; <see cref="long.MaxValue"/> for a file that no table writer created.</returns>
     public static long VersionOf(string url) =>
         url[(url.LastIndexOf('/') + 1)..].Split('-') is [{ Length: 10 } digits, { Length: 32 }, ..]
         && long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var version) ? version : long.MaxValue;

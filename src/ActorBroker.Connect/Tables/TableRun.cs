@@ -12,7 +12,7 @@ internal sealed class TableRun(TableSite site, ConnectorContext context, Connect
     public const string AlarmEntry = "alarm";
     public static readonly TimeSpan Poll = TimeSpan.FromSeconds(1);
 
-    /// <summary>Retention is released once in so many commit intervals, because that changes the cluster's metadata.</summary>
+    /// <summary>Retention is released only once in this many commit intervals, because that changes the cluster's metadata.</summary>
     private const int IntervalsPerRelease = 5;
     private readonly RecordCodecs _codecs = new(context.Client);
     private readonly TableBackground _background = new(site, context.Clock);
@@ -108,7 +108,7 @@ internal sealed class TableRun(TableSite site, ConnectorContext context, Connect
         _mayNeedMerge = true;
     }
 
-    /// <summary>A replaced worker can only set older offsets, which keep more. After a reset, this lowers them before any read.</summary>
+    /// <summary>A fenced worker can only set older offsets, which retain more. After a reset, this lowers the offsets before any read.</summary>
     private async Task ReleaseAsync(TableWriter table, TableOptions options, CancellationToken ct)
     {
         if (!HasPassed(_releasedAt, IntervalsPerRelease * options.CommitInterval)) return;

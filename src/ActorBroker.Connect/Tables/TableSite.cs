@@ -6,7 +6,7 @@ namespace ActorBroker.Connect.Tables;
 /// <summary>A committed version of a table.</summary>
 internal sealed record TableCommit(string Topic, string MetadataUrl, byte[] Metadata);
 
-/// <summary>What the tables of one worker share: the object store, and the limits on their processors and memory.</summary>
+/// <summary>What the tables of one worker share: the object store, and the limits on CPU and memory.</summary>
 /// <remarks>Thread-safe.</remarks>
 internal sealed class TableSite(IObjectStore store, int turnsMax = 1)
 {
@@ -22,10 +22,10 @@ internal sealed class TableSite(IObjectStore store, int turnsMax = 1)
     /// <summary>Says why the store cannot hold tables now; null if it can.</summary>
     public Func<string?>? WhyUnusable { get; init; }
 
-    /// <summary>Gets the latest version, and again if it throws. No file is deleted until it has succeeded.</summary>
+    /// <summary>Called with the latest committed version, and retried if it throws. No file is deleted until it has succeeded.</summary>
     public Func<TableCommit, CancellationToken, Task>? AfterCommit { get; init; }
 
-    /// <summary>Rows are in memory only during a turn. Tables get their turns in the order of their requests.</summary>
+    /// <summary>Runs work under the worker's concurrency limit, in FIFO order. Rows are in memory only during that work.</summary>
     public async Task InTurnAsync(Func<Task> work, CancellationToken ct)
     {
         await _turns.Writer.WriteAsync(true, ct);

@@ -71,7 +71,7 @@ internal static class TableTail
             }
             catch (OperationCanceledException) when (timeout.IsCancellationRequested && !ct.IsCancellationRequested)
             {
-                // What has arrived is a batch too.
+                // The records that have arrived still form a batch.
             }
 
             // The position is past aborted records and markers, but may also be past records beyond the end that were not delivered.

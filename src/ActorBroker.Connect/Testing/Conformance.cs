@@ -12,8 +12,8 @@ public static class Conformance
 
     /// <summary>Checks that a source restarted after each batch emits the same records as an uninterrupted one, and ends without
     /// lag.</summary>
-    /// <param name="create">Makes it anew, on a source that stays as it is.</param>
-    /// <param name="recordCount">How many the source has: enough for several batches.</param>
+    /// <param name="create">Creates a new instance over the same, unchanging source.</param>
+    /// <param name="recordCount">The number of records in the source, which must be enough for several batches.</param>
     public static async Task CheckSourceAsync(Func<SourceConnector> create, int recordCount)
     {
         using var limit = new CancellationTokenSource(Patience);
@@ -22,16 +22,16 @@ public static class Conformance
         await ReadAsync(create, [], whole, recordCount, limit.Token);
         var runs = 0;
         for (; pieces.Count < recordCount; runs++) await ReadAsync(create, positions, pieces, pieces.Count + 1, limit.Token);
-        Require(runs > 1, "all records came in one batch, which shows nothing: give the source more");
-        Require(whole.SequenceEqual(pieces), $"started again from its offsets, it gives other records from number {whole.Zip(pieces).TakeWhile(pair => pair.First == pair.Second).Count()} on");
+        Require(runs > 1, "all records fit in one batch, so no restart was tested: give the source more records");
+        Require(whole.SequenceEqual(pieces), $"after a restart from its offsets, the source emits different records from number {whole.Zip(pieces).TakeWhile(pair => pair.First == pair.Second).Count()} on");
         await using var source = create();
-        Require(await source.MeasureAsync(new Dictionary<string, string>(), limit.Token) is null or { Amount: > 0 }, "it has no lag before anything is read");
-        Require(await source.MeasureAsync(positions, limit.Token) is null or { Amount: 0 }, "it has a lag when all is read");
+        Require(await source.MeasureAsync(new Dictionary<string, string>(), limit.Token) is null or { Amount: > 0 }, "the source reports no lag before anything is read");
+        Require(await source.MeasureAsync(positions, limit.Token) is null or { Amount: 0 }, "the source reports lag after everything is read");
     }
 
-    /// <summary>A sink takes rows, a tombstone and a record that is no JSON, of the topic <c>conformance</c>; when they come again, nothing changes.</summary>
-    /// <param name="create">Makes it anew, for the same target.</param>
-    /// <param name="look">All that the target has, as text.</param>
+    /// <summary>Checks that a sink is idempotent: writes rows, a tombstone and a non-JSON record of the topic <c>conformance</c> twice, and requires that the second delivery changes nothing.</summary>
+    /// <param name="create">Creates a new instance for the same target.</param>
+    /// <param name="look">Returns the target's whole content as text.</param>
     public static async Task CheckSinkAsync(Func<SinkConnector> create, Func<Task<string>> look)
     {
         using var limit = new CancellationTokenSource(Patience);
@@ -42,8 +42,8 @@ public static class Conformance
         foreach (var part in records.Chunk(3))
         {
             var first = await WriteAsync(part);
-            Require(first.Target != before, $"the target has not changed when the batch at {part[0].Offset} is said to be written");
-            Require(await WriteAsync(part) == first, $"the batch at {part[0].Offset} came again and changed the target, or other records were rejected");
+            Require(first.Target != before, $"the target has not changed when the batch at {part[0].Offset} was reported as written");
+            Require(await WriteAsync(part) == first, $"the batch at {part[0].Offset} was redelivered and changed the target, or other records were rejected");
             before = first.Target;
         }
 
@@ -76,10 +76,10 @@ public static class Conformance
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {
-            // Told below.
+            // Reported below.
         }
 
-        Require(false, $"only {records.Count} records have come");
+        Require(false, $"only {records.Count} records were emitted");
     }
 
     private static void Require(bool holds, string otherwise)

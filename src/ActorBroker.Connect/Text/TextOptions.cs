@@ -9,7 +9,7 @@ internal enum TextFormat
     Json,
 }
 
-/// <summary>What the user has said about text input. Whatever is null is detected.</summary>
+/// <summary>The user's options for text input. A null option is detected from the input.</summary>
 /// <param name="Prefix">What stands before an option's name in messages: <c>--</c>, or <c>the setting </c>.</param>
 internal sealed record TextOptions(string Prefix, int LineMax)
 {

@@ -23,9 +23,9 @@ internal sealed class TextRecords
     private readonly TextLayout _layout;
     private readonly int _unitsMax;
 
-    /// <param name="isSkipping">See <see cref="IsSkipping"/> of the piece before.</param>
+    /// <param name="isSkipping">The <see cref="IsSkipping"/> of the previous piece.</param>
     /// <param name="isFinal">Whether the last line ends with the piece, even without a line end.</param>
-    /// <exception cref="FormatException">The rest of the input cannot be read. The message continues the input's name.</exception>
+    /// <exception cref="FormatException">The rest of the input cannot be read. The caller prefixes the message with the input's name.</exception>
     public TextRecords(TextLayout layout, ReadOnlySpan<byte> piece, bool isSkipping, bool isFinal)
     {
         var width = layout.Encoding.Width;
@@ -56,7 +56,7 @@ internal sealed class TextRecords
     private int Gap(ReadOnlySpan<byte> units) =>
         _layout.HasJsonValues ? JsonValues.Gap(units) : units.Length - units.TrimStart((byte)0).Length;
 
-    /// <summary>There is no safe place to resume after a value without an end: its inner objects would become records.</summary>
+    /// <summary>A value without an end throws, because resuming after it would turn its inner objects into records.</summary>
     private (int Length, int Taken, string? Flaw)? NextValue(ReadOnlySpan<byte> window, bool isFinal) =>
         JsonValues.Length(window) is >= 0 and var length ? (length, length, null)
         : window.Length > _unitsMax ? throw new FormatException($"has a JSON value of more than {_layout.Options.LineMax} bytes (line-max)")

@@ -2,7 +2,7 @@ using ActorBroker.Objects;
 
 namespace ActorBroker.Connect.Tests.Buckets;
 
-/// <summary>A file:// URL takes the path of S3 and Azure through the backup's code.</summary>
+/// <summary>A file:// URL exercises the same backup code as S3 and Azure.</summary>
 public sealed class BucketBackupTests : IDisposable
 {
     private readonly TemporaryFolder _folder = new();

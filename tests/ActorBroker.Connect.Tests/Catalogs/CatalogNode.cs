@@ -13,7 +13,7 @@ namespace ActorBroker.Connect.Tests.Catalogs;
 [CollectionDefinition(nameof(CatalogNode))]
 public sealed class WithCatalogNode : ICollectionFixture<ClosedNode>;
 
-/// <summary>Tables on a secured node, which is not the one that other tests expect to have no connectors.</summary>
+/// <summary>Helpers for tables on a secured node. The collection has a separate node, because other tests expect theirs to have no connectors.</summary>
 internal static class CatalogNode
 {
     public const string TablesPath = "/iceberg/v1/namespaces/default/tables";

@@ -147,7 +147,7 @@ public sealed class FileSourceTests : IDisposable
 
     private string PathOf(string name) => Path.Combine(_folder.Path, name);
 
-    /// <summary>As if it was long ago, and a second after the write before.</summary>
+    /// <summary>Appends with an old modification time, one second after the previous write.</summary>
     private void Append(string name, string text)
     {
         File.AppendAllText(PathOf(name), text);

@@ -3,7 +3,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Connect.Tests.Hosting;
 
-/// <summary>What the audit log of a closed node has, whatever somebody does to keep it out.</summary>
+/// <summary>The audit log of a secured node records each event, even if a client tries to evade it.</summary>
 [Collection(nameof(ClosedNode))]
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class AuditTests(ClosedNode node)

@@ -9,7 +9,7 @@ using Akka.Actor.Setup;
 
 namespace ActorBroker.Connect.Tests.Hosting;
 
-/// <summary>The node program as <c>security init</c> sets it up. <c>shop</c> may write to topics that begin so; <c>wide</c> may do all but alter the cluster.</summary>
+/// <summary>A node process, secured as by <c>security init</c>. User <c>shop</c> may write to topics with that prefix; <c>wide</c> may do everything except alter the cluster.</summary>
 public sealed class ClosedNode : IAsyncLifetime
 {
     private static readonly HttpClient Http = new(new SocketsHttpHandler { Expect100ContinueTimeout = ConnectBed.Patience });
@@ -17,7 +17,7 @@ public sealed class ClosedNode : IAsyncLifetime
     private ClosedCluster _files = null!;
     private Dictionary<string, string> _ready = [];
 
-    /// <summary>Of every user.</summary>
+    /// <summary>The password of every user.</summary>
     public string Password => _files.Password;
 
     public string Url => $"http://{_ready["http"]}";
@@ -49,7 +49,7 @@ public sealed class ClosedNode : IAsyncLifetime
         ]);
     }
 
-    /// <param name="user">Null: it does not log in.</param>
+    /// <param name="user">Null for an unauthenticated client.</param>
     public BrokerClient ClientOf(string? user, string mechanism = "SCRAM-SHA-256")
     {
         var security = new ClientSecurity { UsesTls = true, Authorities = _files.AuthorityFile };

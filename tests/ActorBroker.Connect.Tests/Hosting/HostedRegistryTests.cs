@@ -5,7 +5,7 @@ using Confluent.SchemaRegistry.Serdes;
 
 namespace ActorBroker.Connect.Tests.Hosting;
 
-/// <summary>Confluent's client and serializers as they come from NuGet. Writers and readers share no cache.</summary>
+/// <summary>Uses Confluent's unmodified client and serializers. Writers and readers share no cache.</summary>
 [Collection(nameof(ClosedNode))]
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class HostedRegistryTests(ClosedNode node)

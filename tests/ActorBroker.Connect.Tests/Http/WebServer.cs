@@ -11,10 +11,10 @@ namespace ActorBroker.Connect.Tests.Http;
 /// <param name="Target">Path and query.</param>
 internal sealed record Asked(string Method, string Target, Dictionary<string, string> Headers, string Body, long At);
 
-/// <param name="Status">0: the connection is cut.</param>
+/// <param name="Status">0 aborts the connection.</param>
 internal sealed record Reply(int Status, string Body = "", params (string Name, string Value)[] Headers);
 
-/// <summary>Answers on a free port, and remembers what it was asked.</summary>
+/// <summary>An HTTP server on a free port that records its requests.</summary>
 internal sealed class WebServer(WebApplication app) : IAsyncDisposable
 {
     public string Address => app.Urls.Single();

@@ -7,7 +7,7 @@ namespace ActorBroker.Connect.Tests.Http;
 
 public sealed class WebhookSinkTests(SharedBed shared) : IClassFixture<SharedBed>
 {
-    /// <summary>Of the example that Standard Webhooks publishes.</summary>
+    /// <summary>The secret of the example in the Standard Webhooks specification.</summary>
     private const string Secret = "MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
     private readonly ConnectBed _bed = shared.Bed;
 

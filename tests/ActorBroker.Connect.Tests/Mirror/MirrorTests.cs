@@ -57,7 +57,7 @@ public sealed class MirrorTests(TwoClusters clusters) : IClassFixture<TwoCluster
         Assert.Equal(("compact", "777777"), (await SettingAsync("set", "cleanup.policy"), await SettingAsync("set", "segment.ms")));
         await _there.Client.Admin.AlterConfigsAsync("set", ConnectBed.Settings("retention.ms=-1", "delivery.delay.ms=1000"), ["segment.ms"]);
         await Eventually.TrueAsync(async () => await SettingAsync("set", "retention.ms") == "-1" && await SettingAsync("set", "segment.ms") != "777777", ConnectBed.Patience);
-        Assert.Equal("0", await SettingAsync("set", "delivery.delay.ms"));    // what is copied has waited
+        Assert.Equal("0", await SettingAsync("set", "delivery.delay.ms"));    // the source has already applied the delay
     }
 
     [Fact]

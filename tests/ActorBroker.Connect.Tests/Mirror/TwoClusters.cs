@@ -1,6 +1,6 @@
 namespace ActorBroker.Connect.Tests.Mirror;
 
-/// <summary>Each with a worker.</summary>
+/// <summary>A source and a target cluster, each with a worker.</summary>
 public sealed class TwoClusters : IAsyncLifetime
 {
     internal ConnectBed There { get; private set; } = null!;

@@ -52,7 +52,7 @@ internal sealed record CaptureBed(ConnectBed Bed, TestDatabase Database, string 
                 FROM pg_publication p LEFT JOIN pg_publication_rel ON prpubid = p.oid)
         """);
 
-    /// <summary>Waits for these changes, in the form of <see cref="Short"/>, as all that a table's topic has.</summary>
+    /// <summary>Waits until a table's topic has exactly these changes, in the form of <see cref="Short"/>.</summary>
     public async Task ExpectAsync(string table, params string[] expected) =>
         Assert.Equal(expected, (await ValuesAsync(table, expected.Length)).Select(value => Short(JsonNode.Parse(value.Json))));
 

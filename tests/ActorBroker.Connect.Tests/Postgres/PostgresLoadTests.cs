@@ -5,7 +5,7 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.Connect.Tests.Postgres;
 
-/// <summary>Large amounts through a node as a process. With ACTORBROKER_CONNECT_SCALE=100 its output has the figures that the connector's page names.</summary>
+/// <summary>Sends a large volume through a node process. With ACTORBROKER_CONNECT_SCALE=100, it prints the results that the connector's documentation quotes.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class PostgresLoadTests(PostgresServer server, ITestOutputHelper output) : IClassFixture<PostgresServer>
 {

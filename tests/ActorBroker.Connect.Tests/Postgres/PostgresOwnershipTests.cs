@@ -3,7 +3,7 @@ using static ActorBroker.Connect.Tests.Postgres.CaptureBed;
 
 namespace ActorBroker.Connect.Tests.Postgres;
 
-/// <summary>A source changes only what it created, and notices what changes under it.</summary>
+/// <summary>A source modifies only the resources that it created, and detects external changes to them.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class PostgresOwnershipTests(PostgresServer server, SharedBed shared)
     : IClassFixture<PostgresServer>, IClassFixture<SharedBed>

@@ -27,7 +27,7 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
                 "{id:1} u key {id:1} {id:1,n:2,_unchanged:[body]}",
                 "{id:1} d key {id:1} ",
                 "{id:1} tombstone",
-                "{id:2} c   {id:2,n:2,_unchanged:[body]}",    // nobody has it any more
+                "{id:2} c   {id:2,n:2,_unchanged:[body]}",    // the TOAST value no longer exists in the database
                 "{id:2} u row {id:2,n:2,body:LARGE} {id:2,n:null,body:LARGE}",
                 "{} t   ",
             ],
@@ -81,7 +81,7 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
         var database = await server.CreateAsync($"{Items} INSERT INTO items VALUES (0)");
         Dictionary<string, string> positions = [];
         await ReadAsync(database, positions, 1, "tables=items");
-        await database.RunAsync($"COPY items (id) FROM PROGRAM 'seq {Count}'");    // many rows at one place of the log
+        await database.RunAsync($"COPY items (id) FROM PROGRAM 'seq {Count}'");    // many rows with the same LSN
 
         var first = await ReadAsync(database, positions, 1, "tables=items");
         var rest = await ReadAsync(database, positions, Count - first.Count, "tables=items");
@@ -224,7 +224,7 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
         (JsonNode.Parse(value ?? "null") is { } change ? $"{key} {change["op"]} {change["before_has"]} {change["before"]?.ToJsonString()} {change["after"]?.ToJsonString()}" : $"{key} tombstone")
         .Replace("\"", "", StringComparison.Ordinal).Replace(Large, "LARGE", StringComparison.Ordinal);
 
-    /// <summary>One run, which ends with the batch by which there are so many records.</summary>
+    /// <summary>Runs the source once, until it has emitted at least this many records.</summary>
     private static async Task<List<string>> ReadAsync(TestDatabase database, Dictionary<string, string> positions, int count, params string[] settings)
     {
         await database.BecomesAsync("", "SELECT slot_name FROM pg_replication_slots WHERE active AND database = current_database()");

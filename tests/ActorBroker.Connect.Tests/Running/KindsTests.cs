@@ -2,7 +2,7 @@ using ActorBroker.Cli.Connectors;
 
 namespace ActorBroker.Connect.Tests.Running;
 
-/// <summary>The tool does not load the connectors, and has a list of its own.</summary>
+/// <summary>The CLI does not load the connectors, so it keeps a separate list of kinds.</summary>
 public sealed class KindsTests
 {
     /// <summary>Except <c>link</c>, which <c>migrate start</c> creates.</summary>

@@ -3,7 +3,7 @@ using ActorBroker.Connect.Schemas.Formats;
 
 namespace ActorBroker.Connect.Tests.Schemas;
 
-/// <summary>Who can read whom: backward is the new schema reading the old one's records. Single quotes stand for double ones.</summary>
+/// <summary>Schema compatibility. Backward means that the new schema reads the old one's records. Single quotes stand for double ones.</summary>
 public sealed class FormatTests
 {
     private const string Proto3 = "syntax = 'proto3'; ";
@@ -114,7 +114,7 @@ public sealed class FormatTests
     [InlineData("PROTOBUF", "option (a) = ", "{ a: [", 100_000)]
     [InlineData("PROTOBUF", "option ", "(a).", 100_000)]
     [InlineData("PROTOBUF", "package ", "a.", 100_000)]
-    [InlineData("PROTOBUF", "", "e3t7", 100_000)]    // groups in groups
+    [InlineData("PROTOBUF", "", "e3t7", 100_000)]    // nested groups
     public void Depth_overflows_no_stack(string type, string start, string step, int steps) =>
         Assert.Throws<RegistryException>(() => Parse(type, start + string.Concat(Enumerable.Repeat(step, steps))));
 

@@ -8,7 +8,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Connect.Tests.Schemas;
 
-/// <summary>Registries that share a topic and nothing else, as those of several nodes do: each request goes to the next one.</summary>
+/// <summary>Several registries share only their topic, as on several nodes. Requests go to them round-robin.</summary>
 public sealed class RegistryTests(RegistryTests.Cluster cluster) : IClassFixture<RegistryTests.Cluster>
 {
     private SchemaRegistry[] _registries = [.. Enumerable.Range(0, 3).Select(_ => new SchemaRegistry(cluster.Bed.System))];
@@ -219,7 +219,7 @@ public sealed class RegistryTests(RegistryTests.Cluster cluster) : IClassFixture
         {
             Node = await BrokerNode.StartAsync(new() { Set = ["broker.storage.retention-check-interval=1s"] });
             Bed = new ConnectBed(Node.Bootstrap);
-            await Bed.Client.Admin.CreateTopicAsync(new(SchemaRegistry.Topic));    // not compacted, as when a client has asked for it
+            await Bed.Client.Admin.CreateTopicAsync(new(SchemaRegistry.Topic));    // not compacted, as after auto-creation by a client
         }
 
         public async Task DisposeAsync()

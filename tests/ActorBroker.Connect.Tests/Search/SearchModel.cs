@@ -7,7 +7,7 @@ using Xunit.Sdk;
 
 namespace ActorBroker.Connect.Tests.Search;
 
-/// <summary>The index <c>shop</c>, as Elasticsearch's reference describes bulk, multi get, delete by query, refresh and mappings. Anything else is a 400.</summary>
+/// <summary>A model of the index <c>shop</c>, following Elasticsearch's reference for bulk, multi get, delete by query, refresh and mappings. Any other request gets a 400.</summary>
 internal sealed class SearchModel
 {
     private readonly ConcurrentDictionary<string, (long Version, JsonObject? Source)> _documents = [];
@@ -16,7 +16,7 @@ internal sealed class SearchModel
 
     public int BytesMax { get; set; } = int.MaxValue;
 
-    /// <summary>Asked for each item of a bulk, with its id.</summary>
+    /// <summary>Injects an error for a bulk item, given its ID.</summary>
     public Func<string, (int Status, string Type)?> Trouble { get; set; } = _ => null;
 
     public IEnumerable<string> Ids => _documents.Where(each => each.Value.Source is not null).Select(each => each.Key).Order();
@@ -103,7 +103,7 @@ internal sealed class SearchModel
         };
     }
 
-    /// <summary>Sees only what was refreshed, and counts versions up as any delete without one does.</summary>
+    /// <summary>Sees only refreshed documents, and increments their versions, like any delete without an external version.</summary>
     private object Delete(JsonNode filter)
     {
         Assert.Equal("keyword", (string?)_mapping?["properties"]?["actorbroker"]?["properties"]?["origin"]?["type"]);

@@ -65,7 +65,7 @@ internal sealed class ConnectBed : IAsyncDisposable
     public async Task<ConnectorStatus> StatusAsync(ConnectorDescription connector, Func<ConnectorStatus, bool> isWanted) => (await Eventually.GetAsync(
         async () => (await Catalog.ReadStatusesAsync()).GetValueOrDefault(connector.Name), status => status?.Revision == connector.Revision && isWanted(status), Patience))!;
 
-    /// <summary>Waits until it fails, and says why.</summary>
+    /// <summary>Waits until the connector fails, and returns its error.</summary>
     public async Task<string> ErrorAsync(ConnectorDescription connector) => (await StatusAsync(connector, status => status.State == ConnectorState.Failing)).Error!;
 
     public async Task<ConnectorDescription> PauseAsync(ConnectorDescription connector)
@@ -82,7 +82,7 @@ internal sealed class ConnectBed : IAsyncDisposable
         await Task.WhenAll(records.Select(record => producer.SendAsync(new(topic, record.Key, record.Value))));
     }
 
-    /// <summary>All committed records of a topic, once there are at least so many.</summary>
+    /// <summary>Returns all committed records of a topic, once it has at least <paramref name="countMin"/>.</summary>
     public async Task<List<ConsumeResult<string, string>>> ReadAsync(string topic, int countMin)
     {
         List<ConsumeResult<string, string>> records = [];

@@ -4,7 +4,7 @@ using ActorBroker.MultiNode.Support;
 
 namespace ActorBroker.Connect.Tests.Support;
 
-/// <summary>A real server for the tests of one class, started by the first that needs it. ACTORBROKER_POSTGRES names the folder of other programs than Debian's.</summary>
+/// <summary>A PostgreSQL server for one test class, started on first use. ACTORBROKER_POSTGRES names the folder of its programs, if they are not Debian's.</summary>
 public sealed class PostgresServer : IAsyncLifetime
 {
     private const string Debian = "/usr/lib/postgresql";
@@ -40,8 +40,8 @@ public sealed class PostgresServer : IAsyncLifetime
         return database;
     }
 
-    /// <summary>Makes a standby of the moment, with the slots, which hears nothing of what follows.</summary>
-    /// <returns>Puts it in the server's place.</returns>
+    /// <summary>Copies the server, with its slots, as a standby that receives no later changes.</summary>
+    /// <returns>A function that fails over to the standby.</returns>
     internal async Task<Func<Task>> CopyAsync()
     {
         await StopAsync("fast");
@@ -62,12 +62,12 @@ public sealed class PostgresServer : IAsyncLifetime
 
     internal Task StartAsync() => RunAsync("pg_ctl", "start", "--log", $"{_data}/log");
 
-    /// <param name="mode">fast: in good order; immediate: a crash.</param>
+    /// <param name="mode"><c>fast</c> for a clean shutdown, <c>immediate</c> for a crash.</param>
     internal Task StopAsync(string mode) => RunAsync("pg_ctl", "stop", "--mode", mode, "--timeout", "40");
 
     private TestDatabase Of(string name) => new($"Host=127.0.0.1;Port={_port};Database={name};Username=postgres");
 
-    /// <summary>The server refuses to be root.</summary>
+    /// <summary>Drops root privileges, because the server refuses to run as root.</summary>
     private async Task RunAsync(string program, params string[] arguments)
     {
         string[] all = [.. Environment.IsPrivilegedProcess ? ["setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups"] : (string[])[], $"{Programs}/{program}", "--pgdata", _data, .. arguments];

@@ -1,6 +1,6 @@
 namespace ActorBroker.Connect.Tests.Support;
 
-/// <summary>One bed for the tests of a class.</summary>
+/// <summary>One <see cref="ConnectBed"/> that all tests of a class share.</summary>
 public sealed class SharedBed : IAsyncLifetime
 {
     internal ConnectBed Bed { get; private set; } = null!;

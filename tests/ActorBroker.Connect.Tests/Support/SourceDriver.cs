@@ -3,7 +3,7 @@ using ActorBroker.Client.Connectors;
 
 namespace ActorBroker.Connect.Tests.Support;
 
-/// <summary>Runs a source without a cluster, and starts it anew for each batch: all that it knows has to be in its positions.</summary>
+/// <summary>Runs a source without a cluster. It restarts the source for each batch, so all state must be in the source offsets.</summary>
 internal sealed class SourceDriver(string kind, ConnectOptions options, params string[] settings)
 {
     public Dictionary<string, string> Positions { get; } = [];

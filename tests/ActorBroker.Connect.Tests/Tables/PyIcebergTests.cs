@@ -6,7 +6,7 @@ using ActorBroker.Objects;
 
 namespace ActorBroker.Connect.Tests.Tables;
 
-/// <summary>What a reader that we did not write sees.</summary>
+/// <summary>Reads the tables with an independent Iceberg implementation.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class PyIcebergTests
 {

@@ -36,11 +36,11 @@ public sealed class PayloadTests(Stage stage)
     }
 
     [Theory]
-    [InlineData("AVRO", "\"string\"", "feffffffffffffff7f", "bytes are to come")]
+    [InlineData("AVRO", "\"string\"", "feffffffffffffff7f", "bytes are declared")]
     [InlineData("AVRO", Order, "54 08", "choice 4 of 2")]
     [InlineData("AVRO", Chain, "", "nested more than")]
     [InlineData("PROTOBUF", Visit, "02 08", "message 4 of 2")]
-    [InlineData("PROTOBUF", Visit, "00 0affffffff0f", "bytes are to come")]
+    [InlineData("PROTOBUF", Visit, "00 0affffffff0f", "bytes are declared")]
     public async Task A_payload_that_lies_is_shown_as_bytes_with_the_reason(string type, string schema, string hex, string problem)
     {
         var value = await ShowAsync(type, schema, hex);

@@ -3,8 +3,8 @@ using Avro;
 
 namespace ActorBroker.Connect.Schemas.Formats;
 
-/// <summary>Avro's binary encoding as JSON: a union is its branch, bytes are in base64, logical types are what is below them.</summary>
-/// <remarks>The library's own reader believes the lengths and the depth that the data claims.</remarks>
+/// <summary>Converts Avro's binary encoding to JSON. A union becomes its branch, bytes become base64, and a logical type its underlying type.</summary>
+/// <remarks>The library's reader is not used, because it trusts the lengths and the nesting in the data.</remarks>
 internal static class AvroDecoding
 {
     /// <exception cref="FormatException">The bytes are not what the schema describes.</exception>
@@ -69,12 +69,12 @@ internal static class AvroDecoding
         else json.WriteBytes(bytes.Take(bytes.ZigZag()).Span);
     }
 
-    /// <summary>Items may have no bytes at all, but each adds to the JSON, which ends.</summary>
+    /// <summary>Items may take zero bytes, but each adds to the JSON, so the JSON limit ends the loop.</summary>
     private static void WriteBlocks(WireBytes bytes, BoundedJson json, Action writeItem)
     {
         while (!json.IsFull && bytes.ZigZag() is not 0 and var count)
         {
-            if (count < 0) bytes.ZigZag();    // the size of the block, for those who skip it
+            if (count < 0) bytes.ZigZag();    // the block's size, for readers that skip it
             for (; count != 0 && !json.IsFull; count -= Math.Sign(count)) writeItem();
         }
     }

@@ -4,7 +4,7 @@ using Kind = Avro.Schema.Type;
 namespace ActorBroker.Connect.Schemas.Formats;
 
 /// <summary>"Schema Resolution" of Avro's specification, without recursion: named types can be chained without limit.</summary>
-/// <param name="aliases">Of the reader's types, in full names.</param>
+/// <param name="aliases">The aliases of the reader's types, as full names.</param>
 internal sealed class AvroResolution(IReadOnlySet<(string Name, string Alias)> aliases, Effort effort)
 {
     private readonly Queue<(Schema Reader, Schema Writer, Field? Place)> _open = [];

@@ -3,7 +3,7 @@ using Avro;
 
 namespace ActorBroker.Connect.Schemas.Formats;
 
-/// <summary>A schema of Avro.</summary>
+/// <summary>A parsed Avro schema.</summary>
 internal sealed class AvroSchema : IParsedSchema
 {
     public const string Type = "AVRO";
@@ -23,7 +23,7 @@ internal sealed class AvroSchema : IParsedSchema
         Root = JsonTrees.Parse(text) is JsonValue ? ((UnionSchema)_schema)[0] : _schema;
     }
 
-    /// <summary>As data is written by it. A schema that is only a name is parsed as a union of that one, and is none.</summary>
+    /// <summary>The schema that data is written with. A bare type name is parsed as a one-branch union, and unwrapped here.</summary>
     public Schema Root { get; }
 
     public string Canonical { get; }
@@ -37,11 +37,17 @@ internal sealed class AvroSchema : IParsedSchema
         foreach (var record in own) new AvroDefaults(effort).Check(record);
     }
 
-    private static string FullName(string name, string space) =>
-        name.Length + space.Length > NameLettersMax ? throw new FormatException($"a name has {name.Length + space.Length} characters, and the limit is {NameLettersMax}. Shorten it.")
-        : space.Length == 0 || name.Contains('.', StringComparison.Ordinal) || Primitives.Contains(name) ? name : $"{space}.{name}";
+    private static string FullName(string name, string space)
+    {
+        if (name.Length + space.Length is > NameLettersMax and var length)
+        {
+            throw new FormatException($"a name has {length} characters, and the limit is {NameLettersMax}. Shorten it.");
+        }
 
-    /// <summary>The parser lets some unknown names pass, and has no schema there.</summary>
+        return space.Length == 0 || name.Contains('.', StringComparison.Ordinal) || Primitives.Contains(name) ? name : $"{space}.{name}";
+    }
+
+    /// <summary>Rejects an undefined name. The parser accepts some, and leaves their schema null.</summary>
     private string Defined(string name, string space) =>
         FullName(name, space) is var full && _defined.Contains(full) ? full : throw new FormatException($"there is no type {full}. Define it before its use, or name it in references.");
 
@@ -52,7 +58,7 @@ internal sealed class AvroSchema : IParsedSchema
         return (Schema.Parse(tree is JsonValue ? new JsonArray(tree).ToJsonString() : tree.ToJsonString(), _names), canonical);
     }
 
-    /// <summary>A copy with full names: each library writes namespaces in its own way. The original loses its logical types, which are read as what is below them.</summary>
+    /// <summary>Returns a copy with full names, because libraries write namespaces differently. Also removes logical types from the original, so that they are read as their underlying types.</summary>
     private JsonNode? Qualified(JsonNode? node, string space)
     {
         if (node is JsonArray union) return new JsonArray([.. union.Select(branch => Qualified(branch, space))]);

@@ -6,7 +6,7 @@ using System.Text.Json;
 
 namespace ActorBroker.Connect.Schemas.Formats;
 
-/// <summary>JSON for people, of which only so much is wanted. Who writes it stops when it <see cref="IsFull"/>.</summary>
+/// <summary>Size-limited JSON output for display. The caller stops writing once <see cref="IsFull"/> is true.</summary>
 internal sealed class BoundedJson : IDisposable
 {
     private const int DepthMax = 60;
@@ -43,7 +43,7 @@ internal sealed class BoundedJson : IDisposable
         else Writer.WriteStringValue(text);
     }
 
-    /// <summary>What is cut stays open, so that nobody takes it for the whole.</summary>
+    /// <summary>Leaves truncated JSON unclosed, so that it cannot be mistaken for the complete value.</summary>
     public void EndObject()
     {
         if (!IsFull) Writer.WriteEndObject();

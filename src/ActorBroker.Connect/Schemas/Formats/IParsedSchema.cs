@@ -1,20 +1,20 @@
 namespace ActorBroker.Connect.Schemas.Formats;
 
-/// <summary>A valid schema with all that it refers to. Parsing reads no file and asks no server.</summary>
+/// <summary>A valid schema with its resolved references. Parsing does no file or network I/O.</summary>
 internal interface IParsedSchema
 {
-    /// <summary>The same for schemas that differ only in how they are written. Stored fingerprints are made of it.</summary>
+    /// <summary>A normalized form, equal for schemas that differ only in formatting. Stored fingerprints are derived from it.</summary>
     string Canonical { get; }
 
-    /// <param name="writer">Of the same type.</param>
-    /// <returns>Null: a reader with this schema can read all that the other one writes.</returns>
+    /// <param name="writer">The writer's schema, of the same schema type.</param>
+    /// <returns>Null if a reader with this schema can read all data of the writer's schema; otherwise the reason.</returns>
     string? FindProblemReading(IParsedSchema writer, Effort effort);
 }
 
-/// <summary>A schema that another one refers to by this name.</summary>
+/// <summary>A referenced schema, with the name under which it is imported.</summary>
 internal sealed record Import(string Name, string Schema);
 
-/// <summary>Bounds a comparison: references let small schemas stand for endless ones.</summary>
+/// <summary>Bounds the work of a comparison, because references let small schemas expand without limit.</summary>
 internal sealed class Effort(CancellationToken ct)
 {
     private const int StepsMax = 1_000_000;

@@ -3,10 +3,9 @@ using System.Text.Json.Nodes;
 
 namespace ActorBroker.Connect.Schemas.Formats;
 
-/// <summary>Whether a reader's JSON Schema takes every value that a writer's does: each of its keywords has to follow from the writer's. In doubt it does not.</summary>
-/// <remarks>A schema that is null takes everything. <c>oneOf</c> counts as <c>anyOf</c>.
-/// Patterns are compared as text, and run only on property names.</remarks>
-/// <param name="targets">Where each schema with a <c>$ref</c> leads.</param>
+/// <summary>Checks that a reader's JSON Schema accepts every value that a writer's accepts. The writer's keywords must imply each of the reader's; undecidable cases count as incompatible.</summary>
+/// <remarks>A null schema accepts everything. <c>oneOf</c> counts as <c>anyOf</c>. Patterns are compared as text, and run only on property names.</remarks>
+/// <param name="targets">The target of each schema that has a <c>$ref</c>.</param>
 internal sealed class JsonInclusion(IReadOnlyDictionary<JsonNode, JsonNode> targets, Effort effort)
 {
     /// <summary>With these, it depends on the value which properties and items count as evaluated.</summary>
@@ -20,14 +19,19 @@ internal sealed class JsonInclusion(IReadOnlyDictionary<JsonNode, JsonNode> targ
     private readonly OrderedDictionary<(JsonNode, JsonNode), bool> _assumed = [];
     private int _depth;
 
-    public string? FindProblem(JsonNode reader, JsonNode writer) => Compare(reader, writer) is not { } found ? null
-        : found.Reader is JsonValue && found.Reader.GetValueKind() == JsonValueKind.False && found.Writer != _empty ? $"{found.Reader.GetPath()} forbids what {found.Writer.GetPath()} allows"
-        : $"{found.Reader.GetPath()}{found.Keyword} does not hold for all that is written{(found.Writer == _empty ? ", which may be anything there (see additionalProperties)" : "")}";
+    public string? FindProblem(JsonNode reader, JsonNode writer)
+    {
+        if (Compare(reader, writer) is not { } found) return null;
+        var forbidsAll = found.Reader is JsonValue && found.Reader.GetValueKind() == JsonValueKind.False;
+        if (forbidsAll && found.Writer != _empty) return $"{found.Reader.GetPath()} forbids what {found.Writer.GetPath()} allows";
+        var hint = found.Writer == _empty ? ", which may be anything there (see additionalProperties)" : "";
+        return $"{found.Reader.GetPath()}{found.Keyword} does not hold for all that is written{hint}";
+    }
 
-    /// <summary>The first that there is.</summary>
+    /// <summary>Returns the first mismatch, or null if all results match.</summary>
     private static Misfit? All(IEnumerable<Misfit?> results) => results.FirstOrDefault(result => result is not null);
 
-    /// <summary>None if one of them has none, else the last.</summary>
+    /// <summary>Returns null if any result matches, and otherwise the last mismatch.</summary>
     private static Misfit? Any(IEnumerable<Misfit?> results, Misfit last)
     {
         foreach (var result in results)
@@ -62,10 +66,10 @@ internal sealed class JsonInclusion(IReadOnlyDictionary<JsonNode, JsonNode> targ
         return misfit;
     }
 
-    /// <summary>Schemas that hold as well.</summary>
+    /// <summary>The subschemas that also apply, through <c>allOf</c> and <c>$ref</c>.</summary>
     private IEnumerable<JsonNode> PartsOf(JsonObject schema) => schema["allOf"].Items().Concat(targets.GetValueOrDefault(schema).Items());
 
-    /// <summary>From the writer's own keywords, from one of its parts, or from each of its choices.</summary>
+    /// <summary>Checks that a reader's keyword is implied by the writer's keywords, by one of its subschemas, or by each of its alternatives.</summary>
     private Misfit? Follows(string keyword, JsonObject reader, JsonNode writer)
     {
         if (writer.GetValueKind() == JsonValueKind.False) return null;
@@ -76,7 +80,7 @@ internal sealed class JsonInclusion(IReadOnlyDictionary<JsonNode, JsonNode> targ
         {
             var choices = new[] { written["anyOf"], written["oneOf"] }.OfType<JsonArray>().Select(list => All(list.Items().Select(choice => Follows(keyword, reader, choice))));
             var elsewhere = Any(PartsOf(written).Select(part => Follows(keyword, reader, part)).Concat(choices), misfit);
-            if (elsewhere is null || !written.ContainsKey(keyword)) misfit = elsewhere;    // the one that says more
+            if (elsewhere is null || !written.ContainsKey(keyword)) misfit = elsewhere;    // prefer the more specific mismatch
         }
 
         _depth--;
@@ -117,7 +121,7 @@ internal sealed class JsonInclusion(IReadOnlyDictionary<JsonNode, JsonNode> targ
             .SelectMany(
                 each => keyword == "properties" ? ForName(each.Key) : ForPattern(each.Key), (each, written) => Compare(each.Value, written));
 
-        // What the writer does not have by this name may be anything that it allows otherwise.
+        // A property that the writer does not declare may have any schema that its patterns or additionalProperties allow.
         IEnumerable<JsonNode?> ForName(string name) =>
             (named.GetValueOrDefault(name) ?? patterns.FirstOrDefault(each => _limits.Matches(each.Key, name) == true).Value) is { } same
                 ? [same]

@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 
 namespace ActorBroker.Connect.Schemas.Formats;
 
-/// <summary>The keywords of JSON Schema that are compared without going into other schemas.</summary>
+/// <summary>Compares the JSON Schema keywords that need no recursion into subschemas.</summary>
 internal sealed class JsonLimits(Effort effort)
 {
     private const int LettersOfStep = 16;
@@ -32,7 +32,7 @@ internal sealed class JsonLimits(Effort effort)
         return name.Length <= PatternLettersMax ? _patterns.GetValueOrDefault(pattern)?.IsMatch(name) : null;
     }
 
-    /// <summary>False: the keyword is about a type that is never written.</summary>
+    /// <summary>Returns false if the keyword constrains a type that the writer never produces.</summary>
     public bool Concerns(string keyword, JsonObject writer) => keyword switch
     {
         "minimum" or "maximum" or "exclusiveMinimum" or "exclusiveMaximum" or "multipleOf" => TypesOf(writer).Any(type => type is "number" or "integer"),
@@ -44,7 +44,7 @@ internal sealed class JsonLimits(Effort effort)
         _ => true,
     };
 
-    /// <summary>Whether the writer is at least as strict. Keywords that are not known are remarks.</summary>
+    /// <summary>Whether the writer is at least as strict as the reader. Unknown keywords are treated as annotations.</summary>
     public bool Holds(string keyword, JsonObject reader, JsonObject writer) => keyword switch
     {
         "type" => !TypesOf(writer).Except(TypesOf(reader)).Any(type => type != "integer" || !TypesOf(reader).Contains("number")),
@@ -70,14 +70,14 @@ internal sealed class JsonLimits(Effort effort)
 
     private static double? Number(JsonNode? node) => node is JsonValue value && value.TryGetValue<double>(out var number) ? number : null;
 
-    /// <summary>The greater, the stricter. Up to draft 4 the exclusive keyword is a flag.</summary>
+    /// <summary>A greater result is stricter. Up to draft 4, the exclusive keyword is a boolean.</summary>
     private static (double At, bool IsExclusive) Bound(JsonObject schema, string inclusive, string exclusive, int sign)
     {
         var at = sign * Number(schema[inclusive]) ?? double.NegativeInfinity;
         return sign * Number(schema[exclusive]) is { } beyond && beyond >= at ? (beyond, true) : (at, IsTrue(schema[exclusive]));
     }
 
-    /// <summary>Null: it does not list them.</summary>
+    /// <summary>The values of <c>const</c> or <c>enum</c>; null if the schema has neither.</summary>
     private static IEnumerable<JsonNode?>? ValuesOf(JsonObject schema) => schema.TryGetPropertyValue("const", out var only) ? new[] { only } : schema["enum"] as JsonArray;
 
     private static string TypeOf(JsonNode? value) => value?.GetValueKind() switch

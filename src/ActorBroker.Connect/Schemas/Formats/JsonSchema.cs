@@ -4,7 +4,7 @@ using System.Text.Json.Nodes;
 
 namespace ActorBroker.Connect.Schemas.Formats;
 
-/// <summary>A JSON Schema, of draft 4 to 2020-12. A <c>$ref</c> leads into the schema itself or to one of its references, and is never fetched.</summary>
+/// <summary>A JSON Schema, draft 4 to 2020-12. A <c>$ref</c> resolves within the schema or its references, and is never fetched.</summary>
 internal sealed class JsonSchema : IParsedSchema
 {
     public const string Type = "JSON";

@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 
 namespace ActorBroker.Connect.Schemas.Formats;
 
-/// <summary>JSON of a depth that every parser and walk can bear.</summary>
+/// <summary>Helpers for JSON trees. Parsing limits the depth, so that recursive traversals are safe.</summary>
 internal static class JsonTrees
 {
     private const int DepthMax = 64;
@@ -12,13 +12,13 @@ internal static class JsonTrees
         JsonNode.Parse(text, documentOptions: new() { MaxDepth = DepthMax, AllowDuplicateProperties = false, CommentHandling = JsonCommentHandling.Skip })
         ?? throw new FormatException("null is not a schema.");
 
-    /// <summary>Without spaces, and with names in order.</summary>
+    /// <summary>Serializes without white space and with sorted property names.</summary>
     public static string Canonical(this JsonNode? node) => Sorted(node)?.ToJsonString() ?? "null";
 
-    /// <summary>Null: it is no text.</summary>
+    /// <summary>Returns null if the node is not a string.</summary>
     public static string? Text(this JsonNode? node) => node?.GetValueKind() == JsonValueKind.String ? (string?)node : null;
 
-    /// <summary>Those of a list, or the thing itself.</summary>
+    /// <summary>Returns the items of an array, or else the node itself.</summary>
     public static IEnumerable<JsonNode> Items(this JsonNode? node) => node is JsonArray list ? list.OfType<JsonNode>() : node is null ? [] : [node];
 
     private static JsonNode? Sorted(JsonNode? node) => node switch

@@ -11,7 +11,7 @@ internal sealed class ProtoPrinter(ProtobufSchema schema, ProtoOptions options)
 {
     private const string Descriptor = "google/protobuf/descriptor.proto";
 
-    /// <returns>Null if no text is found that means the same, as for groups and editions.</returns>
+    /// <returns>Null if the descriptor has no equivalent text, as with groups and editions.</returns>
     public static string? Print(string descriptor, IReadOnlyList<Import> imports)
     {
         try
@@ -27,7 +27,7 @@ internal sealed class ProtoPrinter(ProtobufSchema schema, ProtoOptions options)
         }
         catch (Exception)
         {
-            return null;    // a descriptor is barely validated, and the parser throws all kinds
+            return null;    // a descriptor is barely validated, and the parser throws many exception types
         }
     }
 
@@ -86,7 +86,7 @@ internal sealed class ProtoPrinter(ProtobufSchema schema, ProtoOptions options)
 
     private IEnumerable<string> Message(DescriptorProto message)
     {
-        // Records select a nested message by its index, among which maps count: both keep their order.
+        // Records select a nested message by index, and map entry types count too, so both must keep their order.
         var (lines, nested) = (Statements(message.Options).ToList(), new Queue<DescriptorProto>(message.NestedTypes));
         foreach (var fields in message.Fields.GroupBy(field => OneofOf(field) ?? -field.Number))
         {

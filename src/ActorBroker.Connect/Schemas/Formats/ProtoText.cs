@@ -2,21 +2,21 @@ using System.Text.RegularExpressions;
 
 namespace ActorBroker.Connect.Schemas.Formats;
 
-/// <summary>The text of a .proto, made safe for a parser that calls itself for each bracket and each part of a name.</summary>
+/// <summary>Sanitizes the text of a .proto for a parser that recurses on each bracket and each part of a name.</summary>
 internal sealed partial class ProtoText
 {
     private const int DepthMax = 32;
     public const int NameLettersMax = 300;
     private const int NamePartsMax = 64;
 
-    /// <summary>After a mistake the parser passes over closing brackets: this bounds its depth then.</summary>
+    /// <summary>After a syntax error the parser skips closing brackets, so only the total count bounds its depth.</summary>
     private const int BracesMax = 1000;
     private readonly List<string> _outermost = [];
     private readonly Stack<char> _open = [];
     private int _braces;
     private int _nameParts;
 
-    /// <exception cref="FormatException">It is beyond a limit.</exception>
+    /// <exception cref="FormatException">The text exceeds a limit.</exception>
     public ProtoText(string text)
     {
         Safe = Token().Replace(text, token => Take(token.Value));
@@ -31,7 +31,7 @@ internal sealed partial class ProtoText
         }
     }
 
-    /// <summary>Without comments, and without quotes in quotes: the parser sees the brackets that were counted here.</summary>
+    /// <summary>The text without comments and with inner quotes escaped, so that the parser sees exactly the counted brackets.</summary>
     public string Safe { get; }
 
     public List<(string Name, bool IsPublic)> Imports { get; } = [];
@@ -63,7 +63,7 @@ internal sealed partial class ProtoText
                 Limit(_braces += token is "{" or "<" ? 1 : 0, BracesMax, "of { and <");
                 break;
             case "}" or "]" or ">" or ")":
-                if (!_open.TryPop(out var opened) || $"{opened}{token}" is not ("{}" or "[]" or "<>" or "()")) throw new FormatException($"nothing is open that {token} could close.");
+                if (!_open.TryPop(out var opened) || $"{opened}{token}" is not ("{}" or "[]" or "<>" or "()")) throw new FormatException($"{token} has no matching opening bracket.");
                 break;
         }
 

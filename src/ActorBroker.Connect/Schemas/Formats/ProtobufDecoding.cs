@@ -7,11 +7,10 @@ using ProtoType = Proto::Google.Protobuf.Reflection.FieldDescriptorProto.Type;
 
 namespace ActorBroker.Connect.Schemas.Formats;
 
-/// <summary>Protobuf's binary encoding as JSON, with the names of the .proto. A map is a list of its entries, bytes are in base64, and a field that the
-/// schema does not know has its number for a name.</summary>
+/// <summary>Converts Protobuf's binary encoding to JSON, with the field names of the .proto. A map becomes a list of entries, bytes become base64, and an unknown field is named by its number.</summary>
 internal sealed class ProtobufDecoding(ProtobufSchema schema, BoundedJson json)
 {
-    /// <summary>In all messages of a payload. Each is noted before any is written, as the values of a list need not stand together.</summary>
+    /// <summary>The limit for a whole payload. Values are collected before they are written, because those of a repeated field need not be adjacent.</summary>
     private const int ValuesMax = 200_000;
     private int _values;
 
@@ -23,8 +22,8 @@ internal sealed class ProtobufDecoding(ProtobufSchema schema, BoundedJson json)
         Fixed32 = 5,
     }
 
-    /// <param name="bytes">They begin with the way to their message among those of the file.</param>
-    /// <exception cref="FormatException">They are not what the schema describes.</exception>
+    /// <param name="bytes">The payload, beginning with the message indexes.</param>
+    /// <exception cref="FormatException">The bytes do not match the schema.</exception>
     public static void Write(ProtobufSchema schema, WireBytes bytes, BoundedJson json) =>
         new ProtobufDecoding(schema, json).WriteMessage(schema.Messages[schema.ReadMessageName(bytes)].Message, bytes);
 
@@ -45,7 +44,7 @@ internal sealed class ProtobufDecoding(ProtobufSchema schema, BoundedJson json)
         _ => WireType.Varint,
     };
 
-    /// <summary>Numbers of a list may be packed into one value.</summary>
+    /// <summary>Expands a packed repeated field.</summary>
     private static IEnumerable<Value> Unpacked(Value value, WireType wanted)
     {
         if (value.Type != WireType.Sized || wanted == WireType.Sized)

@@ -6,7 +6,7 @@ using static Proto::Google.Protobuf.Reflection.FieldDescriptorProto.Type;
 
 namespace ActorBroker.Connect.Schemas.Formats;
 
-/// <summary>"Updating a Message Type" of Protobuf's guide. Besides, package and messages have to stay: records name them.</summary>
+/// <summary>Checks the rules of "Updating a Message Type" in Protobuf's guide. The package and the messages must also remain, because records refer to them.</summary>
 internal sealed class ProtobufEvolution(ProtobufSchema reader, ProtobufSchema writer, Effort effort)
 {
     public string? FindProblem()
@@ -21,10 +21,10 @@ internal sealed class ProtobufEvolution(ProtobufSchema reader, ProtobufSchema wr
         return null;
     }
 
-    /// <summary>Null: it is in none; <c>optional</c> only looks like one.</summary>
+    /// <summary>Returns null outside a oneof, and for the synthetic oneof of a proto3 <c>optional</c> field.</summary>
     private static int? OneofOf(FieldDescriptorProto field) => field.ShouldSerializeOneofIndex() && !field.Proto3Optional ? field.OneofIndex : null;
 
-    /// <summary>The same for types that can read each other.</summary>
+    /// <summary>Returns the same text for wire-compatible types.</summary>
     private static string KindOf(FieldDescriptorProto field) => field.type switch
     {
         TypeInt32 or TypeInt64 or TypeUint32 or TypeUint64 or TypeBool or TypeEnum => "int, uint, bool or enum",
@@ -51,7 +51,7 @@ internal sealed class ProtobufEvolution(ProtobufSchema reader, ProtobufSchema wr
             if (Compare(now, then) is { } problem) return $"field {(now ?? then)!.Name} = {number} {problem}";
         }
 
-        // Of fields that may be written together, a oneof keeps one.
+        // A oneof keeps only one of several fields that the writer may set together.
         var joined = read.Fields.Where(field => OneofOf(field) is not null && sent.ContainsKey(field.Number)).GroupBy(OneofOf)
             .FirstOrDefault(oneof => oneof.DistinctBy(field => OneofOf(sent[field.Number]) ?? -field.Number).Count() > 1);
         return joined is null ? null : $"fields {string.Join(", ", joined.Select(field => field.Name))} are in a oneof, and may be written together";

@@ -12,7 +12,7 @@ internal sealed class ProtobufSchema : IParsedSchema
     public const string Type = "PROTOBUF";
     private const string OwnName = "default";
 
-    /// <summary>A name is looked for along every way through them.</summary>
+    /// <summary>The parser resolves a name along every path through public imports, so their number must be small.</summary>
     private const int PublicImportsMax = 16;
     private readonly FileDescriptorSet _files = new();
     private readonly Dictionary<string, string> _syntaxes = [];
@@ -38,12 +38,12 @@ internal sealed class ProtobufSchema : IParsedSchema
 
     public string Canonical { get; }
 
-    /// <summary>Its descriptor in base64.</summary>
+    /// <summary>The schema's descriptor in base64.</summary>
     public string Serialized { get; }
 
     public FileDescriptorProto Own { get; }
 
-    /// <summary>By their full names, with those that are imported.</summary>
+    /// <summary>Keyed by full name, including imported types.</summary>
     public Dictionary<string, (DescriptorProto Message, bool IsOwn)> Messages { get; } = [];
 
     /// <inheritdoc cref="Messages"/>
@@ -101,7 +101,7 @@ internal sealed class ProtobufSchema : IParsedSchema
 
     private static string Serialize(FileDescriptorProto file) => Convert.ToBase64String(BytesOf(file));
 
-    /// <summary>It was added before, or is built in.</summary>
+    /// <summary>Whether the file was added before, or is built in.</summary>
     private bool IsKnown(string name) => _files.Add(name, includeInOutput: false);
 
     /// <summary>A reference with the name of one of Confluent's files takes precedence.</summary>
@@ -111,7 +111,7 @@ internal sealed class ProtobufSchema : IParsedSchema
         return IsKnown(name);
     }
 
-    /// <summary>A file imports only what was there before it: there are no circles.</summary>
+    /// <summary>A file can import only files that were added before it, which rules out cycles.</summary>
     private FileDescriptorProto Add(string name, string schema)
     {
         if (Base64.IsValid(schema))
@@ -142,7 +142,7 @@ internal sealed class ProtobufSchema : IParsedSchema
         }
     }
 
-    /// <summary>Names for JSON that follow from those of the fields are taken out: some compilers write them, and some do not.</summary>
+    /// <summary>Indexes the types, and removes default JSON names, which only some compilers write.</summary>
     private void Collect(List<DescriptorProto> messages, List<EnumDescriptorProto> enums, string scope, FileDescriptorProto file)
     {
         enums.ForEach(each => Enums[$"{scope}.{each.Name}"] = each);
@@ -152,10 +152,10 @@ internal sealed class ProtobufSchema : IParsedSchema
             ProtoText.Limit(name.Length, ProtoText.NameLettersMax, "characters in the full name of a message");
             if (!Messages.TryAdd(name, (message, file == Own)))
             {
-                throw new FormatException($"message {name[1..]} is there twice. Rename one.");
+                throw new FormatException($"message {name[1..]} is defined twice. Rename one.");
             }
 
-            if (message.Fields.DistinctBy(field => field.Number).Count() < message.Fields.Count) throw new FormatException($"two fields of {name[1..]} have one number. Change one.");
+            if (message.Fields.DistinctBy(field => field.Number).Count() < message.Fields.Count) throw new FormatException($"two fields of {name[1..]} have the same number. Change one.");
             foreach (var field in message.Fields.Where(field => field.JsonName == JsonNameOf(field.Name))) field.ResetJsonName();
             _syntaxes[name] = string.IsNullOrEmpty(file.Syntax) ? "proto2" : file.Syntax;
             Collect(message.NestedTypes, message.EnumTypes, name, file);

@@ -4,7 +4,7 @@ using System.Text.Unicode;
 
 namespace ActorBroker.Connect.Schemas.Formats;
 
-/// <summary>Bytes that are read from the front, as Avro and Protobuf write them.</summary>
+/// <summary>A forward-only reader of Avro's and Protobuf's primitives.</summary>
 /// <remarks>All methods fail with <see cref="FormatException"/>.</remarks>
 internal sealed class WireBytes(ReadOnlyMemory<byte> bytes)
 {
@@ -16,7 +16,7 @@ internal sealed class WireBytes(ReadOnlyMemory<byte> bytes)
 
     public ReadOnlyMemory<byte> Take(long count)
     {
-        if (count < 0 || count > _rest.Length) throw new FormatException($"It does not match its schema: {count} bytes are to come, and {_rest.Length} are left.");
+        if (count < 0 || count > _rest.Length) throw new FormatException($"It does not match its schema: {count} bytes are declared, and {_rest.Length} are left.");
         var taken = _rest[..(int)count];
         _rest = _rest[(int)count..];
         return taken;
@@ -26,7 +26,7 @@ internal sealed class WireBytes(ReadOnlyMemory<byte> bytes)
         ? Encoding.UTF8.GetString(text)
         : throw new FormatException("It does not match its schema: a string is not UTF-8.");
 
-    /// <summary>The rest as the fields of a Protobuf message. Each has either a number as its value, or bytes.</summary>
+    /// <summary>Reads the remaining bytes as Protobuf fields. Each has either a numeric value or bytes.</summary>
     public IEnumerable<(ulong Number, ulong? Value, ReadOnlyMemory<byte> Bytes)> Fields()
     {
         while (!IsEmpty)
