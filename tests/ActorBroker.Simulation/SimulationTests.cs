@@ -91,6 +91,7 @@ public sealed class SimulationTests(ITestOutputHelper output)
             ("reused-addresses --seed 4", 1),
             ("controller-failure", 3),
             ("controller-failure --nodes 5", 2),
+            ("full-disks", 2),
             ("slow-disks", 2),
             ("tiered --minutes 0.5 --seed 10", 2),
             ("tiered-links", 1),

@@ -1,4 +1,3 @@
-using ActorBroker.Log;
 using ActorBroker.Partitions;
 using ActorBroker.Storage;
 using ActorBroker.Tests.Support;
