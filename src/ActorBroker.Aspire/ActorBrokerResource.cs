@@ -23,7 +23,7 @@ public sealed class ActorBrokerResource : ExecutableResource, IResourceWithConne
     public ReferenceExpression ConnectionStringExpression =>
         ReferenceExpression.Create($"{PrimaryEndpoint.Property(EndpointProperty.HostAndPort)}");
 
-    /// <summary>Null: a temporary one.</summary>
+    /// <summary>Null for a temporary directory.</summary>
     internal string? DataDirectory { get; set; }
 
     internal bool RunsToolPackage { get; set; } = true;

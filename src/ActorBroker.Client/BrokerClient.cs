@@ -43,7 +43,7 @@ public sealed class BrokerClient : IExtension
 
     internal ClusterAccess Cluster { get; }
 
-    /// <summary>Those whose engine lives.</summary>
+    /// <summary>The producers whose engine actor is running.</summary>
     internal ConcurrentDictionary<ProducerShared, byte> Producers { get; } = [];
 
     internal ActorSystem System { get; }
@@ -81,7 +81,7 @@ public sealed class BrokerClient : IExtension
     /// <param name="handler">Runs on the thread pool. If it throws or calls <c>record.Nack()</c>, the record is retried according to
     /// <see cref="ConsumerOptions{TKey, TValue}.Retry"/>; without retries, an exception ends the processing. Its token is cancelled when
     /// processing stops or the partition is revoked.</param>
-    /// <param name="ct">Ends it, with <see cref="OperationCanceledException"/>.</param>
+    /// <param name="ct">Stops processing, with <see cref="OperationCanceledException"/>.</param>
     /// <exception cref="ArgumentException">An option cannot be used.</exception>
     /// <exception cref="BrokerException">Consuming, or writing to the retry topic, failed permanently.</exception>
     public Task ProcessAsync<TKey, TValue>(

@@ -35,8 +35,7 @@ public sealed record ClientSecurity
     /// <summary>Provides the token for each <c>OAUTHBEARER</c> authentication.</summary>
     public Func<CancellationToken, Task<string>>? Token { get; init; }
 
-    /// <summary>Reads settings by the names that librdkafka has for them: <c>security.protocol</c>, <c>sasl.mechanism</c>, <c>sasl.username</c>, <c>sasl.password</c>,
-    /// <c>ssl.ca.location</c>, <c>ssl.certificate.location</c>, <c>ssl.key.location</c>. Others are passed over.</summary>
+    /// <summary>Reads settings by their librdkafka names: <c>security.protocol</c>, <c>sasl.mechanism</c>, <c>sasl.username</c>, <c>sasl.password</c>, <c>ssl.ca.location</c>, <c>ssl.certificate.location</c>, <c>ssl.key.location</c>. Others are ignored.</summary>
     /// <exception cref="ArgumentException">The settings are inconsistent.</exception>
     public static ClientSecurity Of(IReadOnlyDictionary<string, string> settings) => Of(settings, token: null);
 
@@ -66,13 +65,27 @@ public sealed record ClientSecurity
     }
 
     /// <exception cref="ArgumentException">The settings are inconsistent.</exception>
-    public ClientSecurity Checked() =>
-        Mechanism is not null && Scram.Find(Mechanism) is null && Mechanism is not (Plain or Bearer)
-            ? throw new ArgumentException($"there is no mechanism {Mechanism} here: use SCRAM-SHA-256, SCRAM-SHA-512, PLAIN or OAUTHBEARER")
-        : Mechanism is not (null or Bearer) && User.Length == 0 ? throw new ArgumentException($"authentication with {Mechanism} needs a user (sasl.username) and a password (sasl.password)")
-        : Mechanism == Bearer && Token is null ? throw new ArgumentException("authentication with OAUTHBEARER needs a token provider (ClientSecurity.Token)")
-        : Certificate is null != CertificateKey is null ? throw new ArgumentException("a certificate and its key must be set together (ssl.certificate.location, ssl.key.location)")
-        : this;
+    public ClientSecurity Checked()
+    {
+        if (Mechanism is not null && Scram.Find(Mechanism) is null && Mechanism is not (Plain or Bearer))
+        {
+            throw new ArgumentException($"there is no mechanism {Mechanism} here: use SCRAM-SHA-256, SCRAM-SHA-512, PLAIN or OAUTHBEARER");
+        }
+
+        if (Mechanism is not (null or Bearer) && User.Length == 0)
+        {
+            throw new ArgumentException($"authentication with {Mechanism} needs a user (sasl.username) and a password (sasl.password)");
+        }
+
+        if (Mechanism == Bearer && Token is null)
+        {
+            throw new ArgumentException("authentication with OAUTHBEARER needs a token provider (ClientSecurity.Token)");
+        }
+
+        return Certificate is null != CertificateKey is null
+            ? throw new ArgumentException("a certificate and its key must be set together (ssl.certificate.location, ssl.key.location)")
+            : this;
+    }
 
     public override string ToString() => $"{(UsesTls ? "TLS" : "no TLS")}{(Mechanism is null ? "" : $", {Mechanism} as {User}")}";
 }

@@ -6,7 +6,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Client;
 
-/// <summary>actorbroker.client.* – documented in reference.conf, where the defaults are. Read once, when the client is made.</summary>
+/// <summary>The <c>actorbroker.client</c> settings, read once when the client is created. reference.conf documents them and has the defaults.</summary>
 /// <param name="ContactPoints"><c>host:port</c>, or a node's Akka address; at least one.</param>
 /// <param name="MetadataBackoff">Backoff between metadata refreshes, and between retries of a request.</param>
 public sealed record ClientSettings(
@@ -30,7 +30,7 @@ public sealed record ClientSettings(
         ("authorities", "ssl.ca.location"), ("certificate", "ssl.certificate.location"), ("certificate-key", "ssl.key.location"),
     ];
 
-    private static readonly TimeSpan DurationMax = TimeSpan.FromDays(24);   // what timers take: 2^31 ms
+    private static readonly TimeSpan DurationMax = TimeSpan.FromDays(24);    // the limit of timers, 2^31 ms
 
     /// <exception cref="SettingsException">A setting cannot be used; the message names key and value.</exception>
     public static ClientSettings Read(ActorSystem system)
@@ -58,7 +58,7 @@ public sealed record ClientSettings(
         };
     }
 
-    /// <summary>Something that gets tokens cannot be a setting: it comes with the client's setup.</summary>
+    /// <summary>A token provider cannot be expressed in HOCON, so security from the client's setup takes precedence.</summary>
     private static ClientSecurity ReadSecurity(ActorSystem system, SettingsReader at)
     {
         const string Key = $"{Path}.security";
@@ -68,7 +68,7 @@ public sealed record ClientSettings(
             var security = given?.Checked() ?? ClientSecurity.Of(SecurityNames.ToDictionary(name => name.Full, name => at.Text(name.Short)));
             if (security.UsesTls)
             {
-                _ = TlsSocket.OptionsFor("", security);    // reads its files, as each connection will
+                _ = TlsSocket.OptionsFor("", security);    // fail now if the certificate files are unreadable
             }
 
             return security;
@@ -101,7 +101,7 @@ public sealed record ClientSettings(
         }
     }
 
-    /// <returns>Null: <paramref name="system"/> can send to a node there.</returns>
+    /// <returns>Null if <paramref name="system"/> can reach that address.</returns>
     private static string? ProblemOf(Address node, ActorSystem system) => node switch
     {
         { Protocol: "akka", HasLocalScope: true } => node.System == system.Name ? null : $"names another actor system than {system.Name}",

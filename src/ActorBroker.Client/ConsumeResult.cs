@@ -5,9 +5,9 @@ using ActorBroker.Messages;
 namespace ActorBroker.Client;
 
 /// <summary>One record.</summary>
-/// <param name="TimestampMs">Milliseconds since 1970, UTC, of the producer or, where the topic says so, of the broker; −1 for none.</param>
-/// <param name="Key"><c>default</c> where the record has a null.</param>
-/// <param name="Value"><c>default</c> where the record has a null: the key was deleted.</param>
+/// <param name="TimestampMs">The create time or log append time, in Unix milliseconds; −1 for none.</param>
+/// <param name="Key"><c>default</c> for a null key.</param>
+/// <param name="Value"><c>default</c> for a null value (a tombstone).</param>
 /// <param name="Headers">In the producer's order; keys may repeat.</param>
 /// <param name="LeaderEpoch">Leader epoch in which the record was written.</param>
 public sealed record ConsumeResult<TKey, TValue>(
@@ -25,7 +25,7 @@ public sealed record ConsumeResult<TKey, TValue>(
 
     public int Partition => TopicPartition.Partition;
 
-    /// <summary>Null for none, and where a producer has sent a time beyond the year 9999.</summary>
+    /// <summary>Null if the record has no timestamp, or one beyond the year 9999.</summary>
     public DateTimeOffset? Timestamp => TimestampMs >= 0 && TimestampMs <= TimestampMsMax ? DateTimeOffset.FromUnixTimeMilliseconds(TimestampMs) : null;
 
     /// <summary>Number of retries so far: 0 on first delivery.</summary>

@@ -174,12 +174,12 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
             }
             catch (InvalidOperationException)
             {
-                // The group has taken it away meanwhile: whoever has it begins there, too.
+                // The partition was revoked meanwhile. Its next owner starts at the committed offset too.
             }
         })).ConfigureAwait(false);
     }
 
-    /// <summary>Offset of the next record to be processed. Null: it is not assigned, or its position is still being looked for.</summary>
+    /// <summary>The offset of the next record to process; null if the partition is not assigned or its start offset is not resolved yet.</summary>
     public Offset? Position(TopicPartition partition) => _board.Assigned.GetValueOrDefault(partition)?.Position;
 
     /// <summary>Offsets between the position and the last known end; null if unknown, as when the broker is unreachable.</summary>
@@ -193,7 +193,7 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
     public Task<IReadOnlyDictionary<TopicPartition, Offset>> BeginningOffsetsAsync(IEnumerable<TopicPartition> partitions, CancellationToken ct = default) =>
         OffsetsAsync(partitions, OffsetSpec.Earliest, ct);
 
-    /// <summary>First records at or after these times. Partitions without such a record are not in the answer.</summary>
+    /// <summary>Finds the first record at or after each time, omitting partitions without one.</summary>
     public async Task<IReadOnlyDictionary<TopicPartition, FoundOffset>> OffsetsForTimesAsync(
         IEnumerable<KeyValuePair<TopicPartition, DateTimeOffset>> times, CancellationToken ct = default)
     {
@@ -216,7 +216,7 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
     /// assigned.</exception>
     public IAsyncEnumerator<ConsumeResult<TKey, TValue>> GetAsyncEnumerator(CancellationToken cancellationToken = default) => Enumerate(cancellationToken);
 
-    /// <summary>Commits these, each with its metadata, for who hands records back by itself.</summary>
+    /// <summary>Commits offsets with their metadata, for callers that forward failed records themselves.</summary>
     internal Task CommitAsync(IReadOnlyDictionary<TopicPartition, CommittedOffset> offsets)
     {
         var done = NewDone();
@@ -224,13 +224,13 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
         return Await(new CommitCommand([.. offsets.Select(pair => (pair.Key, pair.Value.Offset))], done) { Metadata = metadata }, done.Task);
     }
 
-    /// <summary>For a transaction: the positions after everything that was given out, and as whom the group knows this consumer.</summary>
-    /// <exception cref="InvalidOperationException">It has no group, or commits its positions itself.</exception>
+    /// <summary>Returns the offsets after all delivered records, and the group identity, for a transactional commit.</summary>
+    /// <exception cref="InvalidOperationException">The consumer has no group, or commits automatically.</exception>
     internal GroupProgress Progress()
     {
         RequireManualCommits();
 
-        // The member first: partitions that are still there afterwards are those of its generation.
+        // Read the identity first: partitions that are still assigned afterwards belong to its generation.
         var member = _board.Member;
         var positions = _board.Assigned.Values.Where(partition => !partition.IsGone && partition.HasUncounted)
             .Select(partition => (Of: partition, Position: partition.Send())).Where(each => each.Position is not null).ToArray();
@@ -242,7 +242,7 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
     }
 
     /// <inheritdoc cref="Progress()"/>
-    /// <param name="offsets">The positions.</param>
+    /// <param name="offsets">The offsets to commit.</param>
     internal GroupProgress Progress(IEnumerable<KeyValuePair<TopicPartition, Offset>> offsets)
     {
         RequireManualCommits();
@@ -255,7 +255,7 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
         };
     }
 
-    /// <summary>Instead of an enumeration, for those who read batches themselves, and move the positions.</summary>
+    /// <summary>An alternative to enumeration, for callers that decode batches and advance the positions themselves.</summary>
     internal ChunkSource Chunks(CancellationToken ct) => new(_engine, _board, ct);
 
     internal ConsumerEnumerator<TKey, TValue> Enumerate(CancellationToken cancellationToken)
@@ -265,15 +265,15 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
         return new ConsumerEnumerator<TKey, TValue>(_engine, _board, cursor, _settings.Delivery, _handBack, EndEnumeration, cancellationToken);
     }
 
-    /// <summary>An enumeration whose records have no receipts, for who hands them back by itself.</summary>
+    /// <summary>An enumeration without receipts, for callers that forward failed records themselves.</summary>
     internal ConsumerEnumerator<TKey, TValue> EnumeratePlain()
     {
         BeginEnumeration();
         return new ConsumerEnumerator<TKey, TValue>(_engine, _board, new(_keys, _values), _settings.Delivery, null, EndEnumeration, CancellationToken.None);
     }
 
-    /// <summary>An enumeration by the batch, for transactions that commit its positions.</summary>
-    /// <exception cref="InvalidOperationException">It has no group, or reads nothing, or commits its positions itself, or is being enumerated.</exception>
+    /// <summary>An enumeration of record batches, whose offsets are committed in transactions.</summary>
+    /// <exception cref="InvalidOperationException">The consumer has no group or partitions, commits automatically, or is being enumerated.</exception>
     internal BatchEnumerator<TKey, TValue> EnumerateBatches(CancellationToken ct)
     {
         RequireManualCommits();
@@ -294,8 +294,8 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
 
     private static TaskCompletionSource NewDone() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>With nothing to hand back, the engine has the commit when this returns.</summary>
-    /// <param name="offsets">Null: the positions after everything that was given out.</param>
+    /// <summary>Forwards failed records, then commits. If there are none, the commit is sent to the engine synchronously.</summary>
+    /// <param name="offsets">Null for the offsets after all delivered records.</param>
     private async Task CommitAfterHandingBackAsync(ImmutableArray<(TopicPartition Partition, Offset Next)>? offsets)
     {
         foreach (var partition in _board.Assigned.Values)

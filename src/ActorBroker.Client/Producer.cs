@@ -15,7 +15,7 @@ public sealed class Producer<TKey, TValue> : IAsyncDisposable
         _sender = ProducerStart.Start(client, options ?? new ProducerOptions<TKey, TValue>());
     }
 
-    /// <summary>For those who want to hear of outcomes without a task for each record.</summary>
+    /// <summary>For callers that receive outcomes without a task per record.</summary>
     internal RecordSender<TKey, TValue> Sender => _sender;
 
     /// <summary>Sends a record, and completes when it is acknowledged. Waits asynchronously while the buffer is full.</summary>
@@ -54,7 +54,7 @@ public sealed class Producer<TKey, TValue> : IAsyncDisposable
     /// earlier producers with the same <see cref="ProducerOptions{TKey, TValue}.TransactionalId"/>.</summary>
     /// <exception cref="InvalidOperationException">The producer has no TransactionalId, or its last transaction is still open.</exception>
     /// <exception cref="ProducerFencedException">A newer producer has taken over.</exception>
-    /// <exception cref="BrokerException">The broker has refused, or could not be asked within delivery-timeout.</exception>
+    /// <exception cref="BrokerException">The broker returned an error, or was unreachable for delivery-timeout.</exception>
     public Task<ProducerTransaction> BeginTransactionAsync(CancellationToken ct = default) => _sender.Shared.Transactions?.BeginAsync(ct)
         ?? throw new InvalidOperationException("This producer has no transactions: set TransactionalId in its options.");
 
@@ -63,7 +63,7 @@ public sealed class Producer<TKey, TValue> : IAsyncDisposable
     /// <param name="consumer">A subscribed or assigned consumer with a group and <see cref="CommitMode.Manual"/>. Use
     /// <see cref="IsolationLevel.ReadCommitted"/> for transactional input.</param>
     /// <param name="transform">Maps a record to any number of records. Called again if the transaction is aborted.</param>
-    /// <param name="ct">Ends it, with <see cref="OperationCanceledException"/>.</param>
+    /// <param name="ct">Stops the loop, with <see cref="OperationCanceledException"/>.</param>
     /// <returns>A task that completes when the consumer reaches its end or is disposed.</returns>
     /// <exception cref="ProducerFencedException">A newer producer has taken over.</exception>
     /// <exception cref="RecordFormatException">A record cannot be read; those before it are done.</exception>

@@ -1,2 +1,2 @@
-// A record with key and value as the bytes that they are.
+// A record whose key and value are not deserialized.
 global using RawRecord = ActorBroker.Client.ConsumeResult<byte[]?, byte[]?>;

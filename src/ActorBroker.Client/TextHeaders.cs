@@ -5,17 +5,17 @@ using ActorBroker.Messages.Delivery;
 
 namespace ActorBroker.Client;
 
-/// <summary>Headers whose values are text, as those of delays, retries and dead letters. Of a repeated one the last counts.</summary>
+/// <summary>Helpers for the text headers of delays, retries and dead letters. If a header is repeated, the last one wins.</summary>
 internal static class TextHeaders
 {
-    /// <summary>Characters of an exception that are kept: enough for a stack, and small beside what a topic takes.</summary>
+    /// <summary>Enough for a stack trace, and small compared with a topic's batch limit.</summary>
     private const int ExceptionLengthMax = 8_000;
 
     public static RecordHeader Of(string name, string text) => new(name, Encoding.UTF8.GetBytes(text));
 
     public static RecordHeader Of(string name, long number) => Of(name, number.ToString(CultureInfo.InvariantCulture));
 
-    /// <summary>It is the application's: not one that says when the record comes, or what has become of it.</summary>
+    /// <summary>Whether the header is the application's, rather than a delay, retry or dead-letter header.</summary>
     public static bool IsOwn(RecordHeader header) => header.Key is not (DeliveryHeaders.At or DeliveryHeaders.After or DeliveryHeaders.Cancel)
         && !header.Key.StartsWith(RetryHeaders.Prefix, StringComparison.Ordinal) && !header.Key.StartsWith(DeadLetterHeaders.Prefix, StringComparison.Ordinal);
 
@@ -25,7 +25,7 @@ internal static class TextHeaders
 
     public static string TextOf(Exception exception) => Shortened(exception.ToString(), ExceptionLengthMax);
 
-    /// <param name="lengthMax">With the mark of the cut.</param>
+    /// <param name="lengthMax">Includes the ellipsis.</param>
     public static string Shortened(string text, int lengthMax) => text.Length <= lengthMax ? text : Words.Cut(text, lengthMax - 1);
 
     /// <returns>Null: there is no such header, or it has no value.</returns>
@@ -39,7 +39,7 @@ internal static class TextHeaders
         return null;
     }
 
-    /// <returns>Null: there is no such header, or it is no number from 0 on.</returns>
+    /// <returns>Null if the header is missing, or is not a non-negative integer.</returns>
     public static int? Count(this IReadOnlyList<RecordHeader> headers, string name) =>
         int.TryParse(headers.Text(name), NumberStyles.None, CultureInfo.InvariantCulture, out var count) ? count : null;
 }

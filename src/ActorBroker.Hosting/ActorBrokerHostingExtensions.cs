@@ -12,10 +12,10 @@ namespace ActorBroker.Hosting;
 /// <summary>A broker node, and clients of brokers, in an application that hosts its actor system with Akka.Hosting.</summary>
 public static class ActorBrokerHostingExtensions
 {
-    /// <summary>On SIGTERM Akka's own hook would end the system, and its clients with it, while the host's services still work. The host ends it in its turn.</summary>
+    /// <summary>Disables Akka's SIGTERM hook, which would stop the system and its clients while the host's services still run. The host stops it instead.</summary>
     private static readonly Config EndedByHost = ConfigurationFactory.ParseString("akka.coordinated-shutdown.run-by-clr-shutdown-hook = off");
 
-    /// <summary>The node comes up with the host, however long it reads its data: nobody takes it for a wrong address meanwhile.</summary>
+    /// <summary>The embedded node starts with the host, so a long log recovery must not be mistaken for a wrong address.</summary>
     private static readonly Config WaitsForNode = ConfigurationFactory.ParseString($"{ClientSettings.Path}.first-contact-timeout = 24d");
 
     /// <summary>Runs a broker node in its own actor system, and stops it after the application's. A <see cref="NodeStartException"/> fails
@@ -36,8 +36,8 @@ public static class ActorBrokerHostingExtensions
     }
 
     /// <summary>Creates the <see cref="BrokerClient"/> at startup, and flushes its producers at shutdown.</summary>
-    /// <remarks>Health check <c>actorbroker.client</c>: unhealthy while no broker answers. For injection into the application's services see <see cref="AddActorBrokerClient"/>.</remarks>
-    /// <param name="contactPoints"><c>host:port</c>, any brokers of the cluster. None: as configured, else the node of <see cref="WithActorBroker"/>.</param>
+    /// <remarks>Adds the health check <c>actorbroker.client</c>, which is unhealthy while no broker responds. For dependency injection, see <see cref="AddActorBrokerClient"/>.</remarks>
+    /// <param name="contactPoints">Bootstrap servers, as <c>host:port</c>. If empty, uses the configured ones, or else the node of <see cref="WithActorBroker"/>.</param>
     public static AkkaConfigurationBuilder WithActorBrokerClient(this AkkaConfigurationBuilder builder, params string[] contactPoints)
     {
         ArgumentNullException.ThrowIfNull(builder);

@@ -6,11 +6,11 @@ namespace ActorBroker.Hosting;
 
 internal static class HealthTags
 {
-    /// <summary>By which an application finds the checks that say whether it can work.</summary>
+    /// <summary>The tags by which an application selects its readiness checks.</summary>
     public static readonly string[] Ready = ["actorbroker", "ready"];
 }
 
-/// <summary>Whether the node of this host serves clients, and all of its partitions.</summary>
+/// <summary>Checks that the embedded node serves clients. Degraded if some partitions are unavailable.</summary>
 internal sealed class NodeHealthCheck(HostedNode node) : IAkkaHealthCheck
 {
     public Task<HealthCheckResult> CheckHealthAsync(AkkaHealthCheckContext context, CancellationToken cancellationToken = default)
@@ -31,7 +31,7 @@ internal sealed class NodeHealthCheck(HostedNode node) : IAkkaHealthCheck
     }
 }
 
-/// <summary>Whether a broker answers the client.</summary>
+/// <summary>Checks that a broker responds to the client.</summary>
 internal sealed class ClientHealthCheck : IAkkaHealthCheck
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);

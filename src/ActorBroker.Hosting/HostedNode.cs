@@ -8,7 +8,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace ActorBroker.Hosting;
 
-/// <summary>The broker node beside an application's actor system, which carries it in its setup. One that the others have gone on without is started again.</summary>
+/// <summary>An embedded broker node, stored in the setup of the application's actor system. It is restarted if it fails or is expelled from the cluster.</summary>
 internal sealed class HostedNode(BrokerNodeOptions options) : Setup
 {
     private TaskCompletionSource<BrokerNode> _serving = Begin();
@@ -16,7 +16,7 @@ internal sealed class HostedNode(BrokerNodeOptions options) : Setup
     /// <summary>Completed when the node serves clients; failed when it cannot be started.</summary>
     public Task<BrokerNode> Serving => Volatile.Read(ref _serving).Task;
 
-    /// <summary>Completed when the node serves clients. From then on it lives until <paramref name="system"/> has ended, and the system's shutdown waits for its end.</summary>
+    /// <summary>Completes when the node serves clients. The node then runs until <paramref name="system"/> terminates, and the shutdown waits for it.</summary>
     /// <exception cref="NodeStartException">It cannot be started; the message says why.</exception>
     public async Task StartAsync(ActorSystem system, IActorRegistry registry, IDependencyResolver services)
     {
@@ -26,7 +26,7 @@ internal sealed class HostedNode(BrokerNodeOptions options) : Setup
         var kept = KeepAsync(system, node, stopping);
         CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseActorSystemTerminate, "actorbroker-node", async () =>
         {
-            // Clients first: they are part of the system.
+            // Stop the clients first. They belong to the system.
             await system.WhenTerminated.ConfigureAwait(false);
             await kept.ConfigureAwait(false);
             return Done.Instance;
@@ -47,7 +47,7 @@ internal sealed class HostedNode(BrokerNodeOptions options) : Setup
         catch (Exception cause)
         {
             serving.SetException(cause);
-            _ = serving.Task.Exception;    // seen: nobody has to ask for the node
+            _ = serving.Task.Exception;    // observe the exception, because the task may never be awaited
             throw;
         }
     }

@@ -68,15 +68,40 @@ public sealed record AccessRule(ResourceKind Resource, string Name, bool IsPrefi
     public static IReadOnlyList<AccessOperation> OperationsOn(ResourceKind resource) => Operations[resource];
 
     /// <summary>Returns a validation message, or null if the ACL is valid.</summary>
-    public string? FindProblem() =>
-        !Operations.TryGetValue(Resource, out var operations) ? $"there are no ACLs for resources of kind {(sbyte)Resource}; use topic, group, cluster or transactional-id"
-        : Operation != AccessOperation.All && !operations.Contains(Operation) ? $"{Operation} cannot be done with a {Resource}; {string.Join(", ", operations)} can"
-        : Resource == ResourceKind.Cluster && (IsPrefix || Name is not (ClusterName or Everything)) ? $"the cluster is called {ClusterName}"
-        : Name.Length is 0 or > LettersMax ? $"a resource's name has 1 to {LettersMax} characters"
-        : !Principal.StartsWith(UserPrefix, StringComparison.Ordinal) || Principal.Length == UserPrefix.Length || Principal.Length > LettersMax
-            ? $"'{(Principal.Length > LettersMax ? Principal[..LettersMax] : Principal)}' is not a principal: write {UserPrefix}NAME, or {Everybody} for all users"
-        : Host != Everything && !IPAddress.TryParse(Host, out _) ? $"'{(Host.Length > LettersMax ? Host[..LettersMax] : Host)}' is not an IP address: give one, or {Everything} for all hosts"
-        : null;
+    public string? FindProblem()
+    {
+        if (!Operations.TryGetValue(Resource, out var operations))
+        {
+            return $"there are no ACLs for resources of kind {(sbyte)Resource}; use topic, group, cluster or transactional-id";
+        }
+
+        if (Operation != AccessOperation.All && !operations.Contains(Operation))
+        {
+            return $"{Operation} cannot be done with a {Resource}; {string.Join(", ", operations)} can";
+        }
+
+        if (Resource == ResourceKind.Cluster && (IsPrefix || Name is not (ClusterName or Everything)))
+        {
+            return $"the cluster is called {ClusterName}";
+        }
+
+        if (Name.Length is 0 or > LettersMax)
+        {
+            return $"a resource's name has 1 to {LettersMax} characters";
+        }
+
+        var isUser = Principal.StartsWith(UserPrefix, StringComparison.Ordinal) && Principal.Length > UserPrefix.Length;
+        if (!isUser || Principal.Length > LettersMax)
+        {
+            return $"'{Truncated(Principal)}' is not a principal: write {UserPrefix}NAME, or {Everybody} for all users";
+        }
+
+        return Host != Everything && !IPAddress.TryParse(Host, out _)
+            ? $"'{Truncated(Host)}' is not an IP address: give one, or {Everything} for all hosts"
+            : null;
+
+        static string Truncated(string text) => text.Length > LettersMax ? text[..LettersMax] : text;
+    }
 
     /// <summary>Returns this ACL with its host address in canonical form.</summary>
     public AccessRule Normalized() => this with { Host = Normalized(Host) };

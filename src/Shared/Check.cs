@@ -4,10 +4,10 @@ using System.Runtime.CompilerServices;
 
 namespace ActorBroker;
 
-/// <summary>Invariants that stay on in every build. A false one is a bug of ours: it ends the actor that met it, not the node.</summary>
+/// <summary>Assertions that stay on in every build. A failure is a bug, and throws in the actor that detected it.</summary>
 internal static class Check
 {
-    /// <summary>States what must hold. Cheap conditions only.</summary>
+    /// <summary>Asserts an invariant. Use it for cheap conditions only.</summary>
     /// <exception cref="InvariantException">The statement is false.</exception>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static void That(
@@ -39,5 +39,5 @@ internal static class Check
     private static void Fail(string statement) => throw new InvariantException(statement);
 }
 
-/// <summary>A statement of <see cref="Check"/> was false: a bug, never an outcome that a caller handles.</summary>
+/// <summary>A <see cref="Check"/> failed. This is a bug, never an error for callers to handle.</summary>
 internal sealed class InvariantException(string statement) : Exception($"Invariant broken: {statement}");

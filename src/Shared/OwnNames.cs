@@ -1,12 +1,12 @@
 namespace ActorBroker;
 
-/// <summary>Names of topics, and parts of them, that one project makes and another one goes by. They are stored, and stay as they are.</summary>
+/// <summary>Topic names, prefixes and suffixes that several projects share. They are persisted, so they must not change.</summary>
 internal static class OwnNames
 {
-    /// <summary>What the names of a cluster's own topics begin with, here and in Kafka.</summary>
+    /// <summary>The prefix of internal topics, as in Kafka.</summary>
     public const string Prefix = "__";
 
-    /// <summary>The metadata log, as Kafka's clients know it: no topic.</summary>
+    /// <summary>The name of the metadata log in Kafka's protocol. It is not a topic.</summary>
     public const string ClusterMetadata = Prefix + "cluster_metadata";
 
     public const string Schemas = Prefix + "schemas";
@@ -14,19 +14,19 @@ internal static class OwnNames
     /// <summary>The default topic of the audit log.</summary>
     public const string Audit = Prefix + "audit";
 
-    /// <summary>Of the groups, topics and transactional ids of connectors.</summary>
+    /// <summary>The prefix of the connectors' groups, topics and transactional IDs.</summary>
     public const string ConnectPrefix = Prefix + "connect.";
 
-    /// <summary>Behind the name of a topology or a connector. Groups have another one, in <c>RetryTopics</c>.</summary>
+    /// <summary>The suffix of a topology's or connector's dead-letter topic. For groups, see <c>RetryTopics</c>.</summary>
     public const string DeadLettersSuffix = "-dead-letters";
 
-    /// <summary>Behind the name of a dead-letter topic: which of its letters were replayed.</summary>
+    /// <summary>The suffix of the topic that records which dead letters were replayed.</summary>
     public const string ReplayedSuffix = ".replayed";
 
-    /// <summary>Behind the name of a topology: who runs it.</summary>
+    /// <summary>The suffix of the topic that lists a topology's members.</summary>
     public const string MembersSuffix = "-members";
 
-    /// <summary>The topic that is there once a group of workers has had a connector.</summary>
+    /// <summary>The topic of a worker group's connector descriptions, created with its first connector.</summary>
     public static string ConnectorDescriptionsOf(string group) => $"{ConnectPrefix}{group}.descriptions";
 
     public static bool HasPrefix(string topic) => topic.StartsWith(Prefix, StringComparison.Ordinal);

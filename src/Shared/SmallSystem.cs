@@ -1,9 +1,9 @@
 namespace ActorBroker;
 
-/// <summary>An actor system that serves a part of a program, and begins and ends with that part.</summary>
+/// <summary>Settings for an auxiliary actor system that lives as long as one component of a program.</summary>
 internal static class SmallSystem
 {
-    /// <summary>HOCON. It has no threads for Akka's own actors, does not speak of a start that is slow on a busy machine, and does not end the process, or wait for its end.</summary>
+    /// <summary>HOCON: no dedicated threads for Akka's internal actors, tolerance for a slow logger start, and no process shutdown hooks.</summary>
     public const string Settings = """
         akka {
           log-dead-letters = off

@@ -1,13 +1,13 @@
 namespace ActorBroker;
 
-/// <summary>Writes many short segments as few records of TLS.</summary>
+/// <summary>Coalesces short segments into few TLS records.</summary>
 internal static class TlsRecords
 {
-    /// <summary>The most that one record holds (RFC 8446, 5.1).</summary>
+    /// <summary>The maximum payload of a record (RFC 8446, 5.1).</summary>
     public const int BytesMax = 16 * ByteSizes.KiB;
 
-    /// <param name="record">At least <see cref="BytesMax"/> long; free again when this is done.</param>
-    /// <param name="write">Gets what goes together; never nothing.</param>
+    /// <param name="record">A scratch buffer of at least <see cref="BytesMax"/>, reusable once the call completes.</param>
+    /// <param name="write">Writes one non-empty chunk.</param>
     public static async ValueTask WriteAsync(IReadOnlyList<ReadOnlyMemory<byte>> segments, byte[] record, Func<ReadOnlyMemory<byte>, ValueTask> write)
     {
         var filled = 0;

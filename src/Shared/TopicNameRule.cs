@@ -1,15 +1,15 @@
 namespace ActorBroker;
 
-/// <summary>What every Kafka-compatible broker lets a topic be called.</summary>
+/// <summary>Kafka's rule for topic names.</summary>
 internal static class TopicNameRule
 {
     /// <summary>Kafka's limit: with a partition number it still fits a file name of 255 bytes.</summary>
     public const int LengthMax = 249;
 
-    /// <summary>The rule, for people.</summary>
+    /// <summary>The rule, for error messages.</summary>
     public const string Text = "1 to 249 letters, digits, '.', '_' or '-'";
 
-    /// <summary>Why a broker has called a name invalid, which it does not say.</summary>
+    /// <summary>Explains INVALID_TOPIC_EXCEPTION, which carries no message in a Metadata response.</summary>
     public const string Refusal = $"a topic name has {Text}, and internal topics are not for clients";
 
     /// <summary>What is wrong with the name; null when nothing is.</summary>

@@ -8,12 +8,12 @@ internal static class TraceParent
 {
     public const string Name = "traceparent";
 
-    /// <summary>Of version 0. Later ones may add to it.</summary>
+    /// <summary>The length of version 0. Later versions may append fields.</summary>
     private const int Bytes = 55;
 
     public static ReadOnlySpan<byte> NameUtf8 => "traceparent"u8;
 
-    /// <returns>False: it is none, or its producer does not record the trace; the latter costs no allocation.</returns>
+    /// <returns>False if the header is invalid or the trace is not sampled. An unsampled trace costs no allocation.</returns>
     public static bool TryReadSampled(ReadOnlySpan<byte> value, out ActivityContext context)
     {
         context = default;

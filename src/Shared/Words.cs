@@ -1,6 +1,6 @@
 namespace ActorBroker;
 
-/// <summary>Numbers and texts as people read them.</summary>
+/// <summary>Formats numbers and texts for messages.</summary>
 internal static class Words
 {
     /// <summary><c>1 topic</c>, <c>2 topics</c>.</summary>
@@ -9,7 +9,7 @@ internal static class Words
     /// <summary><c>node 1</c>, <c>nodes 1, 2</c>.</summary>
     public static string Nodes<T>(IReadOnlyCollection<T> nodes) => $"node{(nodes.Count == 1 ? "" : "s")} {string.Join(", ", nodes)}";
 
-    /// <summary>At most so many letters, never half of one, and a mark where there were more.</summary>
+    /// <summary>Truncates a text and appends an ellipsis, without splitting a surrogate pair.</summary>
     public static string Cut(string text, int lettersMax) =>
         text.Length <= lettersMax ? text : $"{text.AsSpan(0, char.IsHighSurrogate(text[lettersMax - 1]) ? lettersMax - 1 : lettersMax)}…";
 

@@ -5,7 +5,7 @@ using ActorBroker.Kafka.Messages;
 
 namespace ActorBroker.Client.Tests;
 
-/// <summary>What cannot work says why.</summary>
+/// <summary>Tests that permanent errors explain their cause.</summary>
 public sealed class RefusalTests
 {
     private const string Patient = "actorbroker.client { connect-timeout = 20s, first-contact-timeout = 60s }";

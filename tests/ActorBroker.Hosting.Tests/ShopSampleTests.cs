@@ -4,7 +4,7 @@ using System.Text;
 
 namespace ActorBroker.Hosting.Tests;
 
-/// <summary>The sample application, as a person starts it.</summary>
+/// <summary>Runs the sample application as a process.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class ShopSampleTests
 {

@@ -31,6 +31,6 @@ public sealed record AdminOptions(params IReadOnlyCollection<string> ContactPoin
     /// <summary>How brokers are reached; null: by TCP.</summary>
     public IBrokerNetwork? Network { get; init; }
 
-    /// <summary>Of the client that the administration is part of; null: it is part of none.</summary>
+    /// <summary>Shared with the owning <see cref="BrokerClient"/>; null for a standalone admin client.</summary>
     internal FirstContact? FirstContact { get; init; }
 }

@@ -8,13 +8,12 @@ namespace ActorBroker.Client;
 
 /// <summary>Administers topics, settings, offsets, groups and reassignments. Get it from a <see cref="BrokerClient"/>, or create one
 /// without an actor system. Each method retries transient errors until its timeout, which defaults to that of the options.</summary>
-/// <remarks>Safe from any thread. All methods fail with <see cref="BrokerException"/>: <see cref="BrokerUnavailableException"/> when no broker
-/// answers, <see cref="BrokerTimeoutException"/> when the outcome is unknown, or the broker's refusal.</remarks>
+/// <remarks>Thread-safe. All methods fail with <see cref="BrokerException"/>: <see cref="BrokerUnavailableException"/> if no broker responds, <see cref="BrokerTimeoutException"/> if the outcome is unknown, or the broker's error.</remarks>
 /// <param name="options">Bootstrap servers and timeouts.</param>
-/// <exception cref="ArgumentException">No contact point, or one that is no address.</exception>
+/// <exception cref="ArgumentException">There are no contact points, or one is not a valid address.</exception>
 public sealed class BrokerAdmin(AdminOptions options) : IDisposable
 {
-    /// <param name="contactPoints"><c>host:port</c>; one that answers is enough.</param>
+    /// <param name="contactPoints">Bootstrap servers, as <c>host:port</c>. One reachable broker is enough.</param>
     public BrokerAdmin(params IReadOnlyCollection<string> contactPoints)
         : this(new AdminOptions(contactPoints))
     {
@@ -80,7 +79,7 @@ public sealed class BrokerAdmin(AdminOptions options) : IDisposable
             return new ProducerIdentity(response.ProducerId, response.ProducerEpoch);
         }, timeout, ct);
 
-    /// <summary>Asks the leaders of partitions, and again for those that another one leads by now.</summary>
+    /// <summary>Sends a request to the leader of each partition, and retries the partitions that failed with a retriable error.</summary>
     internal async Task<IReadOnlyDictionary<TopicPartition, T>> AskLeadersAsync<T>(
         string failure,
         IReadOnlyCollection<TopicPartition> partitions,
@@ -107,12 +106,12 @@ public sealed class BrokerAdmin(AdminOptions options) : IDisposable
                 }
                 else
                 {
-                    // The partition exists, so its leader has only not heard of it yet.
+                    // The partition exists, so its leader's metadata is stale.
                     refused.Add((partition, error == (short)ErrorCode.UnknownTopicOrPartition ? (short)ErrorCode.LeaderNotAvailable : error));
                 }
             }
 
-            // What will not pass comes before what may.
+            // Report fatal errors before retriable ones.
             foreach (var (partition, error) in refused.OrderBy(each => SessionErrors.IsRetriable(each.Item2.ToSessionError())).Take(1))
             {
                 Refusal.ThrowIf(error, $"{failure}: {partition}");
@@ -122,9 +121,9 @@ public sealed class BrokerAdmin(AdminOptions options) : IDisposable
         }, timeout, ct).ConfigureAwait(false);
     }
 
-    /// <summary>Has the controller change something.</summary>
-    /// <param name="failure">What has not happened if it refuses, as a sentence begins.</param>
-    /// <param name="isDone">What it answers where that is so already: no refusal when nobody could say what became of an attempt before.</param>
+    /// <summary>Sends a request that changes cluster state to the controller.</summary>
+    /// <param name="failure">The start of the error message.</param>
+    /// <param name="isDone">The error that means "already done". It counts as success after an attempt with an unknown outcome.</param>
     internal Task<T> ChangeAsync<T>(
         string failure, IRequest request, Func<T, (short Error, string? Message)> refusalOf, TimeSpan? timeout, CancellationToken ct, ErrorCode? isDone = null)
         where T : IResponse => AskControllerAsync(failure, request, refusalOf, timeout, ct, isChange: true, isDone);
@@ -143,7 +142,7 @@ public sealed class BrokerAdmin(AdminOptions options) : IDisposable
             isOpen = true;
             var response = await Brokers.AskAsync<T>(controller, request, end, mayTakeLong: true).ConfigureAwait(false);
             var (error, message) = refusalOf(response);
-            isOpen = wasOpen || (ErrorCode)error == ErrorCode.NotController;    // one that was replaced does not know what became of it
+            isOpen = wasOpen || (ErrorCode)error == ErrorCode.NotController;    // a deposed controller does not know whether the change was committed
             if (!wasOpen || (ErrorCode)error != isDone)
             {
                 var mayBeOwnChange = wasOpen && (ErrorCode)error is ErrorCode.TopicAlreadyExists or ErrorCode.InvalidPartitions;
@@ -154,6 +153,6 @@ public sealed class BrokerAdmin(AdminOptions options) : IDisposable
         }, timeout, ct, isChange);
     }
 
-    /// <summary>Somewhat less than the client waits, so that the broker's own word about it still comes.</summary>
+    /// <summary>The timeout to put in a request. It is shorter than the client's, so that the broker's timeout error arrives first.</summary>
     internal int BrokersTimeoutMs(TimeSpan? timeout) => (int)Math.Clamp((timeout ?? Options.RequestTimeout).TotalMilliseconds * 0.9, 1, int.MaxValue);
 }

@@ -6,24 +6,23 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Client;
 
-/// <summary>Puts single questions to the brokers of a cluster: finds who has to answer, and asks again what may pass. Without an actor system:
-/// an answer is there before one would be.</summary>
-/// <remarks>Any thread. One connection to each broker that was needed, opened when it is.</remarks>
+/// <summary>Routes and retries the requests of <see cref="BrokerAdmin"/> and of transactions. It needs no actor system, so a tool gets its response sooner than one could start.</summary>
+/// <remarks>Thread-safe. It keeps one connection per broker, opened on first use.</remarks>
 internal sealed class BrokerQuestions : IDisposable
 {
-    /// <summary>So long it may take until the others lead what a node did that has just ended, and say so.</summary>
+    /// <summary>How long a failover may take to appear in the metadata. Even a fail-fast call waits this long for an unreachable node's successor.</summary>
     private static readonly TimeSpan TakeOverWithin = TimeSpan.FromSeconds(10);
 
     private readonly ImmutableArray<BrokerAddress> _contacts;
     private readonly ConcurrentDictionary<BrokerAddress, Lazy<Task<KafkaConnection>>> _connections = [];
-    private readonly ConcurrentDictionary<BrokerAddress, long> _lostAt = [];    // where a question had no answer, and when
+    private readonly ConcurrentDictionary<BrokerAddress, long> _lostAt = [];    // when each address last lost a response
     private readonly CancellationTokenSource _closed = new();
     private readonly FirstContact _firstContact;
     private ImmutableDictionary<int, BrokerAddress> _nodes = ImmutableDictionary<int, BrokerAddress>.Empty;
-    private BrokerAddress? _last;    // that answered: it knows of what was done there
-    private int _asked;    // questions that were put to a broker, by all calls
+    private BrokerAddress? _last;    // the last broker to respond, whose metadata includes the changes made there
+    private int _asked;    // the number of requests sent by all calls
 
-    /// <exception cref="ArgumentException">No contact point, or one that is no address.</exception>
+    /// <exception cref="ArgumentException">There are no contact points, or one is not a valid address.</exception>
     public BrokerQuestions(AdminOptions options)
     {
         Options = options;
@@ -42,10 +41,10 @@ internal sealed class BrokerQuestions : IDisposable
 
     public FreshTopics FreshTopics { get; }
 
-    /// <summary>Carries out the steps of a call, again while what stands in their way may pass, until its time is over.</summary>
-    /// <param name="failure">What has not happened then, as a sentence begins.</param>
-    /// <param name="timeout">For all attempts; null: that of the options.</param>
-    /// <param name="isChange">What a broker did not finish in time is not begun again behind the caller's back; and where its answer is missing, the caller hears that it may be done.</param>
+    /// <summary>Runs a call, repeating it after retriable errors until its timeout.</summary>
+    /// <param name="failure">The start of the error message.</param>
+    /// <param name="timeout">Covers all attempts; null for the default of the options.</param>
+    /// <param name="isChange">Whether the call changes cluster state. A broker-side timeout is then not retried, and a lost response is reported as an unknown outcome.</param>
     public async Task<T> TryAsync<T>(string failure, Func<CancellationToken, Task<T>> steps, TimeSpan? timeout, CancellationToken ct, bool isChange = false)
     {
         var patience = timeout ?? Options.RequestTimeout;
@@ -80,10 +79,26 @@ internal sealed class BrokerQuestions : IDisposable
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
-            throw _closed.IsCancellationRequested ? new ClientClosedException($"{failure}: the client has ended.")
-                : isChange && WasHeard() ? InDoubt(failure, last)
-                : last is BrokerUnavailableException nobody && !WasHeard() ? new BrokerUnavailableException(nobody.Message, nobody) { Reason = nobody.Reason, WasNeverAvailable = nobody.WasNeverAvailable }
-                : TimedOut($"{failure} within {patience.TotalSeconds} s{(last is null ? "" : ": ")}{last?.Message}", last);
+            if (_closed.IsCancellationRequested)
+            {
+                throw new ClientClosedException($"{failure}: the client has ended.");
+            }
+
+            if (isChange && WasHeard())
+            {
+                throw InDoubt(failure, last);
+            }
+
+            if (last is BrokerUnavailableException unavailable && !WasHeard())
+            {
+                throw new BrokerUnavailableException(unavailable.Message, unavailable)
+                {
+                    Reason = unavailable.Reason,
+                    WasNeverAvailable = unavailable.WasNeverAvailable,
+                };
+            }
+
+            throw TimedOut($"{failure} within {patience.TotalSeconds} s{(last is null ? "" : ": ")}{last?.Message}", last);
         }
         catch (BrokerException lost) when (isChange && lost is { Error: SessionError.None, IsRetriable: true } && WasHeard())
         {
@@ -94,13 +109,13 @@ internal sealed class BrokerQuestions : IDisposable
             throw new BrokerException(SessionError.None, false, $"{failure}: the broker's response leaves something out.", wrong);
         }
 
-        // That no broker answers says that nothing was done, which is not known once one may have heard the question.
+        // BrokerUnavailableException promises that nothing was done, which is unknown once a request has been sent.
         bool WasHeard() => Volatile.Read(ref _asked) != askedBefore;
     }
 
-    /// <summary>The metadata of any broker. For an unknown topic it asks the controller, and waits if the topic is fresh.</summary>
+    /// <summary>Fetches metadata from any broker. For an unknown topic it also tries the controller, and waits if the topic is fresh.</summary>
     /// <param name="topics">Null: all topics.</param>
-    /// <param name="mayCreate">Brokers that create topics by themselves create those that are missing.</param>
+    /// <param name="mayCreate">Whether to allow topic auto-creation.</param>
     public async Task<MetadataResponse> MetadataAsync(IEnumerable<string>? topics, CancellationToken end, bool mayCreate = false)
     {
         string[]? names = topics is null ? null : [.. topics];
@@ -142,8 +157,8 @@ internal sealed class BrokerQuestions : IDisposable
         return response;
     }
 
-    /// <summary>A connection to whichever broker answers.</summary>
-    /// <exception cref="BrokerUnavailableException">None does.</exception>
+    /// <summary>Connects to any reachable broker.</summary>
+    /// <exception cref="BrokerUnavailableException">None is reachable.</exception>
     public async Task<KafkaConnection> ToAnyAsync(CancellationToken end)
     {
         BrokerException? failure = null;
@@ -169,24 +184,24 @@ internal sealed class BrokerQuestions : IDisposable
         };
     }
 
-    /// <summary>A connection to the broker that decides on topics and moves, or to any while none is known.</summary>
+    /// <summary>Connects to the controller, or to any broker while it is unknown.</summary>
     public async Task<KafkaConnection> ToControllerAsync(CancellationToken end)
     {
         var controller = (await MetadataAsync([], end).ConfigureAwait(false)).ControllerId;
         return await (Volatile.Read(ref _nodes).ContainsKey(controller) ? ToNodeAsync(new NodeId(controller), end) : ToAnyAsync(end)).ConfigureAwait(false);
     }
 
-    /// <summary>A connection to a node of the last metadata.</summary>
+    /// <summary>Connects to a node of the latest metadata.</summary>
     /// <exception cref="BrokerException">It cannot be reached.</exception>
     public Task<KafkaConnection> ToNodeAsync(NodeId node, CancellationToken end) => Volatile.Read(ref _nodes).TryGetValue(node.Value, out var address)
         ? ToAsync(address, end)
         : throw new BrokerException(SessionError.LeaderNotAvailable, $"Node {node} is not in the cluster now.");
 
-    /// <summary>A connection to the broker that keeps a group.</summary>
+    /// <summary>Connects to a group's coordinator.</summary>
     public Task<KafkaConnection> ToCoordinatorAsync(string group, CancellationToken end) =>
         ToCoordinatorAsync(new FindCoordinatorRequest { Key = group }, $"Could not reach the coordinator of group '{group}'", end);
 
-    /// <summary>A connection to the broker that decides on the transactions of a transactional id.</summary>
+    /// <summary>Connects to the coordinator of a transactional ID.</summary>
     public Task<KafkaConnection> ToTransactionCoordinatorAsync(string transactionalId, CancellationToken end) =>
         ToCoordinatorAsync(new FindCoordinatorRequest { Key = transactionalId, KeyType = 1 }, $"Could not reach the coordinator of transactional id '{transactionalId}'", end);
 
@@ -202,9 +217,9 @@ internal sealed class BrokerQuestions : IDisposable
     public Task<T> AskAsync<T>(KafkaConnection broker, IRequest request, CancellationToken end, bool mayTakeLong = false)
         where T : IResponse => AskAsync(broker, connection => connection.AskAsync<T>(request), end, mayTakeLong);
 
-    /// <summary>Asks one broker.</summary>
-    /// <param name="mayTakeLong">Brokers answer this only when something is done: silence says nothing.</param>
-    /// <exception cref="BrokerException">No answer came, or the broker does not know the question (UnsupportedVersion).</exception>
+    /// <summary>Sends a request to one broker.</summary>
+    /// <param name="mayTakeLong">Whether the broker may hold the request, so that a slow response is no sign of failure.</param>
+    /// <exception cref="BrokerException">The response was lost, or the broker lacks the API (UnsupportedVersion).</exception>
     public async Task<T> AskAsync<T>(KafkaConnection broker, Func<KafkaConnection, Task<T>> question, CancellationToken end, bool mayTakeLong = false)
     {
         var silenceMax = mayTakeLong || !Options.WaitsForBrokers ? Timeout.InfiniteTimeSpan : Options.ConnectTimeout;
@@ -225,8 +240,8 @@ internal sealed class BrokerQuestions : IDisposable
             broker.Dispose();
             Interlocked.CompareExchange(ref _last, null, broker.Address);
             _lostAt[broker.Address] = Options.Clock.GetTimestamp();
-            var reason = lost is TimeoutException ? $"no answer within {silenceMax.TotalSeconds} s"
-                : mayTakeLong && lost.Message == KafkaConnection.Starting ? KafkaConnection.Closed    // or it has ended while it did it
+            var reason = lost is TimeoutException ? $"no response within {silenceMax.TotalSeconds} s"
+                : mayTakeLong && lost.Message == KafkaConnection.Starting ? KafkaConnection.Closed    // it may have stopped while executing the request
                 : lost.Message;
             throw new BrokerException(SessionError.None, true, $"Broker {broker.Address}: {reason}", lost) { Reason = reason };
         }
@@ -249,7 +264,7 @@ internal sealed class BrokerQuestions : IDisposable
         last switch
         {
             null => $"{failure}, or only the response was lost: check whether it was done",
-            { Error: not SessionError.None, Reason: not "" } => $"{failure}, or that is not known yet: {last.Reason}",    // a broker's own words say what to do
+            { Error: not SessionError.None, Reason: not "" } => $"{failure}, or that is not known yet: {last.Reason}",    // the broker's message has the remedy
             _ => $"{failure}, or only the response was lost: check whether it was done. {last.Message}",
         },
         last);
@@ -259,12 +274,12 @@ internal sealed class BrokerQuestions : IDisposable
     private bool MayPass(BrokerException refused, bool isFirst, bool isChange) => refused.Error switch
     {
         SessionError.None => refused.IsRetriable && (Options.WaitsForBrokers || refused.Reason == KafkaConnection.Starting) && !IsHopeless(refused),
-        SessionError.UnknownTopicOrPartition => isFirst && Options.WaitsForBrokers,    // just created, perhaps: the news has not reached that broker
+        SessionError.UnknownTopicOrPartition => isFirst && Options.WaitsForBrokers,    // the topic may be new, and that broker's metadata stale
         SessionError.TimedOut => !isChange,
         _ => refused.IsRetriable,
     };
 
-    /// <summary>One node cannot be reached, where another had sent the question; it has not heard it.</summary>
+    /// <summary>Whether the request was routed to a node that is unreachable, and so was never sent.</summary>
     private static bool IsNodeLost(BrokerException refused) =>
         refused is { Error: SessionError.None, InnerException: ConnectionLostException { IsHopeless: false }, IsUnheard: true } and not BrokerUnavailableException;
 

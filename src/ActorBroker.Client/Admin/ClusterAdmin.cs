@@ -86,7 +86,7 @@ public static class ClusterAdmin
     }
 
     /// <summary>Describes the metadata quorum and its replication progress.</summary>
-    /// <exception cref="BrokerException">UnsupportedVersion: the brokers keep it in another way.</exception>
+    /// <exception cref="BrokerException">UnsupportedVersion: the cluster has no metadata quorum.</exception>
     public static async Task<MetadataQuorum> DescribeQuorumAsync(this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default)
     {
         var response = await admin.AskControllerAsync<DescribeQuorumResponse>(
@@ -104,7 +104,7 @@ public static class ClusterAdmin
     }
 
     /// <summary>Lists the partition reassignments in progress.</summary>
-    /// <exception cref="BrokerException">UnsupportedVersion: the brokers do not move partitions.</exception>
+    /// <exception cref="BrokerException">UnsupportedVersion: the brokers do not support reassignments.</exception>
     public static async Task<IReadOnlyList<PartitionMove>> ListMovesAsync(
         this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default)
     {
@@ -122,7 +122,7 @@ public static class ClusterAdmin
 
     /// <summary>Starts partition reassignments. Poll <see cref="ListMovesAsync"/> for completion.</summary>
     /// <param name="to">The target replicas, with the preferred leader first.</param>
-    /// <exception cref="BrokerException">One of them cannot move; the others do.</exception>
+    /// <exception cref="BrokerException">A partition cannot be reassigned. The other reassignments still start.</exception>
     public static Task MovePartitionsAsync(
         this BrokerAdmin admin,
         IReadOnlyCollection<TopicPartition> partitions,
@@ -133,8 +133,8 @@ public static class ClusterAdmin
 
     /// <summary>Starts changing the replication factor, with automatic placement. Poll <see cref="ListMovesAsync"/> for completion.
     /// ActorBroker only.</summary>
-    /// <param name="replicas">Of each of them; at least 1.</param>
-    /// <exception cref="BrokerException">There are fewer nodes.</exception>
+    /// <param name="replicas">The new replication factor, at least 1.</param>
+    /// <exception cref="BrokerException">The cluster has too few nodes.</exception>
     public static Task ReplicatePartitionsAsync(
         this BrokerAdmin admin, IReadOnlyCollection<TopicPartition> partitions, int replicas, TimeSpan? timeout = null, CancellationToken ct = default)
     {
@@ -193,7 +193,8 @@ public static class ClusterAdmin
         if (answers.Where(answer => answer.Value.ErrorCode != 0).ToArray() is [var first, .. var rest])
         {
             var others = rest.Length == 0 ? "" : $", nor that of {string.Join(", ", rest.Select(answer => answer.Key))}";
-            Refusal.ThrowIf(first.Value.ErrorCode, $"The reassignment of {first.Key} is not {(to is null ? "ended" : "begun")}{others}", first.Value.ErrorMessage);
+            var outcome = to is null ? "cancelled" : "started";
+            Refusal.ThrowIf(first.Value.ErrorCode, $"The reassignment of {first.Key} was not {outcome}{others}", first.Value.ErrorMessage);
         }
 
         return [.. answers.Select(answer => answer.Key)];

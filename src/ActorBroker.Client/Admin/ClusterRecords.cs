@@ -5,7 +5,7 @@ using ActorBroker.Messages;
 namespace ActorBroker.Client;
 
 /// <summary>The cluster.</summary>
-/// <param name="Controller">The node that decides on topics; <see cref="NodeId.None"/> while there is none.</param>
+/// <param name="Controller">The active controller; <see cref="NodeId.None"/> while there is none.</param>
 public sealed record ClusterDescription(string ClusterId, NodeId Controller, ImmutableArray<NodeDescription> Nodes)
 {
     public override string ToString() => $"cluster {ClusterId}, controller {Controller}: {string.Join("; ", Nodes)}";
@@ -20,14 +20,14 @@ public sealed record NodeDescription(NodeId Id, string Host, int Port, string Ra
 }
 
 /// <summary>The state of the metadata quorum.</summary>
-/// <param name="HighWatermark">What is before it is committed.</param>
+/// <param name="HighWatermark">Entries before this offset are committed.</param>
 /// <param name="Members">Voters by ID, then observers.</param>
 public sealed record MetadataQuorum(NodeId Leader, LeaderEpoch Epoch, Offset HighWatermark, ImmutableArray<QuorumMember> Members)
 {
     public override string ToString() => $"led by {Leader} in epoch {Epoch}, high watermark {HighWatermark}: {string.Join("; ", Members)}";
 }
 
-/// <summary>A node that has the cluster's metadata.</summary>
+/// <summary>A voter or observer of the metadata quorum.</summary>
 /// <param name="LogEnd">Its metadata log end offset.</param>
 public sealed record QuorumMember(NodeId Node, bool IsVoter, Offset LogEnd)
 {

@@ -14,7 +14,7 @@ public static class ConfigAdmin
     private const sbyte DeleteOperation = 1;
 
     /// <summary>All settings of a topic, by name.</summary>
-    /// <exception cref="UnknownTopicOrPartitionException">There is none of that name.</exception>
+    /// <exception cref="UnknownTopicOrPartitionException">The topic does not exist.</exception>
     public static async Task<IReadOnlyList<ConfigEntry>> DescribeConfigsAsync(
         this BrokerAdmin admin, string topic, TimeSpan? timeout = null, CancellationToken ct = default)
     {
@@ -32,7 +32,7 @@ public static class ConfigAdmin
         this BrokerAdmin admin, IReadOnlyCollection<NodeId> nodes, TimeSpan? timeout = null, CancellationToken ct = default) =>
         admin.DescribeResourcesAsync(NodeResource, nodes.ToDictionary(node => node.ToString(), StringComparer.Ordinal), null, timeout, ct);
 
-    /// <summary>Changes settings of a topic; what is not named stays.</summary>
+    /// <summary>Changes settings of a topic, leaving the others unchanged.</summary>
     /// <param name="set">New values by name; null: none.</param>
     /// <param name="reset">Settings that go back to the cluster's defaults; null: none.</param>
     /// <param name="isValidateOnly">Validates the request without applying it.</param>
@@ -47,7 +47,7 @@ public static class ConfigAdmin
         CancellationToken ct = default) =>
         admin.AlterResourceAsync(TopicResource, topic, $"Settings of topic '{topic}' were not changed", set, reset, isValidateOnly, timeout, ct);
 
-    /// <summary>Changes settings of a running node; what is not named stays.</summary>
+    /// <summary>Changes settings of a running node, leaving the others unchanged.</summary>
     /// <inheritdoc cref="AlterConfigsAsync(BrokerAdmin, string, IReadOnlyDictionary{string, string}, IReadOnlyCollection{string}, bool, TimeSpan?, CancellationToken)"/>
     public static Task AlterConfigsAsync(
         this BrokerAdmin admin,
@@ -59,7 +59,7 @@ public static class ConfigAdmin
         CancellationToken ct = default) =>
         admin.AlterResourceAsync(NodeResource, node.ToString(), $"Settings of node {node} were not changed", set, reset, isValidateOnly, timeout, ct);
 
-    /// <param name="failure">What a refusal fails with, as a sentence begins; null: it leaves out what it is about.</param>
+    /// <param name="failure">The start of the error message. If null, resources with an error are omitted instead.</param>
     internal static Task<IReadOnlyDictionary<T, IReadOnlyList<ConfigEntry>>> DescribeResourcesAsync<T>(
         this BrokerAdmin admin, sbyte type, Dictionary<string, T> byName, string? failure, TimeSpan? timeout, CancellationToken ct)
         where T : notnull => admin.Brokers.TryAsync<IReadOnlyDictionary<T, IReadOnlyList<ConfigEntry>>>(failure ?? "Could not describe settings", async end =>

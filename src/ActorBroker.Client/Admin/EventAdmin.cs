@@ -6,7 +6,7 @@ namespace ActorBroker.Client;
 /// <summary>The history of a cluster: what has happened to groups, partitions, clients and nodes, and why.</summary>
 public static class EventAdmin
 {
-    /// <summary>The history is read from its end, so many events at a time, until enough are found.</summary>
+    /// <summary>The history is read backwards in windows of this size, until enough events match.</summary>
     private const int EventsAtOnce = 2000;
 
     /// <summary>Returns the newest matching events, oldest first.</summary>
@@ -41,7 +41,7 @@ public static class EventAdmin
             }
             catch (OffsetOutOfRangeException)
             {
-                // The oldest ones have gone meanwhile.
+                // Retention has deleted the oldest events in the meantime.
                 start = Offset.Max(from + 1, await OffsetAsync(OffsetSpec.Earliest).ConfigureAwait(false));
             }
         }

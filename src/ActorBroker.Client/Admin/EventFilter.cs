@@ -7,10 +7,10 @@ public sealed record EventFilter
 {
     public string? Group { get; init; }
 
-    /// <summary>Events are narrowed to the partitions of this topic, and their sentences name no others.</summary>
+    /// <summary>Narrows events, and their descriptions, to the partitions of this topic.</summary>
     public string? Topic { get; init; }
 
-    /// <summary>Of <see cref="Topic"/>; events are narrowed to it.</summary>
+    /// <summary>Narrows events to this partition of <see cref="Topic"/>.</summary>
     public int? Partition { get; init; }
 
     /// <summary>A client id, a member id, a user, an address or a transactional id.</summary>
@@ -19,7 +19,7 @@ public sealed record EventFilter
     /// <summary>One of <see cref="CausalEvent.Nodes"/>.</summary>
     public int? Node { get; init; }
 
-    /// <summary>Of <see cref="EventKinds"/>; none: all.</summary>
+    /// <summary>Values of <see cref="EventKinds"/>; empty for all.</summary>
     public IReadOnlyCollection<string> Kinds { get; init; } = [];
 
     /// <summary>At this time or later.</summary>
@@ -35,7 +35,7 @@ public sealed record EventFilter
     /// require the cluster. Null: no restriction.</summary>
     public Func<ResourceKind, string, bool>? MayDescribe { get; init; }
 
-    /// <summary>What is wanted of an event; null: nothing. A <see cref="EventKinds.Gap"/> is about everything, as nobody knows what it has left out.</summary>
+    /// <summary>Returns the matching part of an event, or null. A <see cref="EventKinds.Gap"/> matches any subject, because the missing events are unknown.</summary>
     internal CausalEvent? Narrow(CausalEvent told)
     {
         if (told.Time < Since || told.Time >= Until || (Kinds.Count > 0 && !Kinds.Contains(told.Kind)))

@@ -48,9 +48,9 @@ public static class FiguresAdmin
 }
 
 /// <summary>A snapshot of one node's metrics.</summary>
-/// <param name="Disk">With its data folder; null: it cannot be measured.</param>
-/// <param name="Connections">Of clients and of other nodes.</param>
-/// <param name="Topics">Of which it has replicas.</param>
+/// <param name="Disk">The disk of the data directory; null if it cannot be measured.</param>
+/// <param name="Connections">Open connections, from clients and other nodes.</param>
+/// <param name="Topics">The topics that have replicas on this node.</param>
 /// <param name="Positions">Committed offsets of the groups that it coordinates.</param>
 public sealed record NodeFigures(
     DiskFigures? Disk, int Connections, IReadOnlyList<TopicFigures> Topics, IReadOnlyList<PositionFigures> Positions)
@@ -62,16 +62,16 @@ public sealed record NodeFigures(
     public string? ClockProblem { get; init; }
 }
 
-/// <param name="IsFull">So little is free that producers are refused.</param>
+/// <param name="IsFull">Whether free space is so low that produce requests are rejected.</param>
 public sealed record DiskFigures(long Bytes, long FreeBytes, bool IsFull);
 
 /// <summary>A topic's traffic counters on one node, since that node started.</summary>
 public sealed record TopicFigures(string Name, long RecordsIn, long BytesIn, long RecordsOut, long BytesOut, IReadOnlyList<ReplicaFigures> Replicas);
 
 /// <param name="IsFenced">Whether the replica failed after a storage error.</param>
-/// <param name="HighWatermark">Offset before which all can be read, as far as this replica knows; −1: unknown.</param>
-/// <param name="Bytes">Of its segments.</param>
-/// <param name="Waiting">Records whose time has not come: delayed ones, and retries.</param>
+/// <param name="HighWatermark">The high watermark as this replica knows it; −1 if unknown.</param>
+/// <param name="Bytes">The size of its segments.</param>
+/// <param name="Waiting">Delayed and retry records that are not due yet.</param>
 public readonly record struct ReplicaFigures(int Partition, bool IsLeader, bool IsFenced, long HighWatermark, long Bytes, long Waiting = 0)
 {
     /// <summary>The partition's size in the object store. Valid on its leader.</summary>
@@ -87,5 +87,5 @@ public readonly record struct ReplicaFigures(int Partition, bool IsLeader, bool 
     public string? LostObject { get; init; }
 }
 
-/// <param name="Offset">Of the next record that the group reads.</param>
+/// <param name="Offset">The committed offset: that of the next record to read.</param>
 public readonly record struct PositionFigures(string GroupId, TopicPartition Partition, long Offset);

@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace ActorBroker.Client;
 
 /// <summary>Topics that this client has just created or found. A broker that lacks one of them probably has stale metadata.</summary>
-/// <remarks>Any thread.</remarks>
+/// <remarks>Thread-safe.</remarks>
 internal sealed class FreshTopics(TimeProvider clock)
 {
     private static readonly TimeSpan KnownToAllWithin = TimeSpan.FromSeconds(10);

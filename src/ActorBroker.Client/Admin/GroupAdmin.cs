@@ -51,7 +51,7 @@ public static class GroupAdmin
         ct);
 
     /// <summary>Returns a group's committed offsets, omitting partitions without one.</summary>
-    /// <param name="partitions">Null: all it has offsets of.</param>
+    /// <param name="partitions">Null for all partitions with a committed offset.</param>
     public static Task<IReadOnlyDictionary<TopicPartition, CommittedOffset>> GroupOffsetsAsync(
         this BrokerAdmin admin, string groupId, IReadOnlyCollection<TopicPartition>? partitions = null, TimeSpan? timeout = null, CancellationToken ct = default) =>
         admin.GroupOffsetsAsync(groupId, partitions, isStable: false, timeout, ct);
@@ -129,7 +129,7 @@ public static class GroupAdmin
             ct);
     }
 
-    /// <summary>Each kind of group has a question of its own.</summary>
+    /// <summary>Tries ConsumerGroupDescribe, DescribeGroups and ShareGroupDescribe in turn, because each group type has its own API.</summary>
     private static async Task<(GroupDescription Group, short Error)> DescribeAsync(KafkaConnection broker, string groupId)
     {
         if (broker.Versions.Choose(ApiKey.ConsumerGroupDescribe) is not null)
@@ -170,7 +170,7 @@ public static class GroupAdmin
         return new GroupMember(member.MemberId, member.GroupInstanceId ?? "", member.ClientId, member.ClientHost, topics ?? [], partitions ?? []);
     }
 
-    /// <param name="errorsOf">All that the answer has, and what of; the first one fails the call.</param>
+    /// <param name="errorsOf">Lists the response's error codes, each with its subject. The first error fails the call.</param>
     private static Task<TResult> AskCoordinatorAsync<TAnswer, TResult>(this BrokerAdmin admin, string groupId,
         string failure,
         Func<KafkaConnection, Task<TAnswer>> ask,

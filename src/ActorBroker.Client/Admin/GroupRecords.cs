@@ -16,8 +16,8 @@ public sealed record GroupDescription(string GroupId, string State, string Proto
 }
 
 /// <summary>A member of a group.</summary>
-/// <param name="InstanceId">Of a static member; "" for the others.</param>
-/// <param name="Topics">What it has subscribed to.</param>
+/// <param name="InstanceId">The ID of a static member; empty for a dynamic one.</param>
+/// <param name="Topics">Its subscription.</param>
 /// <param name="Partitions">Its assignment. Empty in a group that is not a consumer group.</param>
 public sealed record GroupMember(
     string MemberId, string InstanceId, string ClientId, string ClientHost, ImmutableArray<string> Topics, ImmutableArray<TopicPartition> Partitions)

@@ -18,7 +18,7 @@ public readonly record struct OffsetSpec
     /// <summary>With <see cref="IsolationLevel.ReadCommitted"/> a partition ends where the first undecided transaction begins.</summary>
     public IsolationLevel IsolationLevel { get; init; }
 
-    /// <summary>As the protocol has it: milliseconds since 1970, UTC; negative for the others.</summary>
+    /// <summary>The ListOffsets timestamp: Unix milliseconds, or a negative value for earliest and latest.</summary>
     internal long TimestampMs { get; }
 
     internal bool ConfirmsLeader { get; private init; }

@@ -9,7 +9,7 @@ namespace ActorBroker.Client;
 /// <summary>Reads and writes a partition's raw record batches, for bulk copies. For records, use <see cref="Consumer{TKey, TValue}"/> and
 /// <see cref="Producer{TKey, TValue}"/>.</summary>
 /// <remarks>Not thread-safe. Calls follow leader changes and retry until their timeout, then throw <see cref="BrokerException"/>.</remarks>
-/// <param name="admin">The way to the cluster; not disposed of here.</param>
+/// <param name="admin">Provides the connections. The caller disposes it.</param>
 /// <param name="partition">It need not have a leader yet.</param>
 public sealed class PartitionBatches(BrokerAdmin admin, TopicPartition partition)
 {
@@ -18,13 +18,13 @@ public sealed class PartitionBatches(BrokerAdmin admin, TopicPartition partition
 
     public TopicPartition Partition => partition;
 
-    /// <summary>For a consumer that reads again what it has seen.</summary>
+    /// <summary>Lets a consumer re-read records at the isolation level at which it first read them.</summary>
     internal IsolationLevel IsolationLevel { get; init; } = IsolationLevel.ReadCommitted;
 
-    /// <summary>Reads what a consumer would see that takes committed records only: no markers, and nothing of aborted or undecided transactions.</summary>
+    /// <summary>Reads what a read_committed consumer would see: no markers, and no records of aborted or open transactions.</summary>
     /// <param name="from">Records before it are cut off the first batch.</param>
-    /// <param name="bytesMax">About so many; a single batch may be larger.</param>
-    /// <exception cref="OffsetOutOfRangeException">The partition does not have that offset, or no longer.</exception>
+    /// <param name="bytesMax">A soft limit: a single batch may be larger.</param>
+    /// <exception cref="OffsetOutOfRangeException">The offset is outside the log.</exception>
     public async Task<BatchSlice> ReadAsync(Offset from, int bytesMax, TimeSpan? timeout = null, CancellationToken ct = default) =>
         Visible(await FetchAsync(from, bytesMax, timeout: timeout, ct: ct).ConfigureAwait(false), from);
 
@@ -65,16 +65,15 @@ public sealed class PartitionBatches(BrokerAdmin admin, TopicPartition partition
         }, timeout, ct);
     }
 
-    /// <summary>Appends batches of one idempotent producer, in their order. What the broker has already, as an answer was lost, is not written again.</summary>
-    /// <param name="batches">One to <see cref="BatchesMax"/>, each with the next sequence numbers, see <see cref="BatchView.StampProducer"/>.
-    /// They travel together and must not change meanwhile.</param>
-    /// <returns>Done when all in-sync replicas have them. After an exception any number of them, from the first on, may be written.</returns>
+    /// <summary>Appends batches of one idempotent producer in order. The broker deduplicates batches that are resent after a lost response.</summary>
+    /// <param name="batches">One to <see cref="BatchesMax"/> batches with consecutive sequence numbers; see <see cref="BatchView.StampProducer"/>. They are pipelined, and must not change until the task completes.</param>
+    /// <returns>Completes when all in-sync replicas have the batches. After an exception, any prefix of them may have been written.</returns>
     public async Task AppendAsync(IReadOnlyList<ReadOnlyMemory<byte>> batches, TimeSpan? timeout = null, CancellationToken ct = default)
     {
         ArgumentNullException.ThrowIfNull(batches);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(batches.Count, BatchesMax);
 
-        // Of a producer that it does not know a broker takes any batch: the second one, too, when it has refused the first.
+        // A broker accepts any sequence from an unknown producer, so it could reject the first batch and accept the second. Send the first alone.
         var first = _isProducerKnown ? 0 : Math.Min(1, batches.Count);
         if (first > 0)
         {
@@ -100,7 +99,7 @@ public sealed class PartitionBatches(BrokerAdmin admin, TopicPartition partition
                 leader, broker => Task.WhenAll(batches.Select(batch => broker.AskAsync<ProduceResponse>(Request(batch, admin.BrokersTimeoutMs(timeout))))), end, mayTakeLong: true).ConfigureAwait(false);
             foreach (var answer in answers.Select(answer => answer.Responses[0].PartitionResponses[0]).Where(answer => answer.ErrorCode != (short)ErrorCode.DuplicateSequenceNumber))
             {
-                // The first that was refused says why: those behind it are out of order then.
+                // The first error is the cause; the batches after it fail as out of order.
                 ThrowIf(answer.ErrorCode, failure, answer.ErrorMessage);
             }
 
@@ -129,7 +128,7 @@ public sealed class PartitionBatches(BrokerAdmin admin, TopicPartition partition
             }
             catch (BrokerException)
             {
-                _leader = NodeId.None;    // by the next attempt another one may lead it
+                _leader = NodeId.None;    // the leader may have changed, so look it up again
                 throw;
             }
         }, timeout, ct);
@@ -142,7 +141,7 @@ public sealed class PartitionBatches(BrokerAdmin admin, TopicPartition partition
         return known.LeaderId >= 0 ? new NodeId(known.LeaderId) : throw new BrokerException(SessionError.LeaderNotAvailable, $"{failure}: it has no leader now");
     }
 
-    /// <summary>The partition exists: a node that does not know it has only not heard of it yet.</summary>
+    /// <summary>The partition is known to exist, so UNKNOWN_TOPIC_OR_PARTITION means stale metadata and is retriable.</summary>
     internal static void ThrowIf(short code, string failure, string? message = null) =>
         Refusal.ThrowIf(code == (short)ErrorCode.UnknownTopicOrPartition ? (short)ErrorCode.LeaderNotAvailable : code, failure, message);
 
@@ -189,7 +188,7 @@ public sealed class PartitionBatches(BrokerAdmin admin, TopicPartition partition
         }
     }
 
-    /// <summary>The batch without its records before an offset: somebody has deleted them.</summary>
+    /// <summary>Rewrites a batch without the records before an offset, such as those removed by DeleteRecords.</summary>
     private ReadOnlyMemory<byte> PartOf(BatchView batch, Offset from)
     {
         var part = BatchWriter.Like(batch);

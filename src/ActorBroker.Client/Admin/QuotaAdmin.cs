@@ -6,7 +6,7 @@ namespace ActorBroker.Client;
 /// <summary>Client quota operations of <see cref="BrokerAdmin"/> (KIP-546). Each broker enforces quotas separately.</summary>
 public static class QuotaAdmin
 {
-    /// <summary>All quotas that there are.</summary>
+    /// <summary>Lists all quotas.</summary>
     public static Task<IReadOnlyList<ClientQuota>> ListQuotasAsync(this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default) =>
         admin.Brokers.TryAsync<IReadOnlyList<ClientQuota>>("Could not list quotas", async end =>
         {
@@ -58,7 +58,7 @@ public static class QuotaAdmin
 }
 
 /// <summary>The quotas of one entity.</summary>
-/// <param name="Client">All of this has to be true of it.</param>
+/// <param name="Client">The entity's components, all of which a client must match.</param>
 /// <param name="Limits">By name.</param>
 public sealed record ClientQuota(IReadOnlyList<QuotaEntity> Client, IReadOnlyDictionary<string, double> Limits);
 

@@ -3,17 +3,17 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Client;
 
-/// <summary>Writes records as an idempotent producer, for administration, which has no actor system and so no <see cref="Producer{TKey, TValue}"/>.</summary>
-/// <remarks>One call at a time. Not to be used after an exception.</remarks>
+/// <summary>A minimal idempotent producer for the admin client, which has no actor system and so cannot use <see cref="Producer{TKey, TValue}"/>.</summary>
+/// <remarks>Not thread-safe, and unusable after an exception.</remarks>
 internal sealed class RecordAppender(BrokerAdmin admin, ProducerIdentity producer)
 {
-    /// <summary>A batch ends before it grows beyond this, as with Kafka's producer: any topic takes it.</summary>
+    /// <summary>Kafka's default batch size, which is within any topic's limit.</summary>
     private const int BatchBytes = 16 * ByteSizes.KiB;
     private const int RecordOverheadBytes = 32;
 
     private readonly Dictionary<TopicPartition, Lane> _lanes = [];
 
-    /// <summary>Keeps a record for <see cref="FlushAsync"/>.</summary>
+    /// <summary>Buffers a record until <see cref="FlushAsync"/>.</summary>
     public void Add(TopicPartition partition, long timestampMs, byte[]? key, byte[]? value, IReadOnlyList<RecordHeader> headers)
     {
         if (!_lanes.TryGetValue(partition, out var lane)) _lanes[partition] = lane = new Lane(new PartitionBatches(admin, partition), producer);
@@ -22,7 +22,7 @@ internal sealed class RecordAppender(BrokerAdmin admin, ProducerIdentity produce
         lane.Open.Add(timestampMs, key, value, headers);
     }
 
-    /// <summary>Done when all in-sync replicas have what was added.</summary>
+    /// <summary>Completes when all in-sync replicas have the buffered records.</summary>
     public Task FlushAsync(CancellationToken ct) => Task.WhenAll(_lanes.Values.Select(lane => lane.FlushAsync(ct)));
 
     private sealed class Lane(PartitionBatches batches, ProducerIdentity producer)

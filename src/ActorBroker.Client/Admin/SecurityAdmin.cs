@@ -24,7 +24,7 @@ public static class SecurityAdmin
                 user => user.User, IReadOnlyList<string> (user) => [.. user.CredentialInfos.Select(each => Scram.NameOf((ScramMechanism)each.Mechanism))]);
         }, timeout, ct);
 
-    /// <summary>Gives a user a password, for all mechanisms; makes the user where there is none. The password itself does not leave this process.</summary>
+    /// <summary>Sets a user's password for all SCRAM mechanisms, creating the user if necessary. The password itself never leaves this process.</summary>
     /// <exception cref="BrokerException">Nothing was changed; on Apache Kafka, one mechanism may have been.</exception>
     public static Task SetPasswordAsync(this BrokerAdmin admin, string user, string password, TimeSpan? timeout = null, CancellationToken ct = default) => ChangeAsync(
         admin, user, new AlterUserScramCredentialsRequest { Upsertions = [.. Enum.GetValues<ScramMechanism>().Select(mechanism => Upsertion(user, password, mechanism))] }, timeout, ct);

@@ -28,7 +28,7 @@ public static class TopicAdmin
             }
             catch (TopicExistsException) when (clock.GetElapsedTime(began) < admin.Options.RequestTimeout)
             {
-                await Task.Delay(admin.Options.Backoff.Min, clock, ct).ConfigureAwait(false);    // the node that was asked has not heard of it yet
+                await Task.Delay(admin.Options.Backoff.Min, clock, ct).ConfigureAwait(false);    // that node's metadata is stale
             }
         }
     }
@@ -48,7 +48,7 @@ public static class TopicAdmin
 
     /// <summary>Creates a topic, and waits until its partitions have leaders.</summary>
     /// <param name="isValidateOnly">Validates the request without applying it.</param>
-    /// <exception cref="TopicExistsException">There is one of that name.</exception>
+    /// <exception cref="TopicExistsException">The topic already exists.</exception>
     public static Task CreateTopicAsync(
         this BrokerAdmin admin, NewTopic topic, bool isValidateOnly = false, TimeSpan? timeout = null, CancellationToken ct = default)
     {
@@ -87,7 +87,7 @@ public static class TopicAdmin
     }
 
     /// <summary>Deletes a topic and its records.</summary>
-    /// <exception cref="UnknownTopicOrPartitionException">There is none of that name.</exception>
+    /// <exception cref="UnknownTopicOrPartitionException">The topic does not exist.</exception>
     public static Task DeleteTopicAsync(
         this BrokerAdmin admin, string topic, TimeSpan? timeout = null, CancellationToken ct = default)
     {
@@ -101,8 +101,8 @@ public static class TopicAdmin
             isDone: ErrorCode.UnknownTopicOrPartition);
     }
 
-    /// <summary>Gives a topic more partitions. Keys go to other partitions from then on.</summary>
-    /// <param name="partitionsTotal">More than it has.</param>
+    /// <summary>Adds partitions to a topic. This changes the partition that each key maps to.</summary>
+    /// <param name="partitionsTotal">The new partition count, which must exceed the current one.</param>
     /// <param name="isValidateOnly">Validates the request without applying it.</param>
     public static Task AddPartitionsAsync(
         this BrokerAdmin admin, string topic, int partitionsTotal, bool isValidateOnly = false, TimeSpan? timeout = null, CancellationToken ct = default)
@@ -117,7 +117,7 @@ public static class TopicAdmin
             $"Could not add partitions to topic '{topic}'", request, answer => (answer.Results[0].ErrorCode, answer.Results[0].ErrorMessage), timeout, ct);
     }
 
-    /// <summary>Describes topics, in the order of their names here.</summary>
+    /// <summary>Describes topics, in the order given.</summary>
     /// <exception cref="UnknownTopicOrPartitionException">One of them does not exist.</exception>
     public static Task<IReadOnlyList<TopicDescription>> DescribeTopicsAsync(
         this BrokerAdmin admin, IReadOnlyCollection<string> topics, TimeSpan? timeout = null, CancellationToken ct = default) =>
@@ -129,7 +129,7 @@ public static class TopicAdmin
     }, timeout, ct);
 
     /// <summary>All topics, by name.</summary>
-    /// <param name="withInternal">Also the broker's own.</param>
+    /// <param name="withInternal">Whether to include internal topics.</param>
     public static Task<IReadOnlyList<TopicDescription>> ListTopicsAsync(
         this BrokerAdmin admin, bool withInternal = false, TimeSpan? timeout = null, CancellationToken ct = default) =>
         admin.Brokers.TryAsync<IReadOnlyList<TopicDescription>>("Could not list topics", async end =>
@@ -149,7 +149,7 @@ public static class TopicAdmin
         return [.. response.Topics.Select(Description)];
     }, timeout, ct);
 
-    /// <summary>A topic some of whose partitions have no leader is there.</summary>
+    /// <summary>Throws the topic's error, unless it has partitions: leaderless partitions are not an error here.</summary>
     private static TopicDescription Known(MetadataResponse.MetadataResponseTopic topic)
     {
         if (topic.Partitions.Count == 0)

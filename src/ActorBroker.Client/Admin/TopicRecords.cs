@@ -12,7 +12,7 @@ public sealed record NewTopic(
     string Name, int Partitions = -1, int ReplicationFactor = -1, IReadOnlyDictionary<string, string>? Configs = null);
 
 /// <summary>A topic.</summary>
-/// <param name="IsInternal">Of the broker's own, such as <c>__consumer_offsets</c>.</param>
+/// <param name="IsInternal">Whether the broker manages it, like <c>__consumer_offsets</c>.</param>
 public sealed record TopicDescription(string Name, Guid Id, bool IsInternal, ImmutableArray<PartitionDescription> Partitions)
 {
     public override string ToString() => $"topic {Name}: {string.Join("; ", Partitions)}";
@@ -59,7 +59,7 @@ public enum ConfigSource
     BuiltIn = 5,
 }
 
-/// <summary>An offset that was looked for.</summary>
-/// <param name="Offset"><see cref="Offset.None"/> when no record is that young.</param>
-/// <param name="Timestamp">Of the record that was found by its time; null for the others.</param>
+/// <summary>The result of an offset lookup.</summary>
+/// <param name="Offset"><see cref="Offset.None"/> if no record is at or after the timestamp.</param>
+/// <param name="Timestamp">The record's timestamp, for a lookup by time; otherwise null.</param>
 public sealed record FoundOffset(Offset Offset, DateTimeOffset? Timestamp);

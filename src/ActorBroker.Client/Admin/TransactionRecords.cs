@@ -10,8 +10,8 @@ public sealed record TransactionSummary(string TransactionalId, long ProducerId,
 
 /// <summary>The state of a transactional ID.</summary>
 /// <param name="StartedAt">Null: no transaction is open.</param>
-/// <param name="Timeout">After which an open transaction is aborted.</param>
-/// <param name="Partitions">Of the open transaction.</param>
+/// <param name="Timeout">The time after which an open transaction is aborted.</param>
+/// <param name="Partitions">The partitions of the open transaction.</param>
 public sealed record TransactionDescription(
     string TransactionalId, string State, long ProducerId, int ProducerEpoch, DateTimeOffset? StartedAt, TimeSpan Timeout, ImmutableArray<TopicPartition> Partitions);
 

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace ActorBroker.Client.Cluster;
 
-/// <summary>What was tried for one request, for the exception that ends it. Bounded: each address once, with a count.</summary>
+/// <summary>Records a request's attempts for its error message. It is bounded: one entry per address, with a count.</summary>
 internal sealed class AttemptLog
 {
     private const int AddressesShownMax = 8;
@@ -11,23 +11,23 @@ internal sealed class AttemptLog
 
     public int Count { get; private set; }
 
-    /// <summary>A node has said something, be it only that it is there.</summary>
+    /// <summary>Whether any broker has responded, if only to Identify.</summary>
     public bool HasReachedSomebody { get; private set; }
 
     public SessionError LastError { get; private set; }
 
     public string LastReason { get; private set; } = "";
 
-    /// <summary>At every address that was tried listens somebody who is no Kafka broker.</summary>
+    /// <summary>Whether every address tried has failed in a way that retrying cannot fix, such as not being a Kafka broker.</summary>
     public bool IsHopeless => _byAddress.Values.All(tried => tried.IsHopeless);
 
-    /// <summary>What is wrong at each address, for people.</summary>
+    /// <summary>A readable description of the failure at each address.</summary>
     public string Trouble => BrokerUnavailableException.Describe([.. _byAddress.Select(pair => (pair.Key, pair.Value.Reason))]);
 
     public void Begin(string address)
     {
         Count++;
-        var tried = _byAddress.GetValueOrDefault(address, new Tried(0, "no answer yet", false));
+        var tried = _byAddress.GetValueOrDefault(address, new Tried(0, "no response yet", false));
         _byAddress[address] = tried with { Count = tried.Count + 1 };
     }
 

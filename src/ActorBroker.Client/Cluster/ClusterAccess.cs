@@ -4,11 +4,11 @@ using Akka.Actor;
 
 namespace ActorBroker.Client.Cluster;
 
-/// <summary>The way to the cluster: who is there, and questions to it. All producers and consumers of the client share it.</summary>
-/// <remarks>Safe from any thread. Backed by a <see cref="ClusterActor"/>; after its end every call fails with <see cref="ClientClosedException"/>.</remarks>
+/// <summary>Cluster metadata and request routing, shared by all producers and consumers of a client.</summary>
+/// <remarks>Thread-safe. Backed by a <see cref="ClusterActor"/>; once that stops, every call fails with <see cref="ClientClosedException"/>.</remarks>
 internal sealed class ClusterAccess
 {
-    /// <summary>Name of the actor; one in a system, as there is one client in a system.</summary>
+    /// <summary>A fixed name, since an actor system has one client.</summary>
     public const string ActorName = "actorbroker-client";
 
     private readonly Func<string, ICanTell> _wayTo;
@@ -44,7 +44,7 @@ internal sealed class ClusterAccess
 
     public FirstContact FirstContact { get; }
 
-    /// <summary>The newest; empty before the first refresh.</summary>
+    /// <summary>The latest metadata; empty before the first refresh.</summary>
     public ClusterView View => Volatile.Read(ref _view);
 
     public static ClusterAccess Start(ActorSystem system, ClientSettings settings)
@@ -63,10 +63,10 @@ internal sealed class ClusterAccess
         }
     }
 
-    /// <summary>Waits for a view newer than number <paramref name="olderThan"/> that has the topics, be it with an error.</summary>
+    /// <summary>Waits for a view newer than <paramref name="olderThan"/> that lists the topics, possibly with an error.</summary>
     /// <param name="topics">Null: all topics. None: only the nodes.</param>
     /// <param name="createMissing">Missing topics are created, where the cluster allows that.</param>
-    /// <param name="olderThan">Number of the view that was found wanting; −1: any will do that has the topics.</param>
+    /// <param name="olderThan">The number of the view that proved stale; −1 accepts any view that lists the topics.</param>
     /// <exception cref="BrokerUnavailableException">No node answered within the request timeout.</exception>
     public Task<ClusterView> RefreshAsync(IReadOnlyCollection<string>? topics, bool createMissing, long olderThan, CancellationToken ct)
     {
@@ -75,8 +75,8 @@ internal sealed class ClusterAccess
         return Await(id, new RefreshView(id, topics, createMissing, olderThan, done), done, ct);
     }
 
-    /// <summary>Asks any node. A node that is out of reach, or refuses for the moment, is followed by the next one until the timeout.</summary>
-    /// <exception cref="BrokerException">The refusal, or why there is none.</exception>
+    /// <summary>Sends a request to any node, moving to the next after a connection failure or a retriable error, until the timeout.</summary>
+    /// <exception cref="BrokerException">The broker's error, or the reason why no broker responded.</exception>
     public Task<TReply> AskAnyAsync<TReply>(ISessionRequest request, TimeSpan timeout, CancellationToken ct)
         where TReply : ISessionReply
     {
@@ -88,7 +88,7 @@ internal sealed class ClusterAccess
         return Await(id, new BeginRequest(id, plan), done, ct);
     }
 
-    /// <summary>Takes requests for the broker at an address, and opens sessions with it.</summary>
+    /// <summary>Returns the recipient for requests to, and sessions with, the broker at an address.</summary>
     public ICanTell WayTo(string address) => _wayTo(address);
 
     /// <exception cref="BrokerUnavailableException">The view does not have the node.</exception>
@@ -99,14 +99,14 @@ internal sealed class ClusterAccess
     /// <summary><c>host:port</c>; null when it is not known.</summary>
     public string? AddressOf(NodeId node) => View.Nodes.TryGetValue(node, out var known) ? known.Address : null;
 
-    /// <summary>For the actor only.</summary>
+    /// <summary>Called only by the actor.</summary>
     internal void Publish(ClusterView view)
     {
         Check.That(view.Number > View.Number);
         Volatile.Write(ref _view, view);
     }
 
-    /// <summary>For the actor only: it ends.</summary>
+    /// <summary>Called only by the actor, when it stops.</summary>
     internal void Close() => _closed.TrySetResult();
 
     private long NextId() => Interlocked.Increment(ref _lastId);

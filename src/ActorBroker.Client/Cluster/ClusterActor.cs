@@ -6,23 +6,22 @@ using Akka.Event;
 
 namespace ActorBroker.Client.Cluster;
 
-/// <summary>Owner of the client's view of the cluster, and parent of its requests. One renewal of the view is under way at a time;
-/// who asks meanwhile shares it, or waits for the next.</summary>
+/// <summary>Owns the client's cluster metadata, and is the parent of its requests. One metadata refresh runs at a time; callers that arrive meanwhile share it or wait for the next.</summary>
 internal sealed class ClusterActor : ReceiveActor, IWithTimers
 {
-    private const long OwnId = 0;   // of what the actor itself asks for
+    private const long OwnId = 0;    // the ID of the actor's own refreshes
 
-    /// <summary>A broker that restarts is back by then.</summary>
+    /// <summary>Long enough that a broker restart causes no warning.</summary>
     private static readonly TimeSpan WarnAfter = TimeSpan.FromSeconds(3);
 
     private readonly ClusterAccess _cluster;
     private readonly RefreshThrottle _throttle;
     private readonly ILoggingAdapter _logging = Context.GetLogger();
     private readonly List<Waiter> _waiters = [];
-    private readonly Dictionary<string, long> _describedAt = new(StringComparer.Ordinal);   // number of the view since which a topic is as it is there
+    private readonly Dictionary<string, long> _describedAt = new(StringComparer.Ordinal);    // the view number of each topic's last refresh
     private long _allDescribedAt;
     private readonly Reminder _reminder = new();
-    private string? _trouble;   // since the last view
+    private string? _trouble;    // the last connection failure since the last successful refresh
     private bool _isFetching;
 
     public ClusterActor(ClusterAccess cluster)
@@ -49,13 +48,13 @@ internal sealed class ClusterActor : ReceiveActor, IWithTimers
 
     protected override void PostStop() => _cluster.Close();
 
-    /// <summary>Children go on: they hold their own state. Refreshes do not.</summary>
+    /// <summary>Keeps the child requests, which hold their own state, and fails the pending refreshes.</summary>
     protected override void PreRestart(Exception reason, object message) =>
         Complete(_ => true, waiter => waiter.Fail(new BrokerException(SessionError.None, true, $"The client lost its cluster metadata: {reason.Message}", reason)));
 
     protected override void PostRestart(Exception reason) => PreStart();
 
-    /// <summary>A request that fails says so to whom it may concern, and ends.</summary>
+    /// <summary>A failed request reports the failure to its caller when it is restarted, and then stops.</summary>
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Restart);
 
     private void OnRefresh(RefreshView command)
@@ -102,7 +101,7 @@ internal sealed class ClusterActor : ReceiveActor, IWithTimers
         Fetch();
     }
 
-    /// <summary>One question for all who wait, except that topics are created only for those who want that.</summary>
+    /// <summary>Sends one metadata request for all waiters that agree with the first on auto-creation.</summary>
     private void Fetch()
     {
         var createMissing = _waiters[0].CreateMissing;
@@ -197,7 +196,7 @@ internal sealed class ClusterActor : ReceiveActor, IWithTimers
             return;
         }
 
-        // Names of topics that do not exist are not kept for ever: who still wants them asks again.
+        // Evict unknown topics, so that they do not accumulate. A caller that still needs one requests it again.
         foreach (var topic in _cluster.View.Topics.Values.Where(topic => topic.Error == SessionError.UnknownTopicOrPartition))
         {
             _describedAt.Remove(topic.Name);
@@ -207,7 +206,7 @@ internal sealed class ClusterActor : ReceiveActor, IWithTimers
         Renew(_cluster.View.Topics.Keys);
     }
 
-    /// <summary>Unless one of the actor's own renewals waits already.</summary>
+    /// <summary>Starts a background refresh, unless one is already pending.</summary>
     private void Renew(IEnumerable<string> topics)
     {
         if (!_waiters.Exists(waiter => waiter.Id == OwnId))
@@ -234,7 +233,7 @@ internal sealed class ClusterActor : ReceiveActor, IWithTimers
 
     private static string RequestName(long id) => "request-" + id.ToString(CultureInfo.InvariantCulture);
 
-    /// <summary>Command, of a request: a node is missing in the view.</summary>
+    /// <summary>From a request: the view lacks a node, so refresh it.</summary>
     internal sealed record RenewView : IClusterMessage
     {
         public static readonly RenewView Instance = new();
@@ -250,14 +249,14 @@ internal sealed class ClusterActor : ReceiveActor, IWithTimers
 
     private sealed record MaxAgeTick : IClusterMessage;
 
-    /// <summary>Somebody who waits for a newer view.</summary>
+    /// <summary>A caller that waits for a newer view.</summary>
     /// <param name="Topics">Null: all.</param>
     private sealed record Waiter(long Id, ImmutableHashSet<string>? Topics, bool CreateMissing, long OlderThan, TaskCompletionSource<ClusterView> Done)
     {
-        /// <summary>The renewal under way asks for its topics.</summary>
+        /// <summary>Whether the running refresh includes its topics.</summary>
         public bool IsInFetch { get; set; }
 
-        /// <summary>The actor itself wants a newer view; a failure is in the log.</summary>
+        /// <summary>A completion source for background refreshes, whose failures are only logged.</summary>
         public static TaskCompletionSource<ClusterView> Nobody()
         {
             var done = new TaskCompletionSource<ClusterView>();

@@ -6,9 +6,9 @@ using ActorBroker.Messages;
 namespace ActorBroker.Client.Cluster;
 
 /// <summary>The cluster as the client knows it. Immutable.</summary>
-/// <param name="Number">Rises with each renewal; 0: nothing is known yet.</param>
+/// <param name="Number">Increases with each refresh; 0 before the first.</param>
 /// <param name="ClusterId">"" while nothing is known.</param>
-/// <param name="Topics">Those that somebody has asked for, also when the answer was an error.</param>
+/// <param name="Topics">The requested topics, including those returned with an error.</param>
 internal sealed record ClusterView(
     long Number, string ClusterId, ImmutableDictionary<NodeId, ClusterNode> Nodes, ImmutableDictionary<string, ClusterTopic> Topics)
 {
@@ -17,7 +17,7 @@ internal sealed record ClusterView(
 
     public NodeId Controller { get; init; } = NodeId.None;
 
-    /// <summary><see cref="NodeId.None"/> when the partition is unknown or nobody leads it.</summary>
+    /// <summary><see cref="NodeId.None"/> if the partition is unknown or has no leader.</summary>
     public NodeId LeaderOf(TopicPartition partition) => Find(partition)?.Leader ?? NodeId.None;
 
     /// <summary><see cref="LeaderEpoch.None"/> when the partition is unknown.</summary>
@@ -36,14 +36,14 @@ internal sealed record ClusterView(
         return atIndex?.Number == partition.Partition ? atIndex : topic.Partitions.FirstOrDefault(p => p.Number == partition.Partition);
     }
 
-    /// <summary>Without those that do not exist.</summary>
+    /// <summary>Returns the view without the topics that do not exist.</summary>
     public ClusterView OnlyKnownTopics() => this with
     {
         Number = Number + 1,
         Topics = Topics.RemoveRange(Topics.Values.Where(topic => topic.Error == SessionError.UnknownTopicOrPartition).Select(topic => topic.Name)),
     };
 
-    /// <param name="areAllTopics">Topics that the answer does not have are gone.</param>
+    /// <param name="areAllTopics">Whether the response lists all topics, so that the others are dropped.</param>
     public ClusterView Merge(ClusterDescribed answer, bool areAllTopics)
     {
         var topics = areAllTopics ? Empty.Topics.ToBuilder() : Topics.ToBuilder();
@@ -58,7 +58,7 @@ internal sealed record ClusterView(
         };
     }
 
-    /// <summary>Leaders never go back to an older epoch: the node that answers may have fallen behind the one that answered before.</summary>
+    /// <summary>Keeps the leader with the higher epoch, because this response may come from a node with older metadata than the last.</summary>
     private static ClusterTopic Newer(ClusterTopic known, ClusterTopic topic)
     {
         if (known.Id != topic.Id || known.Error != SessionError.None || topic.Error != SessionError.None)

@@ -1,7 +1,6 @@
 namespace ActorBroker.Client.Cluster;
 
-/// <summary>How soon the view may be renewed again. Renewals in quick succession come slower and slower, up to the longest pause;
-/// after a quiet time the first one is immediate.</summary>
+/// <summary>Limits the rate of metadata refreshes. Consecutive refreshes back off exponentially; after an idle period the first is immediate.</summary>
 /// <remarks>Times are those of the scheduler's monotonic clock.</remarks>
 internal sealed class RefreshThrottle(BackoffSettings pauses)
 {

@@ -1,6 +1,6 @@
 namespace ActorBroker.Client.Cluster;
 
-/// <summary>When a trouble that goes on is said again in the log: once a minute.</summary>
+/// <summary>Limits the log lines about a persistent problem to one a minute.</summary>
 /// <remarks>Times are those of the scheduler's monotonic clock.</remarks>
 internal sealed class Reminder
 {
@@ -8,7 +8,7 @@ internal sealed class Reminder
 
     private TimeSpan? _last;
 
-    /// <summary>True: say it now.</summary>
+    /// <summary>Returns true if the line should be logged now.</summary>
     public bool IsDue(TimeSpan now)
     {
         if (_last is { } last && now - last < Interval)

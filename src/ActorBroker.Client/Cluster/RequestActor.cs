@@ -6,11 +6,10 @@ using Akka.Event;
 namespace ActorBroker.Client.Cluster;
 
 /// <summary>
-/// One request until its outcome: sends it to one address after the other, with pauses, until an answer that counts, or its deadline.
+/// Runs one request of a producer or consumer: tries one address after another, with backoff, until a final response or the deadline.
 /// </summary>
-/// <remarks>With each attempt goes an Identify, so that an address where nobody is costs no time. A request that the node may hold follows when
-/// the node has answered, and is not sent again while the node lives. An answer counts whichever attempt it belongs to.
-/// A group's coordinator is found by asking one node after the other, and asked first from then on.</remarks>
+/// <remarks>Each attempt sends an Identify, so an unreachable address fails at once. A request that the node may hold is sent only after the node has identified itself, and is not resent while that node is alive.
+/// A response counts whichever attempt it belongs to. A group's coordinator is found by trying each node, and is then cached.</remarks>
 internal sealed class RequestActor : ReceiveActor, IWithTimers
 {
     private readonly ClusterAccess _cluster;
@@ -44,7 +43,7 @@ internal sealed class RequestActor : ReceiveActor, IWithTimers
         Receive<SilenceTick>(tick =>
         {
             var question = cluster.FirstContact.WasMade ? "" : $": {KafkaConnection.AskOfSilence(cluster.Settings.Security)}";
-            EndAttempt(tick.Attempt, SessionError.None, $"no answer within {cluster.Settings.ConnectTimeout.TotalSeconds} s{question}", mustPause: false);
+            EndAttempt(tick.Attempt, SessionError.None, $"no response within {cluster.Settings.ConnectTimeout.TotalSeconds} s{question}", mustPause: false);
         });
         Receive<AttemptTick>(_ => BeginAttempt());
         Receive<DeadlineTick>(_ => OnDeadline());
@@ -81,7 +80,7 @@ internal sealed class RequestActor : ReceiveActor, IWithTimers
 
     protected override void PostRestart(Exception reason)
     {
-        _isOver = true;   // the incarnation before has told the outcome
+        _isOver = true;    // the previous incarnation has reported the outcome
         Context.Stop(Self);
     }
 
@@ -122,7 +121,7 @@ internal sealed class RequestActor : ReceiveActor, IWithTimers
 
         if (identity.Subject is not { } sessions)
         {
-            EndAttempt(_attempt, SessionError.None, "out of reach", mustPause: false);
+            EndAttempt(_attempt, SessionError.None, "unreachable", mustPause: false);
             return;
         }
 
@@ -144,7 +143,7 @@ internal sealed class RequestActor : ReceiveActor, IWithTimers
 
         if (node.Reason == KafkaConnection.Starting)
         {
-            (_heardAt, _isRoundSilent) = (_heardBefore, true);    // the greeting was all it had to say
+            (_heardAt, _isRoundSilent) = (_heardBefore, true);    // the ApiVersions response of a starting node does not count as contact
         }
 
         EndAttempt(_attempt, SessionError.None, node.Reason, mustPause: false, node.IsHopeless);
@@ -162,7 +161,7 @@ internal sealed class RequestActor : ReceiveActor, IWithTimers
         if (terminated.ActorRef.Equals(_watched))
         {
             _watched = null;
-            EndAttempt(_attempt, SessionError.None, "it went away", mustPause: false);
+            EndAttempt(_attempt, SessionError.None, "the connection closed", mustPause: false);
         }
     }
 
@@ -192,7 +191,7 @@ internal sealed class RequestActor : ReceiveActor, IWithTimers
         RememberCoordinator(error);
         if (RequestRules.IsTriedAgain(error))
         {
-            EndAttempt(_attempt, error, $"it answered {error}", mustPause: error != SessionError.NotCoordinator);
+            EndAttempt(_attempt, error, $"it returned {error}", mustPause: error != SessionError.NotCoordinator);
         }
         else if (_plan.ReplyType.IsInstanceOfType(reply))
         {
@@ -207,7 +206,7 @@ internal sealed class RequestActor : ReceiveActor, IWithTimers
         }
     }
 
-    /// <summary>The node that was asked may know who coordinates the group: that one is asked next, at once, but not in circles.</summary>
+    /// <summary>Follows a redirect to the group's coordinator at once, but only once between backoffs, to avoid loops.</summary>
     private bool FollowCoordinator()
     {
         if (_hasFollowed || _group is null || !_isAttemptOpen || _cluster.Contacts.CoordinatorOf(_group) is not { } coordinator || coordinator == _address)
@@ -217,7 +216,7 @@ internal sealed class RequestActor : ReceiveActor, IWithTimers
 
         _hasFollowed = true;
         _log.Failed(_address, SessionError.NotCoordinator, $"it is not the coordinator, {coordinator} is");
-        (_isAttemptOpen, _inRound) = (false, _round.Length);    // the next round begins with it
+        (_isAttemptOpen, _inRound) = (false, _round.Length);    // the next round starts with the coordinator
         Timers.Cancel(nameof(SilenceTick));
         BeginAttempt();
         return true;
@@ -237,7 +236,7 @@ internal sealed class RequestActor : ReceiveActor, IWithTimers
         }
 
         _cluster.Contacts.RememberCoordinator(_group, _address);
-        _inRound = _round.Length;   // the next round begins with it
+        _inRound = _round.Length;    // the next round starts with the coordinator
     }
 
     private void Fail(BrokerException error)
@@ -247,7 +246,7 @@ internal sealed class RequestActor : ReceiveActor, IWithTimers
         Context.Stop(Self);
     }
 
-    /// <param name="mustPause">Before the next address; otherwise only when all addresses were tried.</param>
+    /// <param name="mustPause">Whether to back off before the next address. Otherwise it backs off only after the last one.</param>
     private void EndAttempt(int attempt, SessionError error, string reason, bool mustPause, bool isHopeless = false)
     {
         if (attempt != _attempt || !_isAttemptOpen)
@@ -267,7 +266,7 @@ internal sealed class RequestActor : ReceiveActor, IWithTimers
         var isRoundOver = _inRound >= _round.Length;
         if (isRoundOver && error == SessionError.NotCoordinator)
         {
-            // It is a node that the view does not have.
+            // The coordinator must be a node that the view lacks.
             Context.Parent.Tell(ClusterActor.RenewView.Instance);
         }
 
@@ -281,7 +280,7 @@ internal sealed class RequestActor : ReceiveActor, IWithTimers
         }
     }
 
-    /// <param name="isNobodyThere">All addresses were tried, and none has a broker now.</param>
+    /// <param name="isNobodyThere">Whether all addresses were tried, and no broker responded.</param>
     private void Pause(bool isNobodyThere)
     {
         _hasFollowed = false;
@@ -311,7 +310,7 @@ internal sealed class RequestActor : ReceiveActor, IWithTimers
 
         if (_isAttemptOpen && _log.LastReason.Length == 0)
         {
-            _log.Failed(_address, SessionError.None, "no answer");
+            _log.Failed(_address, SessionError.None, "no response");
         }
 
         Fail(new BrokerTimeoutException(
@@ -324,10 +323,10 @@ internal sealed class RequestActor : ReceiveActor, IWithTimers
         Fail(new BrokerUnavailableException(_log.Trouble) { WasNeverAvailable = !_cluster.FirstContact.WasMade });
     }
 
-    /// <summary>The node of that attempt has said nothing for the connect timeout.</summary>
+    /// <summary>The attempt's node has not responded within the connect timeout.</summary>
     private sealed record SilenceTick(int Attempt) : IDeadLetterSuppression;
 
-    /// <summary>The pause is over.</summary>
+    /// <summary>The backoff has elapsed.</summary>
     private sealed record AttemptTick;
 
     private sealed record DeadlineTick;

@@ -6,7 +6,7 @@ namespace ActorBroker.Client.Connectors;
 /// <remarks>Thread-safe. Methods fail with <see cref="BrokerException"/>.</remarks>
 public sealed class CompactedTopic(BrokerClient client, string name, int partitions = 1)
 {
-    /// <summary>Small segments: the last one is not compacted, and readers go through all of it.</summary>
+    /// <summary>Segments are small, because the active one is not compacted and readers scan all of it.</summary>
     private static readonly Dictionary<string, string> Settings = new() { ["cleanup.policy"] = "compact", ["segment.bytes"] = "1048576" };
 
     public string Name => name;
@@ -62,7 +62,7 @@ public sealed class CompactedTopic(BrokerClient client, string name, int partiti
         }
         catch (UnknownTopicOrPartitionException)
         {
-            // As it is wanted.
+            // Already deleted.
         }
     }
 }

@@ -14,7 +14,7 @@ public sealed class ConnectorCatalog
     /// <summary>The worker group that broker nodes join.</summary>
     public const string DefaultGroup = "main";
 
-    /// <summary>Workers share out the partitions of the descriptions: so many can have work.</summary>
+    /// <summary>The partition count of the descriptions topic. Workers divide its partitions, so at most this many have work.</summary>
     private const int WorkersMax = 12;
     private const int NameLettersMax = 40;
     private readonly BrokerClient _client;
@@ -96,7 +96,7 @@ public sealed class ConnectorCatalog
     public ProducerRecord<string, string> RecordOf(string name, ConnectorStatus status) =>
         new(Statuses.Name, name, JsonSerializer.Serialize(status, ConnectorJson.Default.ConnectorStatus));
 
-    /// <returns>Null: it can name a connector, or a group.</returns>
+    /// <returns>Null if it is a valid connector or group name.</returns>
     internal static string? ProblemWith(string name) => IsName(name) ? null : $"'{name}' cannot be a name: use 1 to {NameLettersMax} lowercase letters, digits and hyphens";
 
     private static bool IsName(string name) => name.Length is > 0 and <= NameLettersMax && name.All(letter => letter is (>= 'a' and <= 'z') or (>= '0' and <= '9') or '-');

@@ -2,13 +2,13 @@ using Akka.Actor;
 
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>To the engine: the application's code has run, after partitions were assigned or revoked.</summary>
-/// <param name="Assigned">Null: partitions were revoked.</param>
-/// <param name="Error">Null: it has not failed.</param>
+/// <summary>To the engine: the application's rebalance callback has completed.</summary>
+/// <param name="Assigned">Null after a revocation.</param>
+/// <param name="Error">Null on success.</param>
 internal sealed record ApplicationCall(AssignedPartition[]? Assigned, BrokerException? Error)
 {
-    /// <summary>Runs the application's code apart from the actor, which hears when it is through.</summary>
-    /// <param name="what">Name of the option that the code was given with.</param>
+    /// <summary>Runs the callback outside the actor, and sends the actor its outcome.</summary>
+    /// <param name="what">The name of the callback's option, for errors.</param>
     public static void Begin(Func<Task> call, string what, AssignedPartition[]? assigned, IActorRef engine) => ApartAsync(call).PipeTo(
         engine,
         engine,

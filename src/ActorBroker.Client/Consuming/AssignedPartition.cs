@@ -5,9 +5,8 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>One partition from its assignment, or the last seek, until it is revoked or sought again: then another one takes its place,
-/// and what still comes for this one is dropped.</summary>
-/// <remarks>The first part is read by any thread; the second part belongs to the engine.</remarks>
+/// <summary>A partition's state from its assignment or last seek until its revocation or next seek. A seek creates a new instance, and late data for the old one is dropped.</summary>
+/// <remarks>Any thread may use the first part; the second belongs to the engine.</remarks>
 internal sealed class AssignedPartition(TopicPartition partition, Start start, int shareBytes)
 {
     private long _position = -1;
@@ -21,12 +20,12 @@ internal sealed class AssignedPartition(TopicPartition partition, Start start, i
 
     public TopicPartition Partition { get; } = partition;
 
-    /// <summary>Reading ends before it; null: never.</summary>
+    /// <summary>The exclusive end offset; null to read forever.</summary>
     public Offset? End { get; init; }
 
     public bool IsAtEnd => Position >= End;
 
-    /// <summary>Records of it are not given out any more. Never turns back.</summary>
+    /// <summary>Whether it was revoked or replaced, so that no more records are delivered. Never reset.</summary>
     public bool IsGone => _isGone;
 
     public bool IsPaused
@@ -38,21 +37,21 @@ internal sealed class AssignedPartition(TopicPartition partition, Start start, i
     /// <summary>Offset of the first record that does not count as processed; null until it is known, and after <see cref="VoidPosition"/>.</summary>
     public Offset? Position => Volatile.Read(ref _position) is var position and >= 0 && !_isPositionVoid ? new Offset(position) : null;
 
-    /// <summary>Null until the node has told it.</summary>
+    /// <summary>Null until the broker has reported it.</summary>
     public Offset? HighWatermark
     {
         get => Volatile.Read(ref _highWatermark) is var end and >= 0 ? new Offset(end) : null;
         set => Volatile.Write(ref _highWatermark, value?.Value ?? -1);
     }
 
-    /// <summary>Of the record that was given out last, where the consumer has retries.</summary>
+    /// <summary>The receipt of the last delivered record, if the consumer has retries.</summary>
     public Receipt? LastReceipt
     {
         get => _lastReceipt;
         set => _lastReceipt = value;
     }
 
-    /// <summary>Where the group was when it was assigned, if somebody wants to know; set before its first record is given out.</summary>
+    /// <summary>The committed offset found at assignment, if requested. Set before the first record is delivered.</summary>
     public CommittedOffset? FoundCommit { get; set; }
 
     public long? Lag => Position is { } position && HighWatermark is { } end ? Math.Max(0, end - position) : null;
@@ -60,7 +59,7 @@ internal sealed class AssignedPartition(TopicPartition partition, Start start, i
     /// <summary>The record before this offset has been given to the application.</summary>
     public void Yielded(Offset end) => Volatile.Write(ref _yieldedEnd, end.Value);
 
-    /// <summary>The position after everything that was given out, for a transaction that commits it; null until it is known.</summary>
+    /// <summary>Returns the offset after all delivered records, and marks it as sent to a transaction; null if unknown.</summary>
     public Offset? Send()
     {
         CountYielded();
@@ -68,10 +67,10 @@ internal sealed class AssignedPartition(TopicPartition partition, Start start, i
         return Position;
     }
 
-    /// <summary>Records were given out, and no transaction has their positions.</summary>
+    /// <summary>Whether records were delivered whose offsets no transaction has received.</summary>
     public bool HasUncounted => Volatile.Read(ref _yieldedEnd) > Volatile.Read(ref _sentEnd);
 
-    /// <summary>Everything that was given out counts as processed.</summary>
+    /// <summary>Counts all delivered records as processed.</summary>
     public void CountYielded() => MoveTo(new Offset(Volatile.Read(ref _yieldedEnd)));
 
     /// <summary>Forward only, and not beyond the end.</summary>
@@ -92,7 +91,7 @@ internal sealed class AssignedPartition(TopicPartition partition, Start start, i
 
     public void Withdraw() => _isGone = true;
 
-    /// <summary>The application wanted to go elsewhere when it was gone already: what was given out must not be committed as processed.</summary>
+    /// <summary>Discards the position after a seek on a revoked partition, so that the delivered records are not committed as processed.</summary>
     public void VoidPosition() => _isPositionVoid = true;
 
     // ---- the engine's part
@@ -100,19 +99,19 @@ internal sealed class AssignedPartition(TopicPartition partition, Start start, i
     /// <summary>How the position is to be found.</summary>
     public Start Start { get; set; } = start;
 
-    /// <summary>Told when the position is known.</summary>
+    /// <summary>Completed when the start offset is resolved.</summary>
     public TaskCompletionSource? Sought { get; set; }
 
-    /// <summary>Somebody looks for its position.</summary>
+    /// <summary>Whether a start offset lookup is running.</summary>
     public bool IsBeingResolved { get; set; }
 
     /// <summary>Where the next stream begins.</summary>
     public Offset NextFetch { get; set; } = Offset.None;
 
-    /// <summary>Last position that the group has of it.</summary>
+    /// <summary>The last offset committed.</summary>
     public Offset Committed { get; set; } = Offset.None;
 
-    /// <summary>0: none is open.</summary>
+    /// <summary>The ID of its open stream; 0 for none.</summary>
     public int Stream { get; set; }
 
     /// <summary>Node of the stream.</summary>
@@ -123,23 +122,23 @@ internal sealed class AssignedPartition(TopicPartition partition, Start start, i
     /// <summary>Received, oldest first.</summary>
     public LinkedList<Chunk> Chunks { get; } = new();
 
-    /// <summary>It has its turn in the queue of those that have something to give.</summary>
+    /// <summary>Whether it is in the round-robin queue of partitions with buffered data.</summary>
     public bool IsInTurn { get; set; }
 
-    /// <summary>Nothing is fetched until the application has been told why.</summary>
+    /// <summary>Whether fetching is suspended until the error has been reported to the application.</summary>
     public bool IsFaulted { get; set; }
 
-    /// <summary>It has been; when it asks for more all the same, it is tried again.</summary>
+    /// <summary>Whether the error was reported. Fetching resumes if the application polls again.</summary>
     public bool IsFaultTold { get; set; }
 
-    /// <summary>Its position is not looked for before the application has heard of it.</summary>
+    /// <summary>Delays the start offset lookup until the OnAssigned callback has completed.</summary>
     public bool IsHeld { get; set; }
 
     /// <summary>Pause before the stream is opened again.</summary>
     public TimeSpan Pause { get; set; }
 }
 
-/// <summary>Whole batches of one partition, as they came.</summary>
+/// <summary>Whole batches of one partition, as fetched.</summary>
 /// <param name="Next">Offset after the last one.</param>
 internal sealed record Chunk(AssignedPartition Of, ReadOnlyMemory<byte> Batches, Offset Next)
 {

@@ -4,12 +4,12 @@ using Akka.Actor;
 
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>An enumeration by the batch: records that wait are given out together, those of each partition in order. They come again unless <see cref="Finish"/> says that they are processed.</summary>
+/// <summary>Delivers all buffered records as one batch, in order per partition. They are redelivered unless <see cref="Finish"/> is called.</summary>
 /// <param name="ended">Called once.</param>
 internal sealed class BatchEnumerator<TKey, TValue>(
     IActorRef engine, ConsumerBoard board, ConsumerSettings settings, RecordCursor<TKey, TValue> cursor, Action ended, CancellationToken ct) : IAsyncDisposable
 {
-    /// <summary>Of chunks that go together, in bytes: more in one batch makes it later, not cheaper.</summary>
+    /// <summary>Stop adding chunks at this size: a larger batch adds latency without saving work.</summary>
     private const int EnoughBytes = 1 << 20;
 
     private readonly ChunkSource _chunks = new(engine, board, ct);
@@ -17,21 +17,21 @@ internal sealed class BatchEnumerator<TKey, TValue>(
 
     private bool _isFinished;
 
-    /// <summary>To be told once the batch before it is finished.</summary>
+    /// <summary>Thrown once the batch before it is finished.</summary>
     private BrokerException? _failure;
 
-    /// <summary>A larger batch comes in parts.</summary>
+    /// <summary>The maximum number of records in a batch.</summary>
     public int RecordsMax { get; set; } = int.MaxValue;
 
-    /// <summary>None: there are only records that nobody is to see.</summary>
+    /// <summary>Empty if the chunks hold only markers and aborted records.</summary>
     public IReadOnlyList<ConsumeResult<TKey, TValue>> Current { get; private set; } = [];
 
-    /// <summary>After the batch in hand.</summary>
+    /// <summary>The offsets after the current batch.</summary>
     public GroupProgress Progress
     {
         get
         {
-            var member = board.Member;    // first: partitions that are still there afterwards are its own
+            var member = board.Member;    // read first: partitions still assigned afterwards belong to this generation
             var positions = new Dictionary<TopicPartition, Offset>();
             foreach (var (chunk, next, _) in _parts.Where(part => part.Next is not null))
             {
@@ -51,7 +51,7 @@ internal sealed class BatchEnumerator<TKey, TValue>(
     /// <exception cref="BrokerException">InvalidBatch: the next records are damaged.</exception>
     public async Task<bool> MoveNextAsync()
     {
-        var failure = _isFinished ? _failure : null;    // otherwise the records before it come again
+        var failure = _isFinished ? _failure : null;    // otherwise the records before the failure are redelivered
         GiveBack();
         if (failure is not null)
         {
@@ -75,7 +75,7 @@ internal sealed class BatchEnumerator<TKey, TValue>(
         return true;
     }
 
-    /// <summary>The batch in hand is processed, and its positions are committed.</summary>
+    /// <summary>Marks the current batch as processed and committed.</summary>
     public void Finish()
     {
         _isFinished = true;
@@ -85,7 +85,7 @@ internal sealed class BatchEnumerator<TKey, TValue>(
         }
     }
 
-    /// <summary>Nobody knows whether its positions are committed: the group is asked where to go on.</summary>
+    /// <summary>Seeks to the committed offsets, after a commit with an unknown outcome.</summary>
     public void AskGroup()
     {
         foreach (var partition in _parts.Select(part => part.Chunk.Of.Partition).Distinct())
@@ -104,7 +104,7 @@ internal sealed class BatchEnumerator<TKey, TValue>(
         return ValueTask.CompletedTask;
     }
 
-    /// <summary>The last one first, as each goes before what its partition has.</summary>
+    /// <summary>Returns the chunks in reverse order, because each is put at the front of its partition's queue.</summary>
     private void GiveBack()
     {
         foreach (var (chunk, _, end) in Enumerable.Reverse(_parts))
@@ -142,7 +142,7 @@ internal sealed class BatchEnumerator<TKey, TValue>(
                 throw;
             }
 
-            _failure = unreadable;    // those before it first
+            _failure = unreadable;    // deliver the records before it first
             return false;
         }
 
@@ -150,8 +150,8 @@ internal sealed class BatchEnumerator<TKey, TValue>(
         return true;
     }
 
-    /// <summary>A chunk in hand.</summary>
-    /// <param name="Next">After the batch, where the chunk has anything of it.</param>
-    /// <param name="End">What becomes of it when the batch is finished.</param>
+    /// <summary>A chunk of the current batch.</summary>
+    /// <param name="Next">The offset after the chunk's last record in the batch; null if it has none.</param>
+    /// <param name="End">The chunk's state once the batch is finished.</param>
     private sealed record Part(Chunk Chunk, Offset? Next, ChunkState End);
 }

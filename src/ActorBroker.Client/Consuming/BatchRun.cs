@@ -2,12 +2,12 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>What a message with batches covers, by their heads alone.</summary>
+/// <summary>Finds the offset range of a run of batches from their headers alone.</summary>
 internal static class BatchRun
 {
     /// <param name="from">Offset that is expected next.</param>
     /// <param name="next">Offset after the last batch.</param>
-    /// <returns>False when these are not whole batches of rising offsets from there on.</returns>
+    /// <returns>False unless these are whole batches with increasing offsets, starting at the expected one.</returns>
     public static bool TryMeasure(ReadOnlySpan<byte> batches, Offset from, out Offset next)
     {
         next = from;
@@ -18,7 +18,7 @@ internal static class BatchRun
                 return false;
             }
 
-            // The first may begin before what was asked for, but none ends before it, and the log has them in order.
+            // The first batch may begin before the requested offset, but must end after it. Later batches must not overlap.
             if (batch.NextOffset <= next || (at > 0 && batch.BaseOffset < next))
             {
                 return false;

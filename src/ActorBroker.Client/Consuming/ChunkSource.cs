@@ -2,10 +2,10 @@ using Akka.Actor;
 
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>Where an enumeration has its chunks from: the consumer's engine, which gives one at a time, and more to who asks for more.</summary>
+/// <summary>Takes chunks from the consumer's engine for an enumeration.</summary>
 internal sealed class ChunkSource(IActorRef engine, ConsumerBoard board, CancellationToken ct)
 {
-    /// <param name="returned">The one before, if it is not given back yet.</param>
+    /// <param name="returned">The previous chunk, unless it was already returned.</param>
     /// <returns>Null: there is nothing more.</returns>
     public Task<Chunk?> TakeAsync(ReturnedChunk? returned)
     {
@@ -13,8 +13,8 @@ internal sealed class ChunkSource(IActorRef engine, ConsumerBoard board, Cancell
         return Ask(new TakeCommand(reply, returned), reply);
     }
 
-    /// <summary>Another one besides those in hand.</summary>
-    /// <returns>Null: none waits now.</returns>
+    /// <summary>Takes another chunk without returning the current ones.</summary>
+    /// <returns>Null if none is buffered.</returns>
     public Task<Chunk?> TakeMoreAsync()
     {
         var reply = NewReply();

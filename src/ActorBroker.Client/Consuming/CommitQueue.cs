@@ -8,7 +8,7 @@ using Akka.Event;
 
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>Who commits: a member of a generation, or nobody in particular.</summary>
+/// <summary>The generation and member ID that a commit is sent with.</summary>
 internal sealed record GroupIdentity(int Generation, string MemberId)
 {
     public static readonly GroupIdentity Nobody = new(-1, "");
@@ -25,8 +25,8 @@ internal sealed class CommitQueue(ClusterAccess cluster, ConsumerSettings settin
 
     public bool IsIdle => _sent is null;
 
-    /// <param name="offsets">None: <paramref name="done"/> is told when everything before has an outcome.</param>
-    /// <param name="done">Told the outcome; null: stored.</param>
+    /// <param name="offsets">If empty, <paramref name="done"/> is called once all earlier commits have completed.</param>
+    /// <param name="done">Called with the error, or null on success.</param>
     public void Add(
         ImmutableArray<(TopicPartition Partition, Offset Offset)> offsets, Action<BrokerException?> done, IReadOnlyDictionary<TopicPartition, string>? metadata = null)
     {
@@ -35,8 +35,8 @@ internal sealed class CommitQueue(ClusterAccess cluster, ConsumerSettings settin
     }
 
     /// <summary>Commits the positions that have moved.</summary>
-    /// <param name="isEverything">Also those that the group is believed to have.</param>
-    /// <param name="done">Told the outcome; null: stored.</param>
+    /// <param name="isEverything">Also commits positions that equal the last committed offset.</param>
+    /// <param name="done">Called with the error, or null on success.</param>
     public void AddPositions(IEnumerable<AssignedPartition> partitions, bool isEverything, Action<BrokerException?> done)
     {
         ImmutableArray<(AssignedPartition Of, Offset Position)> moved = [.. partitions
@@ -53,10 +53,10 @@ internal sealed class CommitQueue(ClusterAccess cluster, ConsumerSettings settin
         });
     }
 
-    /// <summary>Whether what was sent last may be sent once more.</summary>
+    /// <summary>Whether the commit in flight may be retried.</summary>
     public bool MayRepeat => _repeats < RepeatsMax;
 
-    /// <summary>Sends it once more, as whom the group knows the member now.</summary>
+    /// <summary>Retries the commit in flight with the member's current epoch.</summary>
     public void Repeat()
     {
         _repeats++;
@@ -66,7 +66,7 @@ internal sealed class CommitQueue(ClusterAccess cluster, ConsumerSettings settin
         }
     }
 
-    /// <summary>The answer to what was sent last.</summary>
+    /// <summary>Completes the commit in flight, and sends the next.</summary>
     public void OnDone(CommitDone done)
     {
         var job = _sent;
@@ -76,7 +76,7 @@ internal sealed class CommitQueue(ClusterAccess cluster, ConsumerSettings settin
         SendNext();
     }
 
-    /// <summary>What was not sent or not answered has failed.</summary>
+    /// <summary>Fails the commit in flight and all queued ones.</summary>
     public void End(BrokerException error)
     {
         Job[] open = [.. _sent is null ? _jobs : _jobs.Prepend(_sent)];
@@ -138,5 +138,5 @@ internal sealed class CommitQueue(ClusterAccess cluster, ConsumerSettings settin
         ImmutableArray<(TopicPartition Partition, Offset Offset)> Offsets, Action<BrokerException?> Done, IReadOnlyDictionary<TopicPartition, string>? Metadata);
 }
 
-/// <summary>The commit under way has ended.</summary>
+/// <summary>The commit in flight has completed.</summary>
 internal sealed record CommitDone(BrokerException? Error) : IDeadLetterSuppression;

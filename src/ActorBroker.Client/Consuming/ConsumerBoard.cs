@@ -3,7 +3,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>What the engine shows to other threads.</summary>
+/// <summary>The consumer state that the engine shares with other threads.</summary>
 internal sealed class ConsumerBoard
 {
     private readonly TaskCompletionSource<BrokerException?> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -19,21 +19,21 @@ internal sealed class ConsumerBoard
         set => _assigned = value;
     }
 
-    /// <summary>As whom the group knows the consumer; written by the engine only.</summary>
+    /// <summary>The consumer's identity in the group. Written by the engine only.</summary>
     public GroupIdentity Member
     {
         get => _member;
         set => _member = value;
     }
 
-    /// <summary>Records that were given out, and whose positions nobody has committed, were taken away by the group: they come again, to whoever has their partitions.</summary>
+    /// <summary>Whether a partition was revoked with delivered but uncommitted records. Its next owner receives them again.</summary>
     public bool HasLost
     {
         get => _hasLost;
         set => _hasLost = value;
     }
 
-    /// <summary>The group takes it away.</summary>
+    /// <summary>Marks a partition as revoked.</summary>
     public void TakeAway(AssignedPartition partition)
     {
         HasLost |= partition.HasUncounted && Member != GroupIdentity.Nobody;
@@ -43,7 +43,7 @@ internal sealed class ConsumerBoard
     /// <summary>There is nothing more to read.</summary>
     public bool IsAtEnd => Assigned.Count > 0 && Assigned.Values.All(partition => partition.IsAtEnd);
 
-    /// <summary>The engine's end: null when it was asked to.</summary>
+    /// <summary>Completes when the engine stops: with the error, or null after a normal close.</summary>
     public Task<BrokerException?> Ended => _ended.Task;
 
     public void End(BrokerException? why) => _ended.TrySetResult(why);

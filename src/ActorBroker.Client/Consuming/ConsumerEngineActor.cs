@@ -8,8 +8,7 @@ using Akka.Event;
 
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>What stands behind one <see cref="Consumer{TKey, TValue}"/>: owner of its partitions, their streams and positions, its place in
-/// the group, and its commits.</summary>
+/// <summary>Implements one <see cref="Consumer{TKey, TValue}"/>: owns its partitions, fetch streams, positions, group membership and commits.</summary>
 internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposable
 {
     private static readonly TimeSpan LeavePatience = TimeSpan.FromSeconds(6);
@@ -89,7 +88,7 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
 
     public void Dispose() => _ended.Dispose();
 
-    /// <summary>There is no going on after a bug: positions may be wrong.</summary>
+    /// <summary>An unexpected exception closes the consumer, because its positions may be wrong.</summary>
     protected override void PreRestart(Exception reason, object message) =>
         Close(new BrokerException(SessionError.None, false, $"The consumer failed: {reason.Message}", reason));
 
@@ -139,7 +138,7 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
         }
     }
 
-    // ---- giving records out
+    // ---- delivering records
 
     private void OnTake(TakeCommand take)
     {
@@ -308,7 +307,7 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
         partition is { Stream: 0, IsFaulted: false } && partition.NextFetch != Offset.None
         && _cluster.View.Topics.TryGetValue(partition.Partition.Topic, out var topic) && topic.Error == SessionError.UnknownTopicOrPartition;
 
-    /// <summary>Without somebody's doing something the same stream would end in the same way again.</summary>
+    /// <summary>Whether reopening the stream would fail in the same way.</summary>
     private bool IsHopeless(SessionError error) => error switch
     {
         SessionError.UnknownTopicOrPartition => !_place.IsTaken,
@@ -380,7 +379,7 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
     {
         if (done.Error?.Error == SessionError.StaleMemberEpoch && _commits.MayRepeat)
         {
-            _place.TellRefusal(done.Error);    // its next heartbeat tells the epoch
+            _place.TellRefusal(done.Error);    // the next heartbeat returns the current epoch
             Timers.StartSingleTimer(new RepeatTick(), new RepeatTick(), RepeatPause);
         }
         else
@@ -433,7 +432,7 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
         Serve();
     }
 
-    /// <summary>Takes partitions away, in the steps that <see cref="Revocation"/> names.</summary>
+    /// <summary>Revokes partitions, in the steps that <see cref="Revocation"/> lists.</summary>
     /// <param name="only">Null: all.</param>
     private void Revoke(bool areLost, bool mayWait, Action then, ImmutableArray<TopicPartition>? only = null)
     {
@@ -511,7 +510,7 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
         }
     }
 
-    /// <summary>After all commits have their outcome: they belong to the generation that ends.</summary>
+    /// <summary>Waits for the pending commits, which belong to the ending generation.</summary>
     private void EndRevocation() => _commits.Add([], _ => Finish());
 
     private void Finish()
@@ -523,7 +522,7 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
         revocation.Then();
     }
 
-    /// <summary>Who has given up everything is nobody to the group until it hears from it again.</summary>
+    /// <summary>After a full revocation, the consumer has no group identity until its next assignment.</summary>
     private void EndMembership(bool isPart)
     {
         if (!isPart)
@@ -559,7 +558,7 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
         Serve();
     }
 
-    // ---- the end
+    // ---- closing
 
     private void OnClose()
     {
@@ -572,7 +571,7 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
         _isClosing = true;
     }
 
-    /// <summary>After the last commit has its outcome.</summary>
+    /// <summary>Leaves the group once the last commit has completed.</summary>
     private void Leave() => _commits.Add([], _ => LeaveGroup());
 
     private void LeaveGroup()

@@ -14,10 +14,9 @@ internal sealed class ConsumerEnumerator<TKey, TValue>(
     private ConsumeResult<TKey, TValue>? _current;
     private bool _isOver;
 
-    /// <summary>The record in hand.</summary>
     public ConsumeResult<TKey, TValue> Current => _current ?? throw new InvalidOperationException("There is no current record.");
 
-    /// <summary>Of the record in hand.</summary>
+    /// <summary>The partition of the current record.</summary>
     public AssignedPartition? CurrentOf => cursor.Chunk?.Of;
 
     public ValueTask<bool> MoveNextAsync() => handBack is null ? Next() : NextAfterHandingBack(handBack);
@@ -42,7 +41,7 @@ internal sealed class ConsumerEnumerator<TKey, TValue>(
         return TryNext() ? new ValueTask<bool>(true) : Fetch();
     }
 
-    /// <summary>Records that have failed before the application has seen them are handed back, too.</summary>
+    /// <summary>Forwards the current record if it failed. Records that cannot be deserialized are forwarded without being delivered.</summary>
     private async ValueTask<bool> NextAfterHandingBack(HandBack to)
     {
         do
@@ -62,7 +61,7 @@ internal sealed class ConsumerEnumerator<TKey, TValue>(
         return true;
     }
 
-    /// <summary>The record in hand was processed.</summary>
+    /// <summary>Counts the current record as processed.</summary>
     private void CountCurrent()
     {
         if (_current is { } current)

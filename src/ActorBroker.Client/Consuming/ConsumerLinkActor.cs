@@ -4,7 +4,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>One consumer's session with one node, from opening to end. Its parent, the engine, opens another one then.</summary>
+/// <summary>One consumer session with one node. When it ends, the engine, its parent, opens another.</summary>
 internal sealed class ConsumerLinkActor : ReceiveActor, IWithTimers
 {
     private readonly NodeId _id;
@@ -60,5 +60,5 @@ internal sealed class ConsumerLinkActor : ReceiveActor, IWithTimers
 /// <summary>From a link: streams may be opened.</summary>
 internal sealed record LinkOpened(NodeId Node, int CreditBytesMax);
 
-/// <summary>From a link, its last word: all of its streams are over.</summary>
+/// <summary>A link's last message: all its streams have ended.</summary>
 internal sealed record LinkClosed(NodeId Node, SessionError Error, string Reason);

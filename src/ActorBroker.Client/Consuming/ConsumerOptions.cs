@@ -16,7 +16,7 @@ public sealed record ConsumerOptions<TKey, TValue>
     /// <summary>For logs and metrics of the nodes.</summary>
     public string? ClientId { get; init; }
 
-    /// <summary>Null: the usual one of the type, see <see cref="Deserializers"/>.</summary>
+    /// <summary>Null for the type's default; see <see cref="Deserializers"/>.</summary>
     public IDeserializer<TKey>? KeyDeserializer { get; init; }
 
     /// <inheritdoc cref="KeyDeserializer"/>

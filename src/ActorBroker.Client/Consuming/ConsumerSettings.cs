@@ -7,10 +7,10 @@ using Akka.Configuration;
 
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>actorbroker.client.consumer and the options of one consumer, put together. reference.conf documents each.</summary>
+/// <summary>The <c>actorbroker.client.consumer</c> settings merged with one consumer's options. reference.conf documents each.</summary>
 /// <param name="GroupId">"" for none.</param>
 /// <param name="InstanceId">"" for none.</param>
-/// <param name="CommitInterval">Null: only when the application says so.</param>
+/// <param name="CommitInterval">Null for manual commits.</param>
 /// <param name="Assignors">Kafka's names, the preferred first.</param>
 internal sealed record ConsumerSettings(
     string GroupId,
@@ -27,7 +27,7 @@ internal sealed record ConsumerSettings(
 {
     public const int BufferBytesMin = 64 * ByteSizes.KiB;
 
-    /// <summary>A stream's share of the buffer: below, small reads cost more than they bring; above, nothing gets faster.</summary>
+    /// <summary>Bounds a stream's share of the buffer: smaller fetches are inefficient, and larger ones gain nothing.</summary>
     public const int ShareBytesMin = 64 * ByteSizes.KiB;
 
     /// <inheritdoc cref="ShareBytesMin"/>
@@ -40,28 +40,28 @@ internal sealed record ConsumerSettings(
 
     public GroupProtocol GroupProtocol { get; init; }
 
-    /// <summary>Kafka's name of the one that the broker is asked for; null: its usual one.</summary>
+    /// <summary>The server-side assignor to request (KIP-848); null for the broker's default.</summary>
     public string? ServerAssignor { get; init; }
 
     public Func<ImmutableArray<TopicPartition>, Task>? OnAssigned { get; init; }
 
     public Func<PartitionsRevoked, Task>? OnRevoked { get; init; }
 
-    /// <summary>A rebalance waits until the record in hand was processed. False where <see cref="OnRevoked"/> takes care of that.</summary>
+    /// <summary>Whether a rebalance waits for the current record to be processed. False if <see cref="OnRevoked"/> does the waiting.</summary>
     public bool WaitsForApplication { get; init; } = true;
 
-    /// <summary>Null: the group's retries are not this consumer's concern.</summary>
+    /// <summary>Null if the consumer has no retries.</summary>
     public string? RetryTopic { get; init; }
 
-    /// <summary>Told, inside the engine, of each partition whose first position was found, before its first record. Says where reading begins.</summary>
+    /// <summary>Called in the engine when a partition's start offset is first resolved, before its first record. Returns the offset to read from.</summary>
     public Func<AssignedPartition, Offset>? OnCommitFound { get; init; }
 
     public bool HasGroup => GroupId.Length > 0;
 
-    /// <summary>Positions are committed without the application's asking.</summary>
+    /// <summary>Whether offsets are committed automatically.</summary>
     public bool CommitsItself => HasGroup && (CommitInterval is not null || Delivery == Delivery.AtMostOnce);
 
-    /// <summary>What is in the retry topic was put there for this group, also if that was before it had a position there.</summary>
+    /// <summary>The retry topic always resets to earliest: all its records are for this group, even those written before its first commit.</summary>
     public OffsetReset ResetOf(TopicPartition partition) => partition.Topic == RetryTopic ? OffsetReset.Earliest : OffsetReset;
 
     public int ShareBytes(int partitions) => Math.Clamp(BufferBytes / Math.Max(1, partitions), ShareBytesMin, ShareBytesMax);

@@ -7,11 +7,9 @@ public enum GroupAssignor
     /// <summary>The broker's default: uniform and sticky. In a classic group, <see cref="Range"/>.</summary>
     Automatic,
 
-    /// <summary>Of each topic, each member gets a range of partitions. Partitions of the same number in topics of the same size meet in
-    /// one member.</summary>
+    /// <summary>Gives each member a range of each topic's partitions. Topics with equal partition counts are co-partitioned.</summary>
     Range,
 
-    /// <summary>Partitions are dealt one by one: members have numbers of partitions that differ by at most one, if they all subscribe to the
-    /// same topics.</summary>
+    /// <summary>Assigns partitions in turn. If all members have the same subscription, their partition counts differ by at most one.</summary>
     RoundRobin,
 }

@@ -4,11 +4,11 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>How far a member of a group has come.</summary>
-/// <param name="InstanceId">Of a static member; "" for none.</param>
+/// <summary>A group member's offsets and identity, for a transactional commit.</summary>
+/// <param name="InstanceId">The static member's ID, or empty.</param>
 /// <param name="Positions">Offsets of the next records to read.</param>
 internal sealed record GroupProgress(string GroupId, string InstanceId, GroupIdentity Member, ImmutableArray<(TopicPartition Partition, Offset Position)> Positions)
 {
-    /// <summary>Whether the group has taken partitions away, by now, with records that were given out: they come again, elsewhere or here.</summary>
+    /// <summary>Whether a partition with delivered records has since been revoked, so that they will be redelivered.</summary>
     public Func<bool> IsLost { get; init; } = static () => false;
 }

@@ -1,16 +1,16 @@
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>The application's side of the engine: who waits for a chunk, and what it is told instead of one.</summary>
+/// <summary>Completes the application's pending poll with a chunk or an error.</summary>
 /// <remarks>Runs inside the engine actor.</remarks>
 internal sealed class HandOut(TurnQueue turns)
 {
     private readonly Queue<(AssignedPartition? Of, BrokerException Error)> _faults = new();
     private TaskCompletionSource<Chunk?>? _waiting;
 
-    /// <summary>The application has a chunk, and perhaps a record, in hand.</summary>
+    /// <summary>Whether the application holds a chunk, and may be processing a record.</summary>
     public bool IsBusy { get; private set; }
 
-    /// <summary>A chunk whose end is being committed, before it is given out.</summary>
+    /// <summary>At-most-once delivery: the chunk whose end offset is being committed before delivery.</summary>
     public Chunk? BeingCommitted { get; private set; }
 
     private bool IsWaiting => _waiting is { Task.IsCompleted: false };
@@ -27,8 +27,8 @@ internal sealed class HandOut(TurnQueue turns)
         _waiting = null;
     }
 
-    /// <summary>Another chunk for who has some in hand.</summary>
-    /// <param name="reply">Null: none waits.</param>
+    /// <summary>Gives another chunk to an application that already holds some.</summary>
+    /// <param name="reply">Completed with null if none is buffered.</param>
     public void GiveMore(TaskCompletionSource<Chunk?> reply, bool mayGive)
     {
         var chunk = mayGive ? turns.Take() : null;
@@ -38,14 +38,14 @@ internal sealed class HandOut(TurnQueue turns)
         }
     }
 
-    /// <summary>The application is to be told once.</summary>
-    /// <param name="of">Null: it is not about one partition.</param>
+    /// <summary>Queues an error, to be thrown to the application once.</summary>
+    /// <param name="of">Null unless the error concerns one partition.</param>
     public void Fault(AssignedPartition? of, BrokerException error) => _faults.Enqueue((of, error));
 
-    /// <summary>No broker has ever answered: who waits now hears of it, and who comes later does when it is found again.</summary>
+    /// <summary>Fails the pending poll because no broker has ever responded. A later poll fails when the next attempt does.</summary>
     public void TellUnavailable(BrokerUnavailableException error) => _waiting?.TrySetException(error);
 
-    /// <summary>Tells the application of a fault, or gives it the next chunk, if it waits and there is one.</summary>
+    /// <summary>Completes the pending poll, if any, with a queued error or the next chunk.</summary>
     public void Serve()
     {
         if (IsWaiting && !TellFault() && turns.Take() is { } chunk)
@@ -66,7 +66,7 @@ internal sealed class HandOut(TurnQueue turns)
         return BeingCommitted = turns.Take();
     }
 
-    /// <param name="isStored">False: it must not be seen yet.</param>
+    /// <param name="isStored">False if the commit failed, so that the chunk must not be delivered yet.</param>
     public void EndCommit(bool isStored)
     {
         var chunk = BeingCommitted;
@@ -87,8 +87,8 @@ internal sealed class HandOut(TurnQueue turns)
         }
     }
 
-    /// <summary>Nothing more comes.</summary>
-    /// <param name="why">Null: the application has said so.</param>
+    /// <summary>Ends the enumeration.</summary>
+    /// <param name="why">Null for a normal end.</param>
     public void End(BrokerException? why)
     {
         if (why is null)
@@ -107,7 +107,7 @@ internal sealed class HandOut(TurnQueue turns)
         {
             if (fault.Of is { IsGone: true })
             {
-                continue;    // it was sought again meanwhile
+                continue;    // a seek or revocation has superseded it
             }
 
             if (_waiting!.TrySetException(fault.Error))

@@ -10,7 +10,7 @@ public static class Nacking
 {
     /// <summary>Retries the record later. After its last attempt it becomes a dead letter.</summary>
     /// <param name="reason">For the dead letter: 1,000 characters are kept.</param>
-    /// <param name="after">Instead of the delay that the settings have for this attempt; one above the retry topic's <c>delivery.delay.max.ms</c> counts as that.</param>
+    /// <param name="after">Overrides this attempt's configured delay. It is capped at the retry topic's <c>delivery.delay.max.ms</c>.</param>
     public static void Nack<TKey, TValue>(this ConsumeResult<TKey, TValue> record, string reason = "", TimeSpan? after = null) =>
         Fail(record, new RecordFailure(reason ?? "", Delay: after));
 

@@ -3,10 +3,10 @@ namespace ActorBroker.Client;
 /// <summary>Where to start without a valid committed offset, like <c>auto.offset.reset</c>.</summary>
 public enum OffsetReset
 {
-    /// <summary>At the first record that is still there.</summary>
+    /// <summary>At the log start offset.</summary>
     Earliest,
 
-    /// <summary>At the next record to come.</summary>
+    /// <summary>At the end of the log.</summary>
     Latest,
 
     /// <summary>Enumeration throws <see cref="OffsetOutOfRangeException"/> until the application seeks.</summary>

@@ -4,13 +4,13 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Client;
 
-/// <summary>Records of a partition, a stretch at a time, for who reads here and there and needs no consumer.</summary>
+/// <summary>Reads offset ranges of a partition without a consumer, for random access.</summary>
 internal static class PartitionRecords
 {
     private const int StretchBytes = 256 * ByteSizes.KiB;
 
-    /// <summary>Reads a stretch. Where the log begins behind <paramref name="from"/>, the stretch is that gap.</summary>
-    /// <returns>Its records, and where it ends: at <paramref name="from"/> if there is nothing to read now.</returns>
+    /// <summary>Reads one fetch's worth of records. If the log starts after <paramref name="from"/>, returns that gap without records.</summary>
+    /// <returns>The records and the next offset, which equals <paramref name="from"/> if nothing is available.</returns>
     /// <exception cref="OffsetOutOfRangeException">The partition ends before that offset.</exception>
     public static async Task<(IReadOnlyList<RawRecord> Records, Offset End)> ReadRecordsAsync(
         this BrokerAdmin admin, PartitionBatches batches, Offset from, CancellationToken ct)

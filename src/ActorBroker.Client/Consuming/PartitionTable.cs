@@ -9,9 +9,9 @@ using Akka.Event;
 
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>The engine's partitions: which are assigned, where reading them begins, what is wrong with them.</summary>
+/// <summary>The engine's assigned partitions, with their start offsets and errors.</summary>
 /// <remarks>Runs inside the engine actor.</remarks>
-/// <param name="pause">Before positions that could not be found are looked for again.</param>
+/// <param name="pause">The backoff after a failed offset lookup.</param>
 internal sealed class PartitionTable(
     ConsumerBoard board,
     ConsumerSettings settings,
@@ -28,14 +28,14 @@ internal sealed class PartitionTable(
     private readonly IActorRef _self = context.Self;
     private readonly Reminder _reminder = new();
 
-    /// <summary>A group assigns them: what is missing may come yet.</summary>
+    /// <summary>Whether a group assigns the partitions. An unknown partition is then retried, because metadata may be stale.</summary>
     public bool IsOfGroup { get; set; }
 
     public IReadOnlyCollection<AssignedPartition> All => _assigned.Values;
 
     public AssignedPartition? Find(TopicPartition partition) => _assigned.GetValueOrDefault(partition);
 
-    /// <returns>What is to be replaced; null: it is not assigned, or is being revoked, and has no position from now on.</returns>
+    /// <returns>The state to replace; null if the partition is not assigned or is being revoked, which also discards its position.</returns>
     public AssignedPartition? BeginSeek(TopicPartition partition)
     {
         var found = Find(partition);
@@ -73,7 +73,7 @@ internal sealed class PartitionTable(
         var next = reset == OffsetReset.Earliest ? ended.LogStart : ended.HighWatermark;
         if (next <= wanted)
         {
-            Replace(partition, PositionFinder.AfterReset(reset));   // the log has become shorter
+            Replace(partition, PositionFinder.AfterReset(reset));    // the log was truncated
             Resolve();
             return;
         }
@@ -121,7 +121,7 @@ internal sealed class PartitionTable(
 
     private void Publish() => board.Assigned = _assigned.ToFrozenDictionary();
 
-    /// <summary>Another one takes its place.</summary>
+    /// <summary>Replaces a partition's state, for a seek.</summary>
     public AssignedPartition Replace(AssignedPartition old, Start start)
     {
         old.Withdraw();
@@ -139,7 +139,7 @@ internal sealed class PartitionTable(
         return next;
     }
 
-    /// <summary>Looks for the positions that are not known.</summary>
+    /// <summary>Looks up the start offsets that are still unknown.</summary>
     public void Resolve()
     {
         ImmutableArray<AssignedPartition> open = [.. _assigned.Values.Where(partition =>
@@ -231,8 +231,8 @@ internal sealed class PartitionTable(
     }
 }
 
-/// <summary>An answer of <see cref="PositionFinder"/>, or its failure.</summary>
+/// <summary>The result of <see cref="PositionFinder"/>, or its failure.</summary>
 internal sealed record PositionsFound(ImmutableArray<AssignedPartition> For, ImmutableArray<FoundStart> Found, Exception? Error) : IDeadLetterSuppression;
 
-/// <summary>Timer: look for positions again.</summary>
+/// <summary>Timer: retry the start offset lookup.</summary>
 internal sealed record ResolveTick;

@@ -4,11 +4,11 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>Turns a <see cref="Start"/> into an offset: asks the group, then the leaders.</summary>
+/// <summary>Resolves a <see cref="Start"/> to an offset, with OffsetFetch and then ListOffsets.</summary>
 internal sealed class PositionFinder(BrokerAdmin admin, ConsumerSettings settings)
 {
-    /// <summary>An answer for each partition, in no order.</summary>
-    /// <exception cref="BrokerException">One of them cannot be found, for now or ever.</exception>
+    /// <summary>Returns a result for each partition, in any order.</summary>
+    /// <exception cref="BrokerException">A lookup failed.</exception>
     public async Task<ImmutableArray<FoundStart>> Find(IReadOnlyCollection<(TopicPartition Partition, Start Start)> wanted, CancellationToken ct)
     {
         var found = ImmutableArray.CreateBuilder<FoundStart>(wanted.Count);
@@ -79,10 +79,10 @@ internal sealed class PositionFinder(BrokerAdmin admin, ConsumerSettings setting
     }
 }
 
-/// <param name="Committed">What the group has; <see cref="Offset.None"/> for nothing, or not asked for.</param>
-/// <param name="Error">There is no such offset, and there will be none.</param>
+/// <param name="Committed">The committed offset; <see cref="Offset.None"/> if there is none or it was not requested.</param>
+/// <param name="Error">A permanent failure to find the offset.</param>
 internal sealed record FoundStart(TopicPartition Partition, Offset Position, Offset Committed, BrokerException? Error)
 {
-    /// <summary>What was committed with <see cref="Committed"/>.</summary>
+    /// <summary>The metadata stored with <see cref="Committed"/>.</summary>
     public string Metadata { get; init; } = "";
 }

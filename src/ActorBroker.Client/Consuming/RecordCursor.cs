@@ -5,13 +5,12 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>Turns a chunk's bytes into results, one batch at a time. Control batches, aborted transactions, and records below the position, are
-/// left out.</summary>
+/// <summary>Decodes a chunk into results, one batch at a time. Skips control batches, aborted transactions and records before the position.</summary>
 /// <remarks>Owner: one enumeration.</remarks>
-/// <param name="retryTopic">Of a consumer with retries: each result has a receipt, and one that a deserializer does not take has failed for good.</param>
+/// <param name="retryTopic">Set if the consumer has retries. Each result then has a receipt, and a deserialization error is a final failure of that record.</param>
 internal sealed class RecordCursor<TKey, TValue>(IDeserializer<TKey> keys, IDeserializer<TValue> values, string? retryTopic = null)
 {
-    private const int KeptMax = 64 * 1024;   // a batch of more records than this does not leave its array behind
+    private const int KeptMax = 64 * 1024;    // the list's array is released after a batch with more records
 
     private readonly List<ConsumeResult<TKey, TValue>> _decoded = [];
     private int _next;
@@ -31,8 +30,8 @@ internal sealed class RecordCursor<TKey, TValue>(IDeserializer<TKey> keys, IDese
     }
 
     /// <summary>Null at the end of the chunk.</summary>
-    /// <exception cref="RecordFormatException">A deserializer does not take the bytes; again and again at that record.</exception>
-    /// <exception cref="BrokerException">InvalidBatch: the bytes are damaged, or their producer wrote records that nobody can read.</exception>
+    /// <exception cref="RecordFormatException">Deserialization failed. Every further call throws at the same record.</exception>
+    /// <exception cref="BrokerException">InvalidBatch: the batch is corrupt, or its producer wrote malformed records.</exception>
     public ConsumeResult<TKey, TValue>? Next()
     {
         while (Chunk is { } chunk)
@@ -124,7 +123,7 @@ internal sealed class RecordCursor<TKey, TValue>(IDeserializer<TKey> keys, IDese
         }
         catch (Exception cause)
         {
-            // Whatever a deserializer throws: the records before this one are given out first.
+            // Deserializers may throw anything. Defer it, so that the earlier records are delivered first.
             _failure = new RecordFormatException($"{chunk.Of.Partition}, offset {record.Offset}: the {what} cannot be read: {cause.Message}", cause);
         }
     }
@@ -143,7 +142,7 @@ internal sealed class RecordCursor<TKey, TValue>(IDeserializer<TKey> keys, IDese
         if (typeof(T) == typeof(ReadOnlyMemory<byte>) && ReferenceEquals(deserializer, Deserializers.Memory)
             && chunk.Batches.Span.Overlaps(bytes.Span, out var at))
         {
-            // The chunk is garbage collected and never written again, so what stands in it need not be copied.
+            // The chunk is garbage collected and never reused, so a slice of it needs no copy.
             var there = chunk.Batches.Slice(at, bytes.Span.Length);
             return Unsafe.As<ReadOnlyMemory<byte>, T>(ref there);
         }

@@ -1,17 +1,17 @@
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>Partitions are being given up, in steps: the record in hand is processed, positions are committed, the application is told.</summary>
-/// <param name="isPart">The others are read on.</param>
+/// <summary>A revocation in progress. Its steps: wait for the current record, commit the offsets, call OnRevoked.</summary>
+/// <param name="isPart">Whether the consumer keeps its other partitions.</param>
 internal sealed class Revocation(IReadOnlyList<AssignedPartition> partitions, bool isPart, bool areLost, Action then)
 {
     public IReadOnlyList<AssignedPartition> Partitions => partitions;
 
     public bool IsPart => isPart;
 
-    /// <summary>Somebody else may have them already.</summary>
+    /// <summary>Whether another member may already own the partitions.</summary>
     public bool AreLost { get; set; } = areLost;
 
-    /// <summary>For the application to be through with the record in hand.</summary>
+    /// <summary>Whether it waits for the application to finish the current record.</summary>
     public bool IsWaiting { get; set; }
 
     public Action Then { get; set; } = then;

@@ -11,10 +11,10 @@ public readonly record struct Start
         Value = value;
     }
 
-    /// <summary>At the first record that is still there.</summary>
+    /// <summary>At the log start offset.</summary>
     public static Start Earliest { get; } = new(StartKind.Earliest, 0);
 
-    /// <summary>At the next record to come.</summary>
+    /// <summary>At the end of the log.</summary>
     public static Start Latest { get; } = new(StartKind.Latest, 0);
 
     /// <summary>At the committed offset, or otherwise by <see cref="OffsetReset"/>. The default.</summary>
@@ -33,7 +33,7 @@ public readonly record struct Start
         return new Start(StartKind.At, offset.Value);
     }
 
-    /// <summary>At the first record of that time or later; when there is none, at the next record to come.</summary>
+    /// <summary>At the first record at or after that time, or at the end of the log if there is none.</summary>
     public static Start AtTimestamp(DateTimeOffset time) => new(StartKind.AtTimestamp, time.ToUnixTimeMilliseconds());
 
     public override string ToString() => Kind switch

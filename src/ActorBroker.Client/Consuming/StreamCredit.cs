@@ -1,19 +1,18 @@
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>The account of one partition's buffer: what is held here and what the node may still send never exceed the share together,
-/// except by the one batch that a node sends on its last byte of credit.</summary>
+/// <summary>Flow control for one partition. Buffered bytes plus outstanding credit never exceed its share of the buffer, except by the one batch that a node may send on its last byte of credit.</summary>
 internal sealed class StreamCredit(int shareBytes)
 {
     private long _atNode;
 
-    /// <summary>What the node and the application may have of the stream together.</summary>
+    /// <summary>The limit on buffered bytes plus outstanding credit.</summary>
     public int ShareBytes { get; set; } = shareBytes;
 
     /// <summary>Bytes received and not yet consumed.</summary>
     public long Held { get; private set; }
 
     /// <summary>A new stream begins. Returns its first credit, perhaps 0.</summary>
-    /// <param name="limit">The node's own; at least 1.</param>
+    /// <param name="limit">The node's credit limit, at least 1.</param>
     public int Open(int limit)
     {
         _atNode = Math.Clamp(ShareBytes - Held, 0, limit);
@@ -33,8 +32,8 @@ internal sealed class StreamCredit(int shareBytes)
         Held -= bytes;
     }
 
-    /// <summary>What is to be granted now: 0, or enough to be worth a message.</summary>
-    /// <param name="limit">The node's own; at least 1.</param>
+    /// <summary>Returns the credit to grant now: 0, or enough to be worth a message.</summary>
+    /// <param name="limit">The node's credit limit, at least 1.</param>
     public int TakeGrant(int limit)
     {
         var target = Math.Min(ShareBytes - Held, limit);

@@ -8,8 +8,8 @@ using Akka.Event;
 
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>The engine's streams: opens one for each partition at its leader, takes what comes, gives credit back.</summary>
-/// <remarks>Runs inside the engine actor. A stream's number is never used twice, in no session: what comes for an old one finds nobody.</remarks>
+/// <summary>The engine's fetch streams: opens one for each partition at its leader, buffers the batches, and grants credit.</summary>
+/// <remarks>Runs inside the engine actor. Stream IDs are never reused, even across sessions, so late messages for a closed stream are ignored.</remarks>
 internal sealed class StreamTable(
     ClusterAccess cluster, IsolationLevel isolation, TurnQueue turns, IActorContext context, ITimerScheduler timers, CancellationToken ended)
 {
@@ -23,7 +23,7 @@ internal sealed class StreamTable(
     private bool _isRenewing;
     private TimeSpan _renewalPause;
 
-    /// <summary>Opens the partition's stream at its next offset, or sees to it that this can be done.</summary>
+    /// <summary>Opens the partition's stream at its next offset, first refreshing metadata or opening a session if necessary.</summary>
     public void Open(AssignedPartition partition)
     {
         if (partition.IsGone || partition.IsFaulted || partition.Stream != 0 || partition.NextFetch == Offset.None || partition.NextFetch >= partition.End)
@@ -47,7 +47,7 @@ internal sealed class StreamTable(
         }
     }
 
-    /// <summary>What still comes is dropped.</summary>
+    /// <summary>Closes the stream, and drops buffered and late data.</summary>
     public void Close(AssignedPartition partition)
     {
         partition.Chunks.Clear();
@@ -58,10 +58,10 @@ internal sealed class StreamTable(
         }
     }
 
-    /// <summary>Null when nobody waits for that.</summary>
+    /// <summary>Null if the stream is closed.</summary>
     public AssignedPartition? Find(int stream) => _streams.GetValueOrDefault(stream);
 
-    /// <summary>False when the bytes are not what was asked for; the stream is closed then.</summary>
+    /// <summary>Returns false, and closes the stream, if the batches do not continue at the requested offset.</summary>
     public bool OnBatches(AssignedPartition partition, BatchesRead read)
     {
         partition.HighWatermark = read.HighWatermark;
@@ -90,7 +90,7 @@ internal sealed class StreamTable(
         return true;
     }
 
-    /// <summary>The application is through with it.</summary>
+    /// <summary>Returns the credit of a chunk that the application has processed.</summary>
     public void Consumed(Chunk chunk)
     {
         var partition = chunk.Of;
@@ -103,7 +103,7 @@ internal sealed class StreamTable(
     }
 
     /// <summary>The node has ended the stream.</summary>
-    /// <param name="willReopen">At the same offset, when that may help.</param>
+    /// <param name="willReopen">Whether to reopen it at the same offset.</param>
     public void OnEnded(AssignedPartition partition, StreamEnded ended, bool willReopen)
     {
         _streams.Remove(ended.Stream);
@@ -141,16 +141,16 @@ internal sealed class StreamTable(
             return;
         }
 
-        if (link.Pause == TimeSpan.Zero)   // what follows are attempts to come back
+        if (link.Pause == TimeSpan.Zero)    // log only the first failure, not each reconnect
         {
             var place = cluster.AddressOf(closed.Node) is { } address ? $" at {address}" : "";    // the view may have dropped it already
-            _logging.Warning("Consumer's session with node {0}{1} is over: {2}{3}", closed.Node, place, closed.Error == SessionError.None ? "" : $"{closed.Error}, ", closed.Reason);
+            _logging.Warning("Consumer's session with node {0}{1} ended: {2}{3}", closed.Node, place, closed.Error == SessionError.None ? "" : $"{closed.Error}, ", closed.Reason);
         }
 
         foreach (var partition in all.Where(partition => partition.Stream != 0 && partition.Node == closed.Node).ToArray())
         {
             _streams.Remove(partition.Stream);
-            (partition.Stream, partition.HighWatermark) = (0, null);    // nobody says how far it goes by now
+            (partition.Stream, partition.HighWatermark) = (0, null);    // the lag is unknown while disconnected
         }
 
         link.IsOpen = false;
@@ -158,14 +158,14 @@ internal sealed class StreamTable(
         link.Actor = ActorRefs.Nobody;
         timers.StartSingleTimer(closed.Node, new RelinkTick(closed.Node), link.Pause);
 
-        // A node that has just gone cannot say who leads now, and who asks it waits; it is asked when it is back, or stays away.
+        // If the only node has disconnected, a metadata request would just wait for it. Refresh when it responds again.
         if (closed.Error != SessionError.None || cluster.View.Nodes.Count > 1)
         {
             Renew(TopicsOf(all));
         }
     }
 
-    /// <summary>The pause after a session's end is over.</summary>
+    /// <summary>The reconnect backoff has elapsed.</summary>
     public void OnRelink(RelinkTick tick, IEnumerable<AssignedPartition> all)
     {
         if (_links.TryGetValue(tick.Node, out var link) && link.Actor.IsNobody())
@@ -251,7 +251,7 @@ internal sealed class StreamTable(
         }
     }
 
-    /// <summary>When all that are to be opened now have been looked at: their topics are asked for together.</summary>
+    /// <summary>Schedules a refresh after the current message, so that one request covers the topics of all waiting partitions.</summary>
     private void RenewSoon()
     {
         if (!_isRenewalDue)
@@ -261,8 +261,8 @@ internal sealed class StreamTable(
         }
     }
 
-    /// <summary>Asks for a newer view; one question at a time, which the cluster access paces.</summary>
-    /// <param name="topics">Whose leaders are to be known: without, only the nodes are.</param>
+    /// <summary>Refreshes metadata, one request at a time. <see cref="ClusterAccess"/> throttles the requests.</summary>
+    /// <param name="topics">The topics whose leaders are needed. If empty, only the nodes are refreshed.</param>
     private void Renew(params IReadOnlyCollection<string> topics)
     {
         if (!_isRenewing && !ended.IsCancellationRequested)
@@ -297,8 +297,8 @@ internal sealed record ReopenTick(AssignedPartition Partition);
 /// <summary>Timer: open a session with that node again, if one is needed.</summary>
 internal sealed record RelinkTick(NodeId Node);
 
-/// <summary>Timer: try again to renew the view.</summary>
+/// <summary>Timer: refresh metadata.</summary>
 internal sealed record RenewTick;
 
-/// <summary>The view of the cluster is newer, or could not be renewed.</summary>
+/// <summary>A metadata refresh has completed or failed.</summary>
 internal sealed record ViewRenewed(Exception? Error);

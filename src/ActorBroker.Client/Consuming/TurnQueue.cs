@@ -1,11 +1,11 @@
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>Who is next: each partition that has something gives one chunk, then it queues behind the others.</summary>
+/// <summary>A round-robin queue of the partitions with buffered data. Each yields one chunk per turn.</summary>
 internal sealed class TurnQueue
 {
     private readonly Queue<AssignedPartition> _turns = new();
 
-    /// <summary>It has something to give, or may give it again. Harmless when it has nothing.</summary>
+    /// <summary>Queues the partition if it has data to deliver.</summary>
     public void Offer(AssignedPartition partition)
     {
         if (!partition.IsInTurn && MayGive(partition))
@@ -15,7 +15,7 @@ internal sealed class TurnQueue
         }
     }
 
-    /// <summary>The next chunk, in fair turns; null: nothing is there.</summary>
+    /// <summary>Returns the next chunk, or null if none is buffered.</summary>
     public Chunk? Take()
     {
         while (_turns.TryDequeue(out var partition))
@@ -35,7 +35,7 @@ internal sealed class TurnQueue
         return null;
     }
 
-    /// <summary>It was not consumed, or not to its end: its partition gives it again, before everything else it has.</summary>
+    /// <summary>Puts an unfinished chunk back at the front of its partition.</summary>
     public void PutBack(Chunk chunk)
     {
         chunk.Of.Chunks.AddFirst(chunk);

@@ -5,25 +5,24 @@ using ActorBroker.Messages.Delivery;
 namespace ActorBroker.Client;
 
 /// <summary>
-/// A record that could not be processed. Groups, streams and connectors write the same form: the record's own key, value, timestamp and headers, and
-/// behind those the <see cref="DeadLetterHeaders"/>, in UTF-8. Any record of a dead-letter topic can be read as one; what it does not say is null.
+/// A record that could not be processed. Groups, streams and connectors write the same format: the original key, value, timestamp and headers, followed by the <see cref="DeadLetterHeaders"/> in UTF-8. Any record of a dead-letter topic can be read as one; missing fields are null.
 /// </summary>
 /// <param name="Topic">The dead-letter topic.</param>
-/// <param name="Id">Where it lies there.</param>
-/// <param name="TimestampMs">Of the record that failed: milliseconds since 1970, UTC; −1 for none.</param>
-/// <param name="Headers">The record's own.</param>
+/// <param name="Id">Its partition and offset in that topic.</param>
+/// <param name="TimestampMs">The original record's timestamp in Unix milliseconds; −1 for none.</param>
+/// <param name="Headers">The original record's headers.</param>
 public sealed record DeadLetter(string Topic, DeadLetterId Id, long TimestampMs, byte[]? Key, byte[]? Value, IReadOnlyList<RecordHeader> Headers)
 {
-    /// <summary>Why, in a line.</summary>
+    /// <summary>A one-line reason for the failure.</summary>
     public string? Reason { get; init; }
 
     /// <summary>Type, message and stack of the exception, if there was one.</summary>
     public string? Exception { get; init; }
 
-    /// <summary>Where the record is from: <c>orders-3@17</c>, or what a connector says, such as a file and a byte.</summary>
+    /// <summary>The original location: <c>orders-3@17</c>, or a connector's own form, such as a file and byte position.</summary>
     public string? Origin { get; init; }
 
-    /// <summary><see cref="Origin"/>, where that is a place in a topic.</summary>
+    /// <summary>The parsed <see cref="Origin"/>, if it is a topic offset.</summary>
     public RecordOrigin? Source => RecordOrigin.Parse(Origin);
 
     /// <summary>The group that failed to process it.</summary>
@@ -38,12 +37,12 @@ public sealed record DeadLetter(string Topic, DeadLetterId Id, long TimestampMs,
     /// <summary>Whether it was replayed. A replay that fails creates another dead letter.</summary>
     public bool IsReplayed { get; init; }
 
-    /// <summary>It has no copy of the record.</summary>
+    /// <summary>Whether it only refers to the original record, without a copy.</summary>
     internal bool IsReference { get; init; }
 
-    /// <summary>The headers of a letter that is written after one attempt: the record's own, then where it failed and why.</summary>
+    /// <summary>Builds the headers of a dead letter after one attempt: the original headers, then the origin and reason.</summary>
     /// <param name="origin">See <see cref="Origin"/>.</param>
-    /// <param name="exception">Null: there was none. Of a long one the beginning is kept.</param>
+    /// <param name="exception">The exception, or null. Long text is truncated.</param>
     public static IReadOnlyList<RecordHeader> HeadersFor(
         IEnumerable<RecordHeader> own, string reason, string origin, DateTimeOffset time, Exception? exception = null) =>
     [

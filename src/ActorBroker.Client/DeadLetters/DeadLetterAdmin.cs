@@ -21,7 +21,7 @@ public static class DeadLetterAdmin
     public static bool IsDeadLetterTopic(string topic) => ReplayTopicOf(topic) is not null || topic.EndsWith(OwnNames.DeadLettersSuffix, StringComparison.Ordinal);
 
     /// <summary>The default replay target: the group's retry topic, which other groups do not read.</summary>
-    /// <returns>Null: they are not a group's.</returns>
+    /// <returns>Null if the topic is not a group's dead-letter topic.</returns>
     public static string? ReplayTopicOf(string topic) =>
         topic.EndsWith(RetryTopics.DeadLettersSuffix, StringComparison.Ordinal) ? RetryTopics.RetryOf(topic[..^RetryTopics.DeadLettersSuffix.Length]) : null;
 
@@ -39,7 +39,7 @@ public static class DeadLetterAdmin
         return [.. found.OfType<DeadLetterTopic>()];
     }
 
-    /// <summary>Letters by partition and offset, up to where the topic ends now. They are read as they are asked for.</summary>
+    /// <summary>Reads dead letters lazily, by partition and offset, up to the topic's current end.</summary>
     /// <param name="filter">Null: all that were not replayed.</param>
     public static async IAsyncEnumerable<DeadLetter> ReadDeadLettersAsync(
         this BrokerAdmin admin, string topic, DeadLetterFilter? filter = null, [EnumeratorCancellation] CancellationToken ct = default)
@@ -51,8 +51,8 @@ public static class DeadLetterAdmin
         }
     }
 
-    /// <summary>One letter, replayed or not.</summary>
-    /// <returns>Null: the topic has none there.</returns>
+    /// <summary>Reads one dead letter, whether replayed or not.</summary>
+    /// <returns>Null if there is none at that offset.</returns>
     public static async Task<DeadLetter?> FindDeadLetterAsync(this BrokerAdmin admin, string topic, DeadLetterId id, CancellationToken ct = default) =>
         await admin.ReadDeadLettersAsync(topic, new DeadLetterFilter { Ids = [id], WithReplayed = true }, ct).FirstOrDefaultAsync(ct).ConfigureAwait(false);
 
@@ -77,9 +77,9 @@ public static class DeadLetterAdmin
     /// <param name="filter">Null: all that were not replayed.</param>
     /// <param name="to">The target topic, all of whose consumers receive the records. Default: <see cref="ReplayTopicOf"/>, with the
     /// attempts reset.</param>
-    /// <param name="progress">Told how many were replayed so far.</param>
+    /// <param name="progress">Receives the number replayed so far.</param>
     /// <returns>How many were replayed.</returns>
-    /// <exception cref="ArgumentException">They are not a group's and no topic is named, or that is their own.</exception>
+    /// <exception cref="ArgumentException">The target is the dead-letter topic itself, or none is given and there is no default.</exception>
     public static async Task<long> ReplayDeadLettersAsync(
         this BrokerAdmin admin, string topic, DeadLetterFilter? filter = null, string? to = null, IProgress<long>? progress = null, CancellationToken ct = default)
     {
@@ -96,7 +96,7 @@ public static class DeadLetterAdmin
         return count;
     }
 
-    /// <summary>Replays one letter as it is given, also if it was replayed before: <c>letter with { Value = mended }</c>. The one in the topic stays as it was.</summary>
+    /// <summary>Replays one dead letter as given, even if it was replayed before, such as <c>letter with { Value = corrected }</c>. The stored one is unchanged.</summary>
     /// <inheritdoc cref="ReplayDeadLettersAsync" path="/param[@name='to']|/exception"/>
     public static async Task ReplayDeadLetterAsync(this BrokerAdmin admin, DeadLetter letter, string? to = null, CancellationToken ct = default)
     {
@@ -105,7 +105,7 @@ public static class DeadLetterAdmin
         await replay.SendAsync([(letter, true)], ct).ConfigureAwait(false);
     }
 
-    /// <summary>The beginning of its reason: it can be given to a filter.</summary>
+    /// <summary>The truncated reason by which dead letters are counted and filtered.</summary>
     internal static string CountedReasonOf(DeadLetter letter) => letter.Reason is { Length: > ReasonLengthMax } much ? much[..ReasonLengthMax] : letter.Reason ?? "";
 
     internal static async Task<TopicDescription> DescribeAsync(BrokerAdmin admin, string topic, CancellationToken ct) =>
@@ -124,7 +124,7 @@ public static class DeadLetterAdmin
         ];
     }
 
-    /// <returns>Null: it is gone, or not for the caller.</returns>
+    /// <returns>Null if the topic was deleted, or the caller may not read it.</returns>
     private static async Task<DeadLetterTopic?> CountAsync(BrokerAdmin admin, TopicDescription topic, CancellationToken ct)
     {
         var (open, replayed) = (0, 0);
@@ -145,7 +145,7 @@ public static class DeadLetterAdmin
         return new DeadLetterTopic(topic.Name, open, replayed, HasMore: false);
     }
 
-    /// <summary>Letters that follow each other in a partition, each with whether it is meant.</summary>
+    /// <summary>Yields runs of consecutive dead letters of a partition, each with whether it matches the filter.</summary>
     private static async IAsyncEnumerable<IReadOnlyList<(DeadLetter Letter, bool Fits)>> PagesAsync(
         BrokerAdmin admin, TopicDescription topic, DeadLetterFilter filter, [EnumeratorCancellation] CancellationToken ct)
     {
@@ -165,7 +165,7 @@ public static class DeadLetterAdmin
         }
     }
 
-    /// <summary>The part of a partition in which letters may fit.</summary>
+    /// <summary>The offset range of a partition that can contain matches.</summary>
     private static (Offset From, Offset End) RangeOf(DeadLetterFilter filter, int partition, Offset end)
     {
         var from = Offset.Zero;

@@ -3,10 +3,10 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Client;
 
-/// <summary>Where a letter lies in its dead-letter topic. As text: <c>0@17</c>.</summary>
+/// <summary>A dead letter's partition and offset in its topic. As text: <c>0@17</c>.</summary>
 public readonly record struct DeadLetterId(int Partition, Offset Offset)
 {
-    /// <returns>Null: the text is none.</returns>
+    /// <returns>Null if the text is not an ID.</returns>
     public static DeadLetterId? Parse(string text) =>
         text?.Split('@') is [var first, var second]
         && int.TryParse(first, NumberStyles.None, CultureInfo.InvariantCulture, out var partition)
@@ -37,7 +37,7 @@ public sealed record DeadLetterFilter
     /// <summary>Only records that failed at or after this time.</summary>
     public DateTimeOffset? Since { get; init; }
 
-    /// <summary>Only those behind this one, by partition and offset: the next page.</summary>
+    /// <summary>Only those after this one, by partition and offset. Use it for paging.</summary>
     public DeadLetterId? After { get; init; }
 
     /// <summary>Also those that were replayed.</summary>
@@ -52,12 +52,12 @@ public sealed record DeadLetterFilter
 }
 
 /// <summary>A topic with dead letters.</summary>
-/// <param name="Count">Letters that were not replayed.</param>
-/// <param name="Replayed">Letters that were.</param>
+/// <param name="Count">The number not yet replayed.</param>
+/// <param name="Replayed">The number replayed.</param>
 /// <param name="HasMore">Counting has stopped at <see cref="DeadLetterAdmin.CountedMax"/> letters.</param>
 public sealed record DeadLetterTopic(string Name, int Count, int Replayed, bool HasMore);
 
-/// <summary>The letters that have one reason.</summary>
-/// <param name="Reason">"" for those that name none.</param>
-/// <param name="Last">When the last of them was given up.</param>
+/// <summary>The dead letters that share a reason.</summary>
+/// <param name="Reason">Empty for those without one.</param>
+/// <param name="Last">When the latest of them failed.</param>
 public sealed record DeadLetterReason(string Reason, int Count, DateTimeOffset? Last);

@@ -4,7 +4,7 @@ using ActorBroker.Messages.Delivery;
 
 namespace ActorBroker.Client.DeadLetters;
 
-/// <summary>Writes letters of one topic to another one, and then their marks: what is marked has been written.</summary>
+/// <summary>Writes dead letters to the target topic, and only then their replay marks, so a marked one has always been written.</summary>
 internal sealed class DeadLetterReplay(BrokerAdmin admin, TopicDescription letters, TopicDescription target, RecordAppender appender)
 {
     /// <exception cref="ArgumentException">There is no topic to replay to.</exception>
@@ -18,7 +18,7 @@ internal sealed class DeadLetterReplay(BrokerAdmin admin, TopicDescription lette
         return new DeadLetterReplay(admin, letters, target, new RecordAppender(admin, await admin.NewProducerAsync(ct: ct).ConfigureAwait(false)));
     }
 
-    /// <param name="page">Letters that follow each other in a partition; those that fit are sent.</param>
+    /// <param name="page">Consecutive dead letters of a partition. The matching ones are sent.</param>
     public async Task SendAsync(IReadOnlyList<(DeadLetter Letter, bool Fits)> page, CancellationToken ct)
     {
         var nowMs = admin.Options.Clock.GetUtcNow().ToUnixTimeMilliseconds();
@@ -65,12 +65,12 @@ internal sealed class DeadLetterReplay(BrokerAdmin admin, TopicDescription lette
             return;
         }
 
-        // Dated now: by its own time it may be older than anything that the retry topic keeps.
+        // Use the current time, because the original timestamp may already be past the retry topic's retention.
         RecordHeader[] origin = letter.Origin is { } text ? [TextHeaders.Of(RetryHeaders.Origin, text)] : [];
         appender.Add(partition, nowMs, letter.Key, letter.Value, [.. own, .. origin, TextHeaders.Of(DeliveryHeaders.After, 0)]);
     }
 
-    /// <summary>In the topic that it is from, the partition that it was in: its producer may have had a rule of its own.</summary>
+    /// <summary>In the original topic, reuses the original partition, because the producer may have had a custom partitioner.</summary>
     private int PartitionOf(DeadLetter letter)
     {
         var count = target.Partitions.Length;

@@ -5,8 +5,8 @@ using ActorBroker.Messages;
 namespace ActorBroker.Client.DeadLetters;
 
 /// <summary>
-/// Which letters of a topic were replayed. A log cannot forget single records, so that is kept beside it, in the topic <c>NAME.replayed</c>: a record for each
-/// run of letters, with the id of their topic as key and <c>0@17 0@42</c>, the first and the last, as value. A topic that is made again has another id.
+/// Records which dead letters were replayed. A log cannot delete single records, so the marks are in the topic <c>NAME.replayed</c>, one record per run.
+/// The key is the dead-letter topic's ID, which changes if it is re-created. The value is the run's first and last ID: <c>0@17 0@42</c>.
 /// </summary>
 internal sealed class ReplayMarks
 {
@@ -15,10 +15,10 @@ internal sealed class ReplayMarks
     /// <summary>In order, without overlap.</summary>
     public IReadOnlyList<(DeadLetterId First, DeadLetterId Last)> Runs => _runs;
 
-    /// <summary>Marks have to last as long as their letters, however long that is; they are tiny.</summary>
+    /// <summary>Marks are tiny and must outlive their dead letters, so their retention is unlimited.</summary>
     public static NewTopic TopicFor(string letters) => new(letters + OwnNames.ReplayedSuffix, Partitions: 1, Configs: new Dictionary<string, string> { ["retention.ms"] = "-1" });
 
-    /// <summary>None, where nothing was ever replayed, or the caller may not know.</summary>
+    /// <summary>Reads the marks. Empty if nothing was ever replayed, or the caller may not read them.</summary>
     public static async Task<ReplayMarks> ReadAsync(BrokerAdmin admin, TopicDescription letters, CancellationToken ct)
     {
         List<(DeadLetterId First, DeadLetterId Last)> runs = [];
@@ -36,13 +36,13 @@ internal sealed class ReplayMarks
         }
         catch (BrokerException none) when (none.Error is SessionError.UnknownTopicOrPartition or SessionError.NotAllowed)
         {
-            // Who replays makes the topic first, and hears then what stands in the way.
+            // A replay creates this topic first, and reports any such error then.
         }
 
         return Merged(runs);
     }
 
-    /// <summary>Adds the mark for a run to what is written next.</summary>
+    /// <summary>Buffers the mark for a run in the appender.</summary>
     public static void Write(RecordAppender to, TopicDescription letters, DeadLetterId first, DeadLetterId last, long nowMs) =>
         to.Add(new TopicPartition(TopicFor(letters.Name).Name, 0), nowMs, KeyOf(letters), Encoding.UTF8.GetBytes($"{first} {last}"), []);
 

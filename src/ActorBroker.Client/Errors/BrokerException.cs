@@ -21,6 +21,6 @@ public class BrokerException(SessionError error, bool isRetriable, string messag
     /// <summary>The broker's last error message, or the connection error; empty if there is none.</summary>
     public string Reason { get; internal set; } = "";
 
-    /// <summary>The broker was not asked, as there was no way to it.</summary>
+    /// <summary>Whether the connection could not be opened, so that the request was never sent.</summary>
     internal bool IsUnheard { get; init; }
 }

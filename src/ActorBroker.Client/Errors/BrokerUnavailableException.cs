@@ -5,15 +5,15 @@ namespace ActorBroker.Client;
 public sealed class BrokerUnavailableException(string message, Exception? innerException = null)
     : BrokerException(SessionError.None, true, message, innerException)
 {
-    /// <summary>How the reason begins where a broker has refused the login.</summary>
-    internal const string NotLetIn = "login refused";
+    /// <summary>The start of the reason for an authentication failure.</summary>
+    internal const string NotLetIn = "SASL failed";
 
     private const int AddressesShownMax = 8;
 
-    /// <summary>No broker has ever answered this client: who waits for one hears of it.</summary>
+    /// <summary>Whether no broker has ever responded to this client. Callers that otherwise retry forever then fail.</summary>
     internal bool WasNeverAvailable { get; init; }
 
-    /// <summary>The message: what is wrong at each address.</summary>
+    /// <summary>Builds the message, which lists the failure at each address.</summary>
     internal static string Describe(IReadOnlyCollection<(string Address, string Reason)> tried)
     {
         var what = tried.Any(one => one.Reason.StartsWith(NotLetIn, StringComparison.Ordinal)) ? "Authentication failed"

@@ -9,6 +9,6 @@ public sealed class OffsetOutOfRangeException(string message, TopicPartition? pa
 {
     public TopicPartition? Partition { get; } = partition;
 
-    /// <summary>The one that was asked for.</summary>
+    /// <summary>The requested offset.</summary>
     public Offset? Offset { get; } = offset;
 }

@@ -3,7 +3,7 @@ using ActorBroker.Messages;
 namespace ActorBroker.Client;
 
 /// <summary>Records could not be written to a partition.</summary>
-/// <param name="partition">Where they were to go. Partition −1: none was chosen yet.</param>
+/// <param name="partition">The target partition; −1 if none was chosen yet.</param>
 public class ProduceException(TopicPartition partition, SessionError error, bool isRetriable, string message, Exception? innerException = null)
     : BrokerException(error, isRetriable, message, innerException)
 {

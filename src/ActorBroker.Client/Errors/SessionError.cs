@@ -55,7 +55,7 @@ public enum SessionError
     GroupNotFound = 93,
     SubscribedToTopic = 94,
 
-    /// <summary>Another node coordinates the group: ask the next one.</summary>
+    /// <summary>Another node coordinates the group.</summary>
     NotCoordinator = 95,
 
     /// <summary>An open transaction has pending offsets for the group.</summary>
@@ -73,7 +73,7 @@ public enum SessionError
     /// <summary>Another instance has taken over the transactional id, or the transaction took longer than it may.</summary>
     ProducerFenced = 101,
 
-    /// <summary>There is no such transaction, or it was ended in the other way.</summary>
+    /// <summary>No transaction is open, or it ended with the opposite outcome.</summary>
     InvalidTransactionState = 102,
 
     /// <summary>The transaction must be aborted.</summary>

@@ -5,11 +5,11 @@ namespace ActorBroker.Client;
 public static class SessionErrors
 {
     /// <summary>Whether the same request may succeed later, possibly on another broker.</summary>
-    /// <remarks>Groups have rules of their own: a consumer rejoins where this says no (UnknownMember, IllegalGeneration, RebalanceInProgress).</remarks>
+    /// <remarks>UnknownMember, IllegalGeneration and RebalanceInProgress are not retriable, but a consumer recovers from them by rejoining.</remarks>
     public static bool IsRetriable(SessionError error) => error switch
     {
         SessionError.Overloaded or SessionError.TimedOut or SessionError.ShuttingDown => true,
-        SessionError.UnknownTopicOrPartition => true,   // just created, perhaps: the news has not reached that node
+        SessionError.UnknownTopicOrPartition => true,    // the topic may be new, and that node's metadata stale
         SessionError.NotLeader or SessionError.LeaderNotAvailable => true,
         SessionError.FencedLeaderEpoch or SessionError.UnknownLeaderEpoch => true,
         SessionError.StorageFailed or SessionError.TooFewInSync => true,
@@ -22,7 +22,7 @@ public static class SessionErrors
     public static bool NeedsNewView(SessionError error) => error is SessionError.UnknownTopicOrPartition or SessionError.NotLeader
         or SessionError.LeaderNotAvailable or SessionError.FencedLeaderEpoch or SessionError.UnknownLeaderEpoch or SessionError.StorageFailed;
 
-    /// <summary>The exception that a caller would look for.</summary>
+    /// <summary>Maps an error to its specific exception type.</summary>
     internal static BrokerException ToException(SessionError error, string message) => error switch
     {
         SessionError.TopicExists => new TopicExistsException(message),

@@ -16,11 +16,11 @@ internal static class ConsumerProtocol
     /// <summary>Newer ones append fields, which need not be read.</summary>
     private const short KnownVersionMax = 3;
 
-    /// <summary>What a member tells the leader: the topics that it reads.</summary>
+    /// <summary>Encodes a member's subscription, for JoinGroup.</summary>
     public static ReadOnlyMemory<byte> Subscription(IEnumerable<string> topics) =>
         Write(SubscriptionVersion, new ConsumerProtocolSubscription { Topics = [.. topics], UserData = ReadOnlyMemory<byte>.Empty }.Write);
 
-    /// <summary>What the leader tells a member: the partitions that it has.</summary>
+    /// <summary>Encodes a member's assignment, for SyncGroup.</summary>
     public static ReadOnlyMemory<byte> Assignment(IEnumerable<TopicPartition> partitions)
     {
         var topics = partitions.GroupBy(partition => partition.Topic, partition => partition.Partition, StringComparer.Ordinal)

@@ -3,26 +3,26 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Client.Groups;
 
-/// <summary>A key that has records which are not done.</summary>
-/// <param name="First">Its records before this offset are done, and none from it on.</param>
-/// <param name="Failures">Attempts at the record there that have failed.</param>
-/// <param name="DueMs">When the next one is due, in milliseconds since 1970; 0: at once.</param>
+/// <summary>A key with unfinished records.</summary>
+/// <param name="First">The offset of its first unfinished record. All its later records are unfinished too.</param>
+/// <param name="Failures">The failed attempts at that record.</param>
+/// <param name="DueMs">When the next attempt is due, in Unix milliseconds; 0 for now.</param>
 internal readonly record struct OpenKey(ulong Key, Offset First, int Failures, long DueMs);
 
 /// <summary>
-/// How far a partition is done whose keys go on independently. <see cref="Position"/> is committed, and the rest is the commit's metadata: one write,
-/// which only the partition's owner can make. Who does not understand the metadata begins at the position, and loses nothing.
+/// The progress of a partition whose keys are processed independently. <see cref="Position"/> is the committed offset and the rest is the commit's metadata, so both are one write that only the partition's owner can make.
+/// A consumer that does not understand the metadata starts at the committed offset, and loses nothing.
 /// <code>
 /// "keys1:" base64( position, end − position, { key (8 bytes), first − position, failures, due }… )      numbers: 7 bits a byte
 /// </code>
 /// </summary>
-/// <param name="End">Records before it are done, except those of <paramref name="Keys"/>.</param>
-/// <param name="Keys">By their first offset.</param>
+/// <param name="End">Records before this offset are finished, except those of <paramref name="Keys"/>.</param>
+/// <param name="Keys">Ordered by their first unfinished offset.</param>
 internal sealed record ProgressNote(Offset Position, Offset End, ImmutableArray<OpenKey> Keys)
 {
     private const string Prefix = "keys1:";
 
-    /// <summary>An entry has 32 bytes at most and about 17 as a rule; in base64 all of this stays below the 4,096 bytes that brokers keep with an offset.</summary>
+    /// <summary>In base64 this stays below the brokers' 4,096-byte limit on offset metadata. An entry takes about 17 bytes, and at most 32.</summary>
     private const int BytesMax = 3_000;
     private const int KeyBytesMax = 32;
 
@@ -34,7 +34,7 @@ internal sealed record ProgressNote(Offset Position, Offset End, ImmutableArray<
         return new ProgressNote(inOrder.IsEmpty ? end : inOrder[0].First, end, inOrder);
     }
 
-    /// <summary>What a commit says. Metadata that is somebody else's, damaged, or of another position says that nothing is done behind the position.</summary>
+    /// <summary>Parses a commit. Metadata that is foreign, corrupt or for another offset means that nothing after the committed offset is finished.</summary>
     public static ProgressNote Read(Offset position, string metadata)
     {
         var nothing = new ProgressNote(position, position, []);
@@ -60,13 +60,13 @@ internal sealed record ProgressNote(Offset Position, Offset End, ImmutableArray<
         }
     }
 
-    /// <summary>The metadata. Where not all keys fit, it ends before the first one that does not: what is done behind that is done again by the next owner.</summary>
+    /// <summary>Encodes the metadata. If the keys do not all fit, it ends at the first that does not, and the next owner reprocesses everything after that.</summary>
     public string Write()
     {
         using var entries = new MemoryStream();
         using var entry = new BinaryWriter(entries);
         var (end, written) = (End, 0);
-        foreach (var same in Keys.GroupBy(key => key.First))    // keys that are read again from one place are all named, or none
+        foreach (var same in Keys.GroupBy(key => key.First))    // keys with the same first offset are written together or not at all
         {
             if (entries.Length + (same.Count() * KeyBytesMax) > BytesMax)
             {

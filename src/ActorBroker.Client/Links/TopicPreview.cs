@@ -5,7 +5,7 @@ namespace ActorBroker.Client.Links;
 /// <summary>Validates a new topic without creating it.</summary>
 internal static class TopicPreview
 {
-    /// <returns>The effective settings that it would have; empty if the cluster does not tell them.</returns>
+    /// <returns>The effective settings that it would have; empty if the cluster does not report them.</returns>
     /// <exception cref="BrokerException">The topic could not be created.</exception>
     public static async Task<IReadOnlyDictionary<string, ConfigEntry>> PreviewAsync(
         this BrokerAdmin admin, NewTopic topic, CancellationToken ct)

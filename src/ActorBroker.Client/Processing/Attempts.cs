@@ -3,13 +3,13 @@ using ActorBroker.Client.Retrying;
 
 namespace ActorBroker.Client.Processing;
 
-/// <summary>One attempt at a record, until it is done with.</summary>
-/// <param name="failures">Attempts at it that have failed since it was read.</param>
-/// <param name="handBack">Null: there are no retries.</param>
-/// <returns>After which it is to be tried again where it is; null: it need not come again. An exception: it is not done, and processing cannot go on.</returns>
+/// <summary>Runs one attempt at a record, including any forwarding to the retry topic.</summary>
+/// <param name="failures">The failed attempts since the record was read.</param>
+/// <param name="handBack">Null without retries.</param>
+/// <returns>The delay before retrying it in place, or null if it is finished. An exception leaves it unfinished and stops processing.</returns>
 internal delegate Task<TimeSpan?> Attempt(RawRecord record, int failures, HandBack? handBack, CancellationToken ct);
 
-/// <summary>The application's side of processing: its types and its handler. Runs on the thread pool, for many records at a time.</summary>
+/// <summary>Deserializes records and calls the application's handler. Runs concurrently on the thread pool.</summary>
 internal sealed class Attempts<TKey, TValue>(ProcessingOptions<TKey, TValue> options, Func<ConsumeResult<TKey, TValue>, CancellationToken, Task> handler)
 {
     private readonly IDeserializer<TKey> _keys = options.Consumer.KeyDeserializer ?? Deserializers.Default<TKey>();
@@ -42,8 +42,8 @@ internal sealed class Attempts<TKey, TValue>(ProcessingOptions<TKey, TValue> opt
 
     private static T Read<T>(IDeserializer<T> deserializer, byte[]? bytes) => bytes is null ? RecordCursor<TKey, TValue>.NullOf<T>() : deserializer.Deserialize(bytes);
 
-    /// <returns>Null: it cannot be read, which its receipt says.</returns>
-    /// <exception cref="RecordFormatException">It cannot be read, and has no receipt.</exception>
+    /// <returns>Null if deserialization failed; the receipt has the failure.</returns>
+    /// <exception cref="RecordFormatException">Deserialization failed, and there is no receipt.</exception>
     private ConsumeResult<TKey, TValue>? Read(RawRecord record, Receipt? receipt)
     {
         var what = "key";

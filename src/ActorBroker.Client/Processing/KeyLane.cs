@@ -3,8 +3,7 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Client.Processing;
 
-/// <summary>The virtual actor of one key in one partition: it is there while the key has records that are not done, and takes them one at a time.
-/// Its mailbox is <see cref="Held"/> and, behind that, a stretch of the partition itself.</summary>
+/// <summary>The queue of one key in one partition. It exists while the key has unfinished records, which are processed one at a time. The queue is <see cref="Held"/>, followed by a range of the log itself.</summary>
 /// <remarks>Owner: <see cref="KeyLanes"/>.</remarks>
 /// <param name="key">See <see cref="KeyOf"/>.</param>
 internal sealed class KeyLane(PartitionLanes partition, ulong key)
@@ -13,12 +12,12 @@ internal sealed class KeyLane(PartitionLanes partition, ulong key)
 
     public ulong Key => key;
 
-    /// <summary>In memory, oldest first, each with its place among the records of all keys. The one that is being processed stays until it is done.</summary>
+    /// <summary>The buffered records, oldest first, each with its sequence number across all keys. The one in progress stays until it is finished.</summary>
     public Queue<(RawRecord Record, long Turn)> Held { get; } = new();
 
     public long HeldBytes { get; set; }
 
-    /// <summary>The key's records from here to <see cref="LeftEnd"/> are not done, and not in memory: they are left in the log.</summary>
+    /// <summary>The key's records from here to <see cref="LeftEnd"/> are unfinished and not buffered, so they must be re-read from the log.</summary>
     public Offset LeftFrom { get; set; }
 
     /// <inheritdoc cref="LeftFrom"/>
@@ -26,18 +25,17 @@ internal sealed class KeyLane(PartitionLanes partition, ulong key)
 
     public bool HasLeft => LeftFrom < LeftEnd;
 
-    /// <summary>The key's records before it are done, and none from it on.</summary>
+    /// <summary>The offset of the key's first unfinished record.</summary>
     public Offset First => Held.TryPeek(out var first) ? first.Record.Offset : LeftFrom;
 
-    /// <summary>Attempts at the record at <see cref="FailedAt"/> that have failed.</summary>
+    /// <summary>The failed attempts at the record at <see cref="FailedAt"/>.</summary>
     public int Failures { get; set; }
 
     public Offset FailedAt { get; set; } = Offset.None;
 
-    /// <summary>When the next attempt is due, in milliseconds since 1970; null: it does not wait for one.</summary>
+    /// <summary>When the next attempt is due, in Unix milliseconds; null if the key is not backing off.</summary>
     public long? DueMs { get; set; }
 
-    /// <summary>Keys are known by 64 bits of hash. Two that share them share a lane, which keeps more order than is asked for, never less.
-    /// A record without a key has a lane of its own.</summary>
+    /// <summary>Identifies a key by a 64-bit hash. Colliding keys share a lane, which only adds ordering. A record without a key has its own lane.</summary>
     public static ulong KeyOf(RawRecord record) => record.Key is { } bytes ? XxHash3.HashToUInt64(bytes) : (ulong)record.Offset.Value;
 }

@@ -5,13 +5,12 @@ using ActorBroker.Messages;
 namespace ActorBroker.Client.Processing;
 
 /// <summary>
-/// Which record is processed next: those of a key one after the other, those of different keys beside each other, the oldest first. Pure.
-/// Memory is bounded, and no key can take all of it: what a key has beyond its share, and all that it has while it waits for another attempt,
-/// is left in the log and read again when its turn comes.
+/// Schedules records: sequentially within a key, concurrently across keys, oldest first. No I/O.
+/// Memory is bounded, and no key can take all of it. A key's records beyond its share, and all its records during a retry backoff, are dropped from memory and re-read from the log later.
 /// </summary>
-/// <param name="concurrency">Records that are processed at a time, at most.</param>
-/// <param name="countMax">Records in memory, and keys with records that are not done: at either, reading pauses.</param>
-/// <param name="bytesMax">The same for the bytes of the records in memory.</param>
+/// <param name="concurrency">The maximum number of records in progress.</param>
+/// <param name="countMax">Reading pauses at this many buffered records, or unfinished keys.</param>
+/// <param name="bytesMax">Reading pauses at this many buffered bytes.</param>
 internal sealed class KeyLanes(int concurrency, int countMax, long bytesMax)
 {
     private readonly Dictionary<TopicPartition, PartitionLanes> _partitions = [];
@@ -27,19 +26,19 @@ internal sealed class KeyLanes(int concurrency, int countMax, long bytesMax)
     /// <summary>Records in memory.</summary>
     public int Held { get; private set; }
 
-    /// <summary>For records that were left in the log. What is in memory never waits for time, so room always comes.</summary>
+    /// <summary>Whether records can be re-read from the log. Buffered records never wait for a backoff, so room always becomes free.</summary>
     public bool HasRoom => Held < countMax && _heldBytes < bytesMax;
 
-    /// <summary>There is room for a new record, and it might be begun soon.</summary>
+    /// <summary>Whether there is room for a new record, and it could start soon.</summary>
     public bool WantsMore => HasRoom && _lanes < countMax && _ready.Count < concurrency;
 
-    /// <summary>When <see cref="Wake"/> has something to do; null: no key waits.</summary>
+    /// <summary>When the next backoff ends; null if no key is backing off.</summary>
     public long? NextDueMs => _waiting.TryPeek(out _, out var dueMs) ? dueMs : null;
 
     public PartitionLanes? Find(TopicPartition partition) => _partitions.GetValueOrDefault(partition);
 
-    /// <summary>Takes a partition over where its last owner was. New records come from <see cref="ProgressNote.End"/> on.</summary>
-    /// <param name="dueMsMax">No key waits beyond it, whatever the clock of the last owner has said.</param>
+    /// <summary>Resumes a partition from its previous owner's progress. New records start at <see cref="ProgressNote.End"/>.</summary>
+    /// <param name="dueMsMax">Caps the backoffs, in case the previous owner's clock was wrong.</param>
     public PartitionLanes Open(TopicPartition partition, ProgressNote note, long dueMsMax)
     {
         var opened = new PartitionLanes(partition, note.End);
@@ -54,7 +53,7 @@ internal sealed class KeyLanes(int concurrency, int countMax, long bytesMax)
         return opened;
     }
 
-    /// <summary>Forgets a partition. Its records that are being processed count as such until their outcome is told.</summary>
+    /// <summary>Drops a partition. Its records in progress still count against the concurrency limit until their outcome is reported.</summary>
     public void Close(PartitionLanes partition)
     {
         (partition.IsHalted, partition.IsClosed) = (true, true);
@@ -68,7 +67,7 @@ internal sealed class KeyLanes(int concurrency, int countMax, long bytesMax)
         _waiting.EnqueueRange(others);
     }
 
-    /// <summary>The next record of a partition.</summary>
+    /// <summary>Adds the next record of a partition.</summary>
     public void Add(PartitionLanes partition, RawRecord record)
     {
         Check.That(record.Offset >= partition.ReadEnd);
@@ -85,8 +84,8 @@ internal sealed class KeyLanes(int concurrency, int countMax, long bytesMax)
         lane.LeftEnd = record.Offset + 1;
     }
 
-    /// <summary>A stretch of a partition that was read again: keys take from it what they had left there.</summary>
-    /// <param name="records">All that there are from <paramref name="from"/> to before <paramref name="end"/>.</param>
+    /// <summary>Refills keys from a range that was re-read from the log.</summary>
+    /// <param name="records">All records from <paramref name="from"/> up to, but excluding, <paramref name="end"/>.</param>
     public void Refill(PartitionLanes partition, Offset from, Offset end, IEnumerable<RawRecord> records)
     {
         var takers = partition.Lanes.Values.Where(lane => lane is { HasLeft: true, DueMs: null } && lane.LeftFrom >= from && lane.LeftFrom < end)
@@ -112,8 +111,8 @@ internal sealed class KeyLanes(int concurrency, int countMax, long bytesMax)
         }
     }
 
-    /// <summary>The key whose first record is to be processed now, to be followed by <see cref="Done"/>, <see cref="Failed"/> or <see cref="Interrupted"/>.</summary>
-    /// <returns>Null: none, for now.</returns>
+    /// <summary>Returns the key whose first record should start now. Report its outcome with <see cref="Done"/>, <see cref="Failed"/> or <see cref="Interrupted"/>.</summary>
+    /// <returns>Null if none can start.</returns>
     public KeyLane? Begin()
     {
         while (_running < concurrency && _ready.TryDequeue(out var lane, out _))
@@ -128,7 +127,7 @@ internal sealed class KeyLanes(int concurrency, int countMax, long bytesMax)
         return null;
     }
 
-    /// <summary>Its first record need not come again.</summary>
+    /// <summary>Finishes the key's first record.</summary>
     public void Done(KeyLane lane)
     {
         if (!End(lane)) return;
@@ -140,7 +139,7 @@ internal sealed class KeyLanes(int concurrency, int countMax, long bytesMax)
         else OnEmpty(lane);
     }
 
-    /// <summary>Its first record is to be tried again at that time, and its others wait behind it.</summary>
+    /// <summary>Schedules a retry of the key's first record. Its other records wait behind it.</summary>
     public void Failed(KeyLane lane, long dueMs)
     {
         if (!End(lane)) return;
@@ -151,10 +150,10 @@ internal sealed class KeyLanes(int concurrency, int countMax, long bytesMax)
         WaitUntil(lane, dueMs);
     }
 
-    /// <summary>Its first record is not done, and is for the partition's next owner.</summary>
+    /// <summary>Leaves the key's first record unfinished, for the partition's next owner.</summary>
     public void Interrupted(KeyLane lane) => End(lane);
 
-    /// <summary>Keys whose time has come go on.</summary>
+    /// <summary>Resumes the keys whose backoff has ended.</summary>
     public void Wake(long nowMs)
     {
         while (NextDueMs <= nowMs)
@@ -172,9 +171,13 @@ internal sealed class KeyLanes(int concurrency, int countMax, long bytesMax)
         return bytes;
     }
 
-    /// <summary>Half of the memory is for who comes first. Of the other half a key has its share, so that it is not full while a key could be begun.</summary>
-    private bool MayHoldMore(KeyLane lane) => lane.Held.Count == 0 || (
-        (Held < countMax / 2 || lane.Held.Count < countMax / 2 / concurrency) && (_heldBytes < bytesMax / 2 || lane.HeldBytes < bytesMax / 2 / concurrency));
+    /// <summary>Any key may use the first half of the buffer. In the second half each is limited to its share, so that the buffer never fills while another key could start.</summary>
+    private bool MayHoldMore(KeyLane lane)
+    {
+        var hasCountLeft = Held < countMax / 2 || lane.Held.Count < countMax / 2 / concurrency;
+        var hasBytesLeft = _heldBytes < bytesMax / 2 || lane.HeldBytes < bytesMax / 2 / concurrency;
+        return lane.Held.Count == 0 || (hasCountLeft && hasBytesLeft);
+    }
 
     private KeyLane NewLane(PartitionLanes partition, ulong key)
     {
@@ -224,7 +227,7 @@ internal sealed class KeyLanes(int concurrency, int countMax, long bytesMax)
         _lanes--;
     }
 
-    /// <returns>False: its partition is given up.</returns>
+    /// <returns>False if its partition is closed.</returns>
     private bool End(KeyLane lane)
     {
         lane.Partition.Running--;

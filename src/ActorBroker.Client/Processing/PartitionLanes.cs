@@ -4,30 +4,30 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Client.Processing;
 
-/// <summary>The keys of one partition that have records which are not done, from its assignment until it is given up.</summary>
+/// <summary>The keys of one partition that have unfinished records, from its assignment until its revocation.</summary>
 /// <remarks>Owner: <see cref="KeyLanes"/>.</remarks>
 internal sealed class PartitionLanes(TopicPartition partition, Offset readEnd)
 {
     public TopicPartition Partition => partition;
 
-    /// <summary>Records before it are done, except those of <see cref="Lanes"/>.</summary>
+    /// <summary>Records before this offset are finished, except those of <see cref="Lanes"/>.</summary>
     public Offset ReadEnd { get; set; } = readEnd;
 
     public Dictionary<ulong, KeyLane> Lanes { get; } = [];
 
-    /// <summary>Those that could go on if their next record were in memory.</summary>
+    /// <summary>The lanes that wait for their next record to be re-read from the log.</summary>
     public HashSet<KeyLane> Hungry { get; } = [];
 
     /// <summary>Records that are being processed.</summary>
     public int Running { get; set; }
 
-    /// <summary>No record of it is begun any more. Never turns back.</summary>
+    /// <summary>Whether new records may no longer start. Never reset.</summary>
     public bool IsHalted { get; set; }
 
-    /// <summary>It is given up, and holds nothing. Never turns back.</summary>
+    /// <summary>Whether it is revoked and emptied. Never reset.</summary>
     public bool IsClosed { get; set; }
 
-    /// <summary>What to commit: the first record that is not done, and what is done behind it.</summary>
+    /// <summary>What to commit: the first unfinished offset, and the progress after it.</summary>
     /// <param name="emptyUntil">There is no record from <see cref="ReadEnd"/> to here.</param>
     public ProgressNote Progress(Offset emptyUntil = default) => ProgressNote.Of(
         Offset.Max(ReadEnd, emptyUntil),

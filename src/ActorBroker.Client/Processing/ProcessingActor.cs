@@ -7,8 +7,7 @@ using Akka.Event;
 
 namespace ActorBroker.Client.Processing;
 
-/// <summary>What stands behind <see cref="BrokerClient.ProcessAsync"/>: carries out what <see cref="KeyLanes"/> says. It takes records from a consumer, begins
-/// attempts, reads again what was left in the log, commits, and gives partitions up.</summary>
+/// <summary>Implements <see cref="BrokerClient.ProcessAsync"/> on top of <see cref="KeyLanes"/>: takes records from a consumer, starts attempts, re-reads unbuffered records, commits, and handles revocations.</summary>
 internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
 {
     private static readonly TimeSpan TroublePause = TimeSpan.FromMilliseconds(200);
@@ -18,7 +17,7 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
     private readonly Dictionary<PartitionLanes, Tenure> _tenures = [];
     private readonly ILoggingAdapter _logging = Context.GetLogger();
 
-    /// <summary>The time of day when the monotonic clock began: who sets the clock later moves no attempt.</summary>
+    /// <summary>The wall-clock time at the monotonic clock's zero, so that later clock changes do not move retries.</summary>
     private readonly long _clockBaseMs = Context.System.Scheduler.Now.ToUnixTimeMilliseconds() - (long)Context.System.Scheduler.MonotonicClock.TotalMilliseconds;
     private Consumer<byte[]?, byte[]?> _consumer = null!;
     private ConsumerEnumerator<byte[]?, byte[]?> _records = null!;
@@ -28,7 +27,7 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
     private bool _isPulling;
     private bool _isCommitting;
 
-    /// <summary>False since the broker has refused them as too large: positions alone lose nothing.</summary>
+    /// <summary>False once the broker has rejected the commit metadata as too large. Committing offsets alone loses nothing.</summary>
     private bool _keepsNotes = true;
 
     public ProcessingActor(BrokerClient client, ProcessingJob job)
@@ -54,7 +53,7 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
 
     private long NowMs => _clockBaseMs + (long)Context.System.Scheduler.MonotonicClock.TotalMilliseconds;
 
-    /// <summary>How long a rebalance, and the end, wait for records that are being processed. The rest is for the commit.</summary>
+    /// <summary>How long a rebalance or shutdown waits for records in progress. The other half of the timeout is for the commit.</summary>
     private TimeSpan Patience => _job.Settings.RebalanceTimeout / 2;
 
     protected override void PreStart()
@@ -92,7 +91,7 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
         Advance();
     }
 
-    /// <summary>There is no going on after a bug: what counts as done may be wrong.</summary>
+    /// <summary>An unexpected exception stops processing, because the tracked progress may be wrong.</summary>
     protected override void PreRestart(Exception reason, object message)
     {
         _end = reason;
@@ -138,9 +137,9 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
         }
     }
 
-    // ---- records come
+    // ---- reading
 
-    /// <returns>True: one was there, and is taken.</returns>
+    /// <returns>True if a record was available at once.</returns>
     private bool Pull()
     {
         if (_isPulling || !_lanes.WantsMore) return false;
@@ -222,12 +221,12 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
         }
         else if (read.Error is null or OffsetOutOfRangeException || MayPass(read.Error))
         {
-            // A new leader may not know yet how far its partition is committed; of one that has begun anew the consumer tells.
+            // A new leader's high watermark may still lag. If the partition was reset, the consumer detects that.
             Timers.StartSingleTimer(new ReadTick(tenure), new ReadTick(tenure), TroublePause);
         }
     }
 
-    /// <returns>False: it is the end.</returns>
+    /// <returns>False if the error is fatal, and processing has ended.</returns>
     private bool MayPass(Exception error)
     {
         if (error is not BrokerException { IsRetriable: true } || error is BrokerUnavailableException { WasNeverAvailable: true })
@@ -236,7 +235,7 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
             return false;
         }
 
-        if (error is not BrokerUnavailableException) _logging.Warning("Reading is interrupted: {0}", error.Message);    // of that one the client itself tells
+        if (error is not BrokerUnavailableException) _logging.Warning("Reading is interrupted: {0}", error.Message);    // the client logs that one itself
         return true;
     }
 
@@ -263,7 +262,7 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
         }
     }
 
-    // ---- positions
+    // ---- commits
 
     private void Commit()
     {
@@ -278,8 +277,7 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
         .Select(partition => (Of: partition, Note: partition.Progress(PositionOf(partition))))
         .ToDictionary(each => each.Of, each => new CommittedOffset(each.Note.Position, LeaderEpoch.None, each.Note.Write()));
 
-    /// <summary>The consumer's position is behind the records that were taken from it, and also behind offsets that have none: markers, and records that wait.
-    /// In a partition that is being given up it may be behind a record that was dropped here, and says nothing.</summary>
+    /// <summary>The consumer's position is past the records taken from it, and past offsets without a record, such as markers and delayed records. During a revocation it may be past a record that was dropped here, so it is not used.</summary>
     private Offset PositionOf(PartitionLanes partition) =>
         _consumer.Board.Assigned.GetValueOrDefault(partition.Partition) is { IsGone: false, Position: { } position } ? position : Offset.None;
 
@@ -299,11 +297,11 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
         _keepsNotes &= committed.Error is not BrokerException { Error: SessionError.MetadataTooLarge };
     }
 
-    // ---- partitions go
+    // ---- revocation
 
     private IEnumerable<PartitionLanes> LanesOf(Revoke revoke) => revoke.Revoked.Partitions.Select(_lanes.Find).OfType<PartitionLanes>();
 
-    /// <summary>The next owner must not begin a key while a record of it is processed here: so the group waits, for a while.</summary>
+    /// <summary>Delays the rebalance for a limited time, because the next owner must not start a key whose record is still in progress here.</summary>
     private void OnRevoke(Revoke revoke)
     {
         _revoke = revoke;
@@ -351,7 +349,7 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
         tenure!.Interrupt();
     }
 
-    /// <summary>The consumer's end takes all partitions, as a rebalance does.</summary>
+    /// <summary>Closes the consumer, which revokes all partitions as a rebalance does.</summary>
     private void End(Exception why)
     {
         if (_end is not null) return;
@@ -360,7 +358,7 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
         _consumer.DisposeAsync().AsTask().PipeTo(Self, Self, () => new Closed(), _ => new Closed());
     }
 
-    /// <summary>What goes with a partition while it is this consumer's.</summary>
+    /// <summary>A partition's resources while this consumer owns it.</summary>
     private sealed class Tenure(PartitionBatches batches)
     {
         public PartitionBatches Batches => batches;
@@ -371,7 +369,7 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
 
         public bool IsReading { get; set; }
 
-        /// <summary>What the application has registered with the token does not run in the actor.</summary>
+        /// <summary>Cancels asynchronously, so that the application's token callbacks do not run in the actor.</summary>
         public void Interrupt() => Ended.CancelAsync().PipeTo(ActorRefs.Nobody);
     }
 

@@ -7,7 +7,7 @@ namespace ActorBroker.Client.Processing;
 /// <summary>One call of <see cref="BrokerClient.ProcessAsync"/>, without the application's types.</summary>
 internal sealed record ProcessingJob(ImmutableArray<string> Topics, ConsumerSettings Settings, RetrySettings? Retry, int Concurrency, int MaxPending, Attempt Attempt)
 {
-    /// <summary>Fails with why processing has ended.</summary>
+    /// <summary>Fails with the reason that processing ended.</summary>
     public TaskCompletionSource Ended { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <inheritdoc cref="BrokerClient.ProcessAsync"/>

@@ -8,8 +8,7 @@ public sealed record ProcessingOptions<TKey, TValue>
     /// <summary>Topics to subscribe to.</summary>
     public required ImmutableArray<string> Topics { get; init; }
 
-    /// <summary>The consumer, with its group id and, if records may fail, <see cref="ConsumerOptions{TKey, TValue}.Retry"/>. It delivers at least once, commits
-    /// periodically, and has no callbacks of the application.</summary>
+    /// <summary>The consumer's options, with its group ID and optionally <see cref="ConsumerOptions{TKey, TValue}.Retry"/>. It must deliver at least once, commit periodically, and have no rebalance callbacks.</summary>
     public required ConsumerOptions<TKey, TValue> Consumer { get; init; }
 
     /// <summary>Number of keys processed concurrently, from 1 to 100,000. Records without a key are unordered.</summary>
@@ -23,7 +22,7 @@ public sealed record ProcessingOptions<TKey, TValue>
     /// <see cref="ConsumerOptions{TKey, TValue}.BufferBytes"/> bounds their size.</summary>
     public int MaxPending { get; init; } = 10_000;
 
-    /// <exception cref="ArgumentException">One cannot be used.</exception>
+    /// <exception cref="ArgumentException">An option is invalid.</exception>
     internal void Verify()
     {
         var wrong = this switch
@@ -31,7 +30,7 @@ public sealed record ProcessingOptions<TKey, TValue>
             { Topics.IsDefaultOrEmpty: true } => "There is no topic to subscribe to.",
             { Consumer.GroupId: null or "" } => "Processing needs a GroupId.",
             { Consumer.Delivery: not Delivery.AtLeastOnce } or { Consumer.CommitMode.Interval: null } => "Processing delivers at least once, and commits periodically.",
-            { Consumer.OnAssigned: not null } or { Consumer.OnRevoked: not null } => "Processing looks after rebalances itself: OnAssigned and OnRevoked cannot be set.",
+            { Consumer.OnAssigned: not null } or { Consumer.OnRevoked: not null } => "Processing handles rebalances itself: OnAssigned and OnRevoked cannot be set.",
             { ConcurrencyByKey: < 1 or > 100_000 } => $"ConcurrencyByKey is {ConcurrencyByKey}; it must be 1 to 100,000.",
             _ when MaxPending < 2 * ConcurrencyByKey => $"MaxPending is {MaxPending}; it must be at least twice ConcurrencyByKey, which is {2 * ConcurrencyByKey}.",
             { KeepsKeyOrder: true, Consumer.Retry: null } => "KeepsKeyOrder applies to retried records: set Retry in the consumer's options.",

@@ -4,8 +4,8 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Client.Producing;
 
-/// <summary>The records of one producer that are accepted and not acknowledged: what callers and the engine share.</summary>
-/// <remarks>Safe from any thread.</remarks>
+/// <summary>A producer's buffered, unacknowledged records, shared by its callers and its engine.</summary>
+/// <remarks>Thread-safe.</remarks>
 internal sealed class Accumulator(ProducerSettings settings, IPartitioner partitioner, Func<TimeSpan> now)
 {
     private readonly ConcurrentDictionary<TopicPartition, PartitionBuffer> _buffers = [];
@@ -45,10 +45,10 @@ internal sealed class Accumulator(ProducerSettings settings, IPartitioner partit
         return buffer;
     }
 
-    /// <summary>Who is woken when a batch was opened or closed. Set once, before the first record.</summary>
+    /// <summary>Sets the callback that notifies the engine of an opened or closed batch. Call it once, before the first record.</summary>
     public void WakeBy(Action wake) => _wake = wake;
 
-    /// <summary>There is news in a buffer.</summary>
+    /// <summary>Queues a changed buffer, and notifies the engine unless a notification is pending.</summary>
     public void Tell(PartitionBuffer buffer)
     {
         _news.Enqueue(buffer);
@@ -58,13 +58,13 @@ internal sealed class Accumulator(ProducerSettings settings, IPartitioner partit
         }
     }
 
-    /// <summary>For the engine, when it is woken: before it takes the news.</summary>
+    /// <summary>Re-arms the notification. The engine calls this before taking the changed buffers.</summary>
     public void Awake() => Interlocked.Exchange(ref _isWoken, 0);
 
-    /// <summary>For the engine: the next buffer with news.</summary>
+    /// <summary>For the engine: takes the next changed buffer.</summary>
     public bool TryTakeNews([NotNullWhen(true)] out PartitionBuffer? buffer) => _news.TryDequeue(out buffer);
 
-    /// <summary>For the engine: takes no more records. Those that are there stay until they are taken out.</summary>
+    /// <summary>For the engine: rejects further records. Buffered ones stay until they are taken.</summary>
     public void Shut()
     {
         _isShut = true;

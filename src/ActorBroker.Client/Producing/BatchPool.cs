@@ -2,14 +2,14 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Client.Producing;
 
-/// <summary>Buffers of full batches, kept for the next ones. Small batches get buffers of their size, which are not kept.</summary>
-/// <remarks>Safe from any thread. Holds at most as much as the producer's buffer was ever filled with.</remarks>
+/// <summary>Pools the buffers of full-size batches. Small batches get exact-size buffers, which are not pooled.</summary>
+/// <remarks>Thread-safe. Its size is bounded by the peak use of the producer's buffer.</remarks>
 internal sealed class BatchPool(int batchBytes)
 {
     private readonly Lock _gate = new();
     private readonly Stack<byte[]> _free = [];
 
-    /// <param name="bytesExpected">What will be needed, as far as that is known.</param>
+    /// <param name="bytesExpected">The estimated batch size.</param>
     public byte[] Rent(int bytesExpected)
     {
         if (bytesExpected <= batchBytes / 2)
@@ -28,7 +28,7 @@ internal sealed class BatchPool(int batchBytes)
         return GC.AllocateUninitializedArray<byte>(batchBytes);
     }
 
-    /// <summary>Nobody reads it any more.</summary>
+    /// <summary>The caller must not use the buffer afterwards.</summary>
     public void Return(byte[] buffer)
     {
         if (buffer.Length != batchBytes)

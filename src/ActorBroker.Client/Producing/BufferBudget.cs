@@ -1,7 +1,7 @@
 namespace ActorBroker.Client.Producing;
 
-/// <summary>The bytes of a producer's buffer: taken for each record, given back for each batch. Who finds none left waits in line.</summary>
-/// <remarks>Safe from any thread.</remarks>
+/// <summary>Accounts for a producer's buffer memory, which is reserved per record and released per batch. Waiters are served in order.</summary>
+/// <remarks>Thread-safe.</remarks>
 internal sealed class BufferBudget(long bytes)
 {
     private readonly Lock _gate = new();
@@ -14,7 +14,7 @@ internal sealed class BufferBudget(long bytes)
     /// <summary>Bytes that are taken.</summary>
     public long Taken => Total - Volatile.Read(ref _left);
 
-    /// <summary>False when there is not enough left, or others wait.</summary>
+    /// <summary>Returns false if too little is free, or other callers are waiting.</summary>
     public bool TryTake(int count)
     {
         if (Volatile.Read(ref _waiting) > 0)
@@ -31,8 +31,8 @@ internal sealed class BufferBudget(long bytes)
         return false;
     }
 
-    /// <summary>Waits for its turn, and for enough.</summary>
-    /// <param name="count">At most all bytes.</param>
+    /// <summary>Waits in order until enough is free.</summary>
+    /// <param name="count">At most <see cref="Total"/>.</param>
     /// <exception cref="OperationCanceledException">Nothing was taken.</exception>
     public async Task TakeAsync(int count, CancellationToken ct)
     {

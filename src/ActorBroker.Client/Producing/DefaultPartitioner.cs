@@ -3,12 +3,12 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Client;
 
-/// <summary>Keys go where the Java client's go: murmur2. Records without key fill one partition's batch, then the next one's, in turn.</summary>
+/// <summary>Partitions keys by murmur2, like the Java client. Records without a key stick to one partition until its batch is closed, then move to the next.</summary>
 public sealed class DefaultPartitioner : IPartitioner
 {
     private static int _instances;
     private readonly ConcurrentDictionary<string, Turn> _turns = new(StringComparer.Ordinal);
-    private readonly int _start = Interlocked.Increment(ref _instances) & 0xffff;   // so that several producers do not walk in step
+    private readonly int _start = Interlocked.Increment(ref _instances) & 0xffff;    // so that producers start at different partitions
 
     /// <inheritdoc/>
     public int Choose(string topic, NullableBytes key, int partitionCount) => key.IsNull
@@ -35,7 +35,7 @@ public sealed class DefaultPartitioner : IPartitioner
             return (int)((uint)Volatile.Read(ref _number) % (uint)partitionCount);
         }
 
-        /// <summary>One step, and none when the turn is elsewhere already.</summary>
+        /// <summary>Advances to the next partition, unless that has already happened.</summary>
         public void Leave(int partition)
         {
             var number = Volatile.Read(ref _number);

@@ -16,7 +16,7 @@ public static class DelayedRecords
         return record.With(TextHeaders.Of(DeliveryHeaders.After, (long)Math.Ceiling(delay.TotalMilliseconds)));
     }
 
-    /// <summary>The record, to be seen at that time by the broker's clock; at once if it has passed.</summary>
+    /// <summary>Returns the record with a delivery time, by the broker's clock. A past time delivers it at once.</summary>
     public static ProducerRecord<TKey, TValue> DeliverAt<TKey, TValue>(this ProducerRecord<TKey, TValue> record, DateTimeOffset time) =>
         record.With(TextHeaders.Of(DeliveryHeaders.At, Math.Max(0, time.ToUnixTimeMilliseconds())));
 
@@ -31,7 +31,7 @@ public static class DelayedRecords
         record.DeliverAt(time).Cancelling();
 
     /// <summary>Cancels a key's pending delayed records, if there are any.</summary>
-    /// <param name="partition">That they were sent to; null: the partitioner has chosen it.</param>
+    /// <param name="partition">The partition that they were sent to; null if the partitioner chose it.</param>
     /// <exception cref="ArgumentException">The key is null.</exception>
     public static Task CancelDelayedAsync<TKey, TValue>(
         this Producer<TKey, TValue> producer, string topic, TKey key, int? partition = null, CancellationToken ct = default)

@@ -2,14 +2,14 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Client;
 
-/// <summary>Chooses partitions for records that name none. Used from many threads at a time.</summary>
+/// <summary>Chooses a partition for each record that specifies none. Must be thread-safe.</summary>
 public interface IPartitioner
 {
-    /// <param name="key">As it was serialized.</param>
-    /// <param name="partitionCount">Of the topic; at least 1. May rise.</param>
+    /// <param name="key">The serialized key.</param>
+    /// <param name="partitionCount">The topic's partition count: at least 1, and it may grow.</param>
     /// <returns>0 … <paramref name="partitionCount"/> − 1.</returns>
     int Choose(string topic, NullableBytes key, int partitionCount);
 
-    /// <summary>A batch of this partition takes no more records: time to turn to another one.</summary>
+    /// <summary>Called when a batch of this partition is closed, so that a sticky partitioner can switch.</summary>
     void BatchClosed(string topic, int partition);
 }

@@ -4,10 +4,10 @@ namespace ActorBroker.Client;
 /// <remarks>Runs inside the producer's actor, so it must not block or throw.</remarks>
 public interface ISendOutcome
 {
-    /// <summary>Milliseconds since 1970, UTC; kept here from the moment the record is in a batch, for its <see cref="RecordMetadata"/>.</summary>
+    /// <summary>The record's timestamp in Unix milliseconds. The producer stores it here for the <see cref="RecordMetadata"/>.</summary>
     long TimestampMs { get; set; }
 
-    /// <summary>The broker has it.</summary>
+    /// <summary>The broker has acknowledged the record.</summary>
     void Succeed(in RecordMetadata metadata);
 
     /// <param name="error">As <see cref="Producer{TKey, TValue}.SendAsync"/> throws it.</param>

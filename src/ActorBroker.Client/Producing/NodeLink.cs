@@ -4,7 +4,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Client.Producing;
 
-/// <summary>The engine's book about one node: the session there, its credit, what is unanswered, and who waits.</summary>
+/// <summary>The engine's state for one node: its session, credit, in-flight batches and waiting partitions.</summary>
 internal sealed class NodeLink(NodeId node)
 {
     private readonly Dictionary<long, SentBatch> _sent = [];
@@ -20,7 +20,7 @@ internal sealed class NodeLink(NodeId node)
     /// <summary>The actor that holds the session; one for each session.</summary>
     public IActorRef Actor { get; private set; } = ActorRefs.Nobody;
 
-    /// <summary>What is written there becomes part of the producer's transaction; its coordinator need not be told.</summary>
+    /// <summary>Whether a write adds its partition to the transaction implicitly (KIP-890), without AddPartitionsToTxn.</summary>
     public bool Joins { get; private set; }
 
     public TimeSpan Pause { get; set; }
@@ -41,7 +41,7 @@ internal sealed class NodeLink(NodeId node)
         (State, _creditBytes, _creditBatches, _bytesOut, Joins) = (NodeLinkState.Open, opened.CreditBytes, opened.CreditBatches, 0, opened.Joins);
     }
 
-    /// <summary>No session until <see cref="Resume"/>. What was sent is the caller's.</summary>
+    /// <summary>Drops the session until <see cref="Resume"/>, and returns the batches that were in flight.</summary>
     public List<SentBatch> Lose()
     {
         var lost = new List<SentBatch>(_sent.Values);
@@ -53,7 +53,7 @@ internal sealed class NodeLink(NodeId node)
 
     public void Resume() => State = NodeLinkState.Idle;
 
-    /// <summary>A batch larger than all of the credit goes when nothing else is under way.</summary>
+    /// <summary>A batch larger than the whole credit is sent when nothing else is in flight.</summary>
     public bool HasCreditFor(int bytes) => _sent.Count == 0 || (_sent.Count < _creditBatches && _bytesOut + bytes <= _creditBytes);
 
     public SentBatch Send(PartitionLane lane, ProducerBatch batch, TimeSpan now)
@@ -64,7 +64,7 @@ internal sealed class NodeLink(NodeId node)
         return sent;
     }
 
-    /// <summary>Null: there is no such batch.</summary>
+    /// <summary>Removes a batch that has its response; null if it is unknown.</summary>
     public SentBatch? Answered(long number)
     {
         if (!_sent.Remove(number, out var sent))
@@ -86,5 +86,5 @@ internal enum NodeLinkState
     Pausing,
 }
 
-/// <summary>A batch that the session was given.</summary>
+/// <summary>A batch in flight.</summary>
 internal sealed record SentBatch(long Number, PartitionLane Lane, ProducerBatch Batch, int Bytes, TimeSpan SentAt);

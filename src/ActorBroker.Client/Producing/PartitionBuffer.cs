@@ -3,7 +3,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Client.Producing;
 
-/// <summary>Where the records of one partition become batches.</summary>
+/// <summary>Collects one partition's records into batches.</summary>
 /// <remarks>Callers add from any thread, under a short lock; the engine takes closed batches out.</remarks>
 internal sealed class PartitionBuffer(TopicPartition partition, Accumulator owner)
 {
@@ -17,7 +17,7 @@ internal sealed class PartitionBuffer(TopicPartition partition, Accumulator owne
 
     public TopicPartition Partition { get; } = partition;
 
-    /// <summary>The engine's own; nobody else touches it.</summary>
+    /// <summary>Used only by the engine.</summary>
     public PartitionLane? Lane { get; set; }
 
     /// <returns>False: the producer is closed, and the record was not taken.</returns>
@@ -49,7 +49,7 @@ internal sealed class PartitionBuffer(TopicPartition partition, Accumulator owne
                 mustTell = false;
             }
 
-            // The next one, if it is like this one, would not fit.
+            // Close the batch now if another record of this size would not fit.
             if (_open.SizeInBytes + record.BytesMax > owner.BatchBytes)
             {
                 Close();
@@ -73,7 +73,7 @@ internal sealed class PartitionBuffer(TopicPartition partition, Accumulator owne
         return true;
     }
 
-    /// <summary>For the engine: moves the closed batches out, and says when the open one was opened.</summary>
+    /// <summary>For the engine: takes the closed batches, and returns when the open one was opened.</summary>
     public TimeSpan? Take(List<ProducerBatch> closed)
     {
         lock (_gate)
@@ -88,7 +88,7 @@ internal sealed class PartitionBuffer(TopicPartition partition, Accumulator owne
         }
     }
 
-    /// <summary>For the engine: as <see cref="Take"/>, the open batch, too.</summary>
+    /// <summary>For the engine: like <see cref="Take"/>, but closes the open batch first.</summary>
     public void TakeAll(List<ProducerBatch> closed)
     {
         bool hasClosed;

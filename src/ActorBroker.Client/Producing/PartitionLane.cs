@@ -2,7 +2,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Client.Producing;
 
-/// <summary>One partition as the engine sees it: what is to be sent, and what stands in the way.</summary>
+/// <summary>The engine's state for one partition: its queued batches, and what blocks them.</summary>
 internal sealed class PartitionLane(PartitionBuffer buffer, PartitionQueue queue)
 {
     public PartitionBuffer Buffer => buffer;
@@ -11,13 +11,13 @@ internal sealed class PartitionLane(PartitionBuffer buffer, PartitionQueue queue
 
     public TopicPartition Partition => buffer.Partition;
 
-    /// <summary>Where its batches in flight are.</summary>
+    /// <summary>The link that carries its in-flight batches.</summary>
     public NodeLink? Link { get; set; }
 
-    /// <summary>It pauses, or waits for a view of the cluster.</summary>
+    /// <summary>Whether it is backing off or waiting for metadata.</summary>
     public bool IsBlocked { get; set; }
 
-    /// <summary>It is in the line of a link.</summary>
+    /// <summary>Whether it is in a link's queue of waiting partitions.</summary>
     public bool IsInLine { get; set; }
 
     public TimeSpan Pause { get; set; }
@@ -25,7 +25,7 @@ internal sealed class PartitionLane(PartitionBuffer buffer, PartitionQueue queue
     /// <summary>Number of the view in which its leader was found.</summary>
     public long ViewNumber { get; set; } = -1;
 
-    /// <summary>When the open batch was opened, for which a timer runs.</summary>
+    /// <summary>The opening time of the batch whose linger timer is running.</summary>
     public TimeSpan? LingersSince { get; set; }
 
     public bool HasOpen { get; set; }

@@ -1,21 +1,17 @@
 
 namespace ActorBroker.Client.Producing;
 
-/// <summary>The closed batches of one partition, in the order in which their records were accepted, and the rules by which they are
-/// sent so that none is written twice and none overtakes another. Pure: no actor, no clock.</summary>
+/// <summary>A partition's closed batches in order, and the rules for sending them without duplicates or reordering. It has no clock and does no I/O.</summary>
 /// <remarks>
 /// <para>The rules of an idempotent producer:</para>
 /// <list type="bullet">
-/// <item>Sequence numbers are given when a batch is sent for the first time, and stay with it as long as it may have been written.</item>
-/// <item>The oldest batch that waits goes first. From the oldest unanswered batch to the newest one sent there are never more than
-/// the limit (5), because the broker recognizes that many.</item>
-/// <item>After trouble, and with a new identity, one batch goes alone until it is written: a broker that does not know the producer
-/// takes any number as its first.</item>
-/// <item>A batch that fails leaves a gap in the numbers. When nothing numbered follows it and it was certainly not written, its numbers are
-/// given again. Otherwise, as soon as nothing is unanswered any more, the producer's epoch rises and all numbers start over: batches that were certainly
-/// not written get new numbers; those that may have been fail as well. The broker refuses what is still under way with the old epoch.</item>
+/// <item>A batch gets its sequence numbers when it is first sent, and keeps them as long as it may have been written.</item>
+/// <item>The oldest waiting batch goes first. The window from the oldest unacknowledged batch to the newest sent never exceeds the limit (5), because the broker deduplicates only that many.</item>
+/// <item>After an error, and with a new producer ID or epoch, only one batch is in flight until it is written, because a broker accepts any sequence number from an unknown producer.</item>
+/// <item>A failed batch leaves a sequence gap. If it was certainly not written and no later batch has numbers, its numbers are reused.
+/// Otherwise, once nothing is in flight, the epoch is bumped and the sequence restarts: batches that were certainly not written are renumbered, and the others fail too. The broker rejects late requests with the old epoch.</item>
 /// </list>
-/// <para>Without idempotence batches have no numbers: what is sent again may be there twice, or out of order when several are in flight.</para>
+/// <para>Without idempotence, a retry can write duplicates, or reorder batches if several are in flight.</para>
 /// </remarks>
 internal sealed class PartitionQueue(int inFlightMax, bool isIdempotent)
 {
@@ -28,15 +24,15 @@ internal sealed class PartitionQueue(int inFlightMax, bool isIdempotent)
     private bool _mustStartOver;
     private bool _isOutOfEpochs;
 
-    /// <summary>Batches that are not done.</summary>
+    /// <summary>The number of unfinished batches.</summary>
     public int Count => _batches.Count;
 
     public int InFlight { get; private set; }
 
-    /// <summary>A producer id has no epochs left here: <see cref="Next"/> is null until it is asked for another id.</summary>
+    /// <summary>Whether the producer ID's epochs are exhausted. <see cref="Next"/> then returns null until it is called with a new ID.</summary>
     public bool NeedsNewProducerId => _isOutOfEpochs;
 
-    /// <summary>Not done, the oldest first.</summary>
+    /// <summary>The unfinished batches, oldest first.</summary>
     public IReadOnlyList<QueuedBatch> Batches => _batches;
 
     private int Limit => _isConfirmed ? inFlightMax : 1;
@@ -49,7 +45,7 @@ internal sealed class PartitionQueue(int inFlightMax, bool isIdempotent)
     }
 
     /// <summary>The batch to send now; null: none.</summary>
-    /// <param name="producerId">The one in use for new numbers; −1 where there is none.</param>
+    /// <param name="producerId">The current producer ID; −1 if there is none yet.</param>
     public QueuedBatch? Next(long producerId)
     {
         if (InFlight >= Limit || (_mustStartOver && InFlight > 0) || (_isOutOfEpochs && producerId == _producerId))
@@ -66,8 +62,8 @@ internal sealed class PartitionQueue(int inFlightMax, bool isIdempotent)
         return isIdempotent && producerId < 0 && !next.IsNumbered ? null : next;
     }
 
-    /// <summary>The batch that <see cref="Next"/> gave is sent, with the numbers that it has afterwards.</summary>
-    /// <returns>True when its numbers are new, so that they must be written into it.</returns>
+    /// <summary>Marks the batch from <see cref="Next"/> as in flight, and assigns its sequence numbers if necessary.</summary>
+    /// <returns>True if the batch must be sealed, because it is new or renumbered.</returns>
     public bool Sending(QueuedBatch batch, long producerId)
     {
         Check.That(batch.State == BatchState.Waiting);
@@ -79,7 +75,7 @@ internal sealed class PartitionQueue(int inFlightMax, bool isIdempotent)
             return batch.Attempts == 1;
         }
 
-        // An id is kept as long as it has epochs: only a higher epoch of the same id keeps out what is still under way.
+        // Keep an ID until its epochs run out: only a higher epoch of the same ID fences the requests still in flight.
         if (_producerId < 0 || _isOutOfEpochs)
         {
             (_producerId, _epoch, _nextSequence, _isConfirmed, _isOutOfEpochs) = (producerId, 0, 0, false, false);
@@ -91,8 +87,8 @@ internal sealed class PartitionQueue(int inFlightMax, bool isIdempotent)
         return true;
     }
 
-    /// <summary>The broker has it. An answer to a batch that is done already changes nothing.</summary>
-    /// <param name="failed">Takes the batches that this makes fail.</param>
+    /// <summary>Handles a successful response. A response for a finished batch is ignored.</summary>
+    /// <param name="failed">Receives the batches that fail as a result.</param>
     /// <returns>False when it was done already.</returns>
     public bool Stored(QueuedBatch batch, List<QueuedBatch> failed)
     {
@@ -111,8 +107,8 @@ internal sealed class PartitionQueue(int inFlightMax, bool isIdempotent)
         return true;
     }
 
-    /// <summary>The broker refused it: it waits to be sent again, or it fails.</summary>
-    /// <param name="failed">Takes the batches that this makes fail.</param>
+    /// <summary>Handles an error response: the batch is queued for a retry, or fails.</summary>
+    /// <param name="failed">Receives the batches that fail as a result.</param>
     /// <returns>False when it was done already.</returns>
     public bool Refused(QueuedBatch batch, SessionError error, string message, List<QueuedBatch> failed)
     {
@@ -141,7 +137,7 @@ internal sealed class PartitionQueue(int inFlightMax, bool isIdempotent)
         return true;
     }
 
-    /// <summary>There will be no answer: whether it was written is not known. It waits to be sent again.</summary>
+    /// <summary>Handles a lost response: the batch may have been written, and is queued for a retry.</summary>
     public void Lost(QueuedBatch batch, SessionError error, string message, List<QueuedBatch> failed)
     {
         if (batch.State != BatchState.InFlight)
@@ -167,7 +163,7 @@ internal sealed class PartitionQueue(int inFlightMax, bool isIdempotent)
         StartOverWhenQuiet(failed);
     }
 
-    /// <summary>Fails everything, since the broker takes nothing from this client.</summary>
+    /// <summary>Fails all batches after an authorization error.</summary>
     public void RefuseAll(SessionError error, string message, List<QueuedBatch> failed)
     {
         _batches.ForEach(batch => (batch.LastError, batch.LastMessage) = (error, message));
@@ -188,7 +184,7 @@ internal sealed class PartitionQueue(int inFlightMax, bool isIdempotent)
         InFlight = 0;
     }
 
-    /// <summary>A transactional producer's identity has changed: its coordinator gives out the epochs, and numbers begin anew with each.</summary>
+    /// <summary>Restarts the sequence for a transactional producer, whose coordinator has assigned a new ID or epoch.</summary>
     public void Renumber(ProducerIdentity identity)
     {
         Check.That(_batches.Count == 0);
@@ -196,12 +192,12 @@ internal sealed class PartitionQueue(int inFlightMax, bool isIdempotent)
         (_isConfirmed, _mustStartOver, _isOutOfEpochs) = (false, false, false);
     }
 
-    /// <summary>Errors that are found before anything is appended. All others may come after it.</summary>
+    /// <summary>Errors that a broker detects before appending. Any other can follow an append.</summary>
     private static bool IsCertainlyNotWritten(SessionError error) => error is SessionError.Overloaded or SessionError.InvalidRequest or SessionError.NotAllowed
         or SessionError.UnknownTopicOrPartition or SessionError.InvalidTopicName or SessionError.BatchTooLarge or SessionError.InvalidBatch
         or SessionError.OutOfOrderSequence or SessionError.InvalidProducerEpoch;
 
-    /// <summary>Sequence numbers go from 0 to 2^31−1 and around.</summary>
+    /// <summary>Sequence numbers wrap around after 2^31−1.</summary>
     private static int After(int sequence, int recordCount) => (int)((sequence + (long)recordCount) & int.MaxValue);
 
     private QueuedBatch? FirstWaiting()
@@ -247,7 +243,7 @@ internal sealed class PartitionQueue(int inFlightMax, bool isIdempotent)
 
         if (!batch.MayBeWritten && !_mustStartOver && After(batch.BaseSequence, batch.RecordCount) == _nextSequence)
         {
-            _nextSequence = batch.BaseSequence;   // nothing numbered follows
+            _nextSequence = batch.BaseSequence;    // no later batch has numbers
             return;
         }
 

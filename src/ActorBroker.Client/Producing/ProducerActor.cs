@@ -11,7 +11,7 @@ public sealed record Produce<TKey, TValue>(ProducerRecord<TKey, TValue> Record, 
 public sealed record Produced(object? Correlation, RecordMetadata Metadata);
 
 /// <summary>Reply: the write failed, or its outcome is unknown.</summary>
-/// <param name="Error">The broker's reason; <see cref="SessionError.Overloaded"/> also when too much is pending here; None when it is the client's own.</param>
+/// <param name="Error">The broker's error, or None for a client-side failure. <see cref="SessionError.Overloaded"/> can also mean that too many records are pending locally.</param>
 /// <param name="IsRetriable">Whether sending the record again may succeed.</param>
 /// <param name="Message">A human-readable message.</param>
 public sealed record ProduceFailed(object? Correlation, SessionError Error, bool IsRetriable, string Message);
@@ -19,9 +19,8 @@ public sealed record ProduceFailed(object? Correlation, SessionError Error, bool
 /// <summary>A producer as an actor.</summary>
 public static class ProducerActor
 {
-    /// <summary>An actor that takes <see cref="Produce{TKey, TValue}"/>. Records of one sender to one partition are written in their order.
-    /// When it stops, it still writes what it has taken, for close-timeout at most, and answers.</summary>
-    /// <param name="options">Null: all as the configuration says.</param>
+    /// <summary>Creates the props of an actor that handles <see cref="Produce{TKey, TValue}"/>. Order is preserved per sender and partition. When it stops, it still sends its accepted records and replies, for up to close-timeout.</summary>
+    /// <param name="options">Overrides of the configuration, or null.</param>
     /// <exception cref="ArgumentException">A TransactionalId is set. Producer actors do not support transactions.</exception>
     public static Props Props<TKey, TValue>(ProducerOptions<TKey, TValue>? options = null) => options?.TransactionalId is { } id
         ? throw new ArgumentException($"A producer actor has no transactions: use a Producer for '{id}'.", nameof(options))
@@ -62,7 +61,7 @@ internal sealed class ProducerActor<TKey, TValue> : ReceiveActor
         _sender.Send(command.Record, outcome, CancellationToken.None);
     }
 
-    /// <summary>Tells the sender of the command. Used from any thread.</summary>
+    /// <summary>Replies to the command's sender. Thread-safe.</summary>
     private sealed class ActorOutcome(IActorRef requester, IActorRef self, object? correlation, PendingCount pending) : ISendOutcome
     {
         public long TimestampMs { get; set; }

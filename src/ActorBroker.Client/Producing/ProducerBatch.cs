@@ -3,7 +3,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Client.Producing;
 
-/// <summary>One batch: its records' bytes, and who wants to know what becomes of them.</summary>
+/// <summary>One record batch, with the outcome callback of each record.</summary>
 /// <remarks>While open, it belongs to its <see cref="PartitionBuffer"/>; closed, to the engine.</remarks>
 internal sealed class ProducerBatch(TopicPartition partition, BatchBuffer records, TimeSpan openedAt, int outcomesExpected) : QueuedBatch
 {
@@ -17,13 +17,13 @@ internal sealed class ProducerBatch(TopicPartition partition, BatchBuffer record
 
     public int SizeInBytes => records.SizeInBytes;
 
-    /// <summary>Taken from the budget for it.</summary>
+    /// <summary>The bytes that it has reserved in the buffer budget.</summary>
     public long BytesTaken { get; private set; }
 
-    /// <summary>As it is sent.</summary>
+    /// <summary>The encoded batch.</summary>
     public ReadOnlyMemory<byte> Sealed { get; private set; }
 
-    /// <summary>Those who wait until this batch, among others, is done.</summary>
+    /// <summary>The flushes that wait for this batch.</summary>
     public List<FlushCount>? Flushes { get; set; }
 
     public bool TryAdd(long timestampMs, in SerializedRecord record, ISendOutcome outcome)
@@ -45,7 +45,7 @@ internal sealed class ProducerBatch(TopicPartition partition, BatchBuffer record
         return true;
     }
 
-    /// <summary>Writes the numbers that it has.</summary>
+    /// <summary>Encodes the batch with its current producer ID, epoch and sequence.</summary>
     public void Seal(CompressionCodec codec, bool isTransactional) => Sealed = records.Seal(codec, ProducerId, ProducerEpoch, BaseSequence, isTransactional);
 
     /// <param name="logAppendTime">−1: records keep their own timestamps.</param>
@@ -66,21 +66,26 @@ internal sealed class ProducerBatch(TopicPartition partition, BatchBuffer record
         }
     }
 
-    /// <summary>Why it has failed.</summary>
+    /// <summary>Builds the exception for a failed batch.</summary>
     public ProduceException ErrorAt(TimeSpan now, TimeSpan deliveryTimeout)
     {
         var isLate = Deadline <= now;
         var error = LastError == SessionError.None && isLate ? SessionError.TimedOut : LastError;
         var why = isLate ? $"not written within {deliveryTimeout} (delivery-timeout)" : "not written";
-        var last = Attempts == 0 ? LastError == SessionError.NotAllowed ? $"the producer is not allowed: {LastMessage}" : "no node that leads the partition could be reached"
-            : $"{Words.Count(Attempts, "attempt")}, the last one: {(LastMessage.StartsWith(LastError.ToString(), StringComparison.Ordinal) ? "" : $"{LastError} ")}{LastMessage}";
+        var lastError = LastMessage.StartsWith(LastError.ToString(), StringComparison.Ordinal) ? LastMessage : $"{LastError} {LastMessage}";
+        var last = (Attempts, LastError) switch
+        {
+            (0, SessionError.NotAllowed) => $"the producer is not allowed: {LastMessage}",
+            (0, _) => "no node that leads the partition could be reached",
+            _ => $"{Words.Count(Attempts, "attempt")}, the last one: {lastError}",
+        };
         var maybe = MayBeWritten ? " They may be in the log all the same." : "";
         return new ProduceException(
             Partition, error, isLate || SessionErrors.IsRetriable(error), $"{Words.Count(RecordCount, "record")} for {Partition} {(RecordCount == 1 ? "was" : "were")} {why}; {last}.{maybe}")
         { Reason = LastMessage };
     }
 
-    /// <summary>Gives the buffer back. One that was sent more than once stays away from the pool: an early copy of the message may still be under way.</summary>
+    /// <summary>Returns the buffer to the pool, unless an earlier attempt may still be sending from it.</summary>
     public void Release(BatchPool pool)
     {
         if (Attempts == 0 || (Attempts == 1 && !MayBeWritten))
@@ -106,7 +111,7 @@ internal sealed class FlushCount(TaskCompletionSource done)
     }
 }
 
-/// <summary>A record as bytes, on the stack of the call that accepts it.</summary>
+/// <summary>A serialized record, on the stack of the send call.</summary>
 internal readonly ref struct SerializedRecord(NullableBytes key, NullableBytes value, IReadOnlyList<RecordHeader>? headers)
 {
     public NullableBytes Key { get; } = key;
@@ -117,6 +122,6 @@ internal readonly ref struct SerializedRecord(NullableBytes key, NullableBytes v
 
     public int HeaderBytes { get; } = BatchBuffer.SizeOfHeaders(headers);
 
-    /// <summary>What it can take in a batch.</summary>
+    /// <summary>An upper bound on its size in a batch.</summary>
     public int BytesMax => BatchBuffer.RecordBytesMax(checked(Key.Span.Length + Value.Span.Length + HeaderBytes));
 }

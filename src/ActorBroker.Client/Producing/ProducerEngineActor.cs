@@ -5,9 +5,8 @@ using Akka.Event;
 
 namespace ActorBroker.Client.Producing;
 
-/// <summary>The broker's half of a producer: takes batches out of the buffers and brings them to the leaders of their partitions, again
-/// when needed, in the order that <see cref="PartitionQueue"/> allows.</summary>
-/// <remarks>One a producer. Its children hold the sessions. Does not restart: a producer whose engine fails is closed, and says so.</remarks>
+/// <summary>The sending half of a producer: takes batches from the buffers and sends them to their partitions' leaders, with retries, in the order that <see cref="PartitionQueue"/> allows.</summary>
+/// <remarks>One per producer. Its children hold the sessions. It does not restart: a failure closes the producer.</remarks>
 internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan CheckIntervalMax = TimeSpan.FromSeconds(1);
@@ -195,7 +194,7 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
     {
         if (lane.Queue.InFlight > 0 && lane.Link is { State: NodeLinkState.Open } current)
         {
-            return current;   // until all is answered: the batches of a partition do not take two ways at a time
+            return current;    // never split a partition's in-flight batches across two connections
         }
 
         var view = _shared.Cluster.View;
@@ -242,7 +241,7 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
         }
     }
 
-    /// <summary>Each in line gets its turn, once.</summary>
+    /// <summary>Pumps each waiting partition once.</summary>
     private void ServeLine(NodeLink link)
     {
         for (var left = link.Line.Count; left > 0 && (link.State != NodeLinkState.Open || link.HasCreditFor(1)); left--)
@@ -289,7 +288,7 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
             return;
         }
 
-        _log.Info("The producer's session with node {0} is over: {1}{2}", link.Node, error == SessionError.None ? "" : $"{error}, ", message);
+        _log.Info("The producer's session with node {0} ended: {1}{2}", link.Node, error == SessionError.None ? "" : $"{error}, ", message);
         Context.Unwatch(actor);
         Context.Stop(actor);
         var lanes = new HashSet<PartitionLane>(link.Line);
@@ -370,7 +369,7 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
         StopWhenAnswered();
     }
 
-    /// <summary>The partition goes on when there is a newer view than the one that led nowhere.</summary>
+    /// <summary>Blocks the partition until there is newer metadata than the view that failed.</summary>
     private void SeekLeader(PartitionLane lane)
     {
         if (lane.IsBlocked)
@@ -391,7 +390,7 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
         if (sought.Error is not null || leader == NodeId.None || leader == lane.Link?.Node)
         {
             _shared.Cluster.Doubt(leader);
-            PauseLane(lane);   // nothing has changed: not at once again
+            PauseLane(lane);    // the leader is unchanged, so back off
             return;
         }
 
@@ -416,7 +415,7 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
         Pump(tick.Lane);
     }
 
-    /// <summary>Where a partition has used up the epochs of the producer id: the next session gives another one.</summary>
+    /// <summary>If a partition has exhausted the producer ID's epochs, closes all sessions so that the next one allocates a new ID.</summary>
     private void RenewProducerId(PartitionLane lane)
     {
         if (!lane.Queue.NeedsNewProducerId)
@@ -442,7 +441,7 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
         }
     }
 
-    /// <summary>Looks after deadlines.</summary>
+    /// <summary>Expires batches, and drops stalled sessions.</summary>
     private void OnCheck()
     {
         _isChecking = false;
@@ -470,7 +469,7 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
         StopWhenAnswered();
     }
 
-    /// <returns>True when something is unanswered.</returns>
+    /// <returns>True if any batch is in flight.</returns>
     private bool LoseSilentLinks(TimeSpan now)
     {
         var isBusy = false;
@@ -562,7 +561,7 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
         _transactions?.Fail(error!);
     }
 
-    /// <summary>Fails all that is there.</summary>
+    /// <summary>Fails all buffered and in-flight batches.</summary>
     private void Drop(Exception why)
     {
         foreach (var lane in _lanes)

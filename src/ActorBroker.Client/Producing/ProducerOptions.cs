@@ -5,13 +5,13 @@ namespace ActorBroker.Client;
 /// <summary>Options of a producer. Null values come from <c>actorbroker.client.producer</c>.</summary>
 public sealed record ProducerOptions<TKey, TValue>
 {
-    /// <summary>Null: the default one of the type, see <see cref="Serializers.Default{T}"/>.</summary>
+    /// <summary>Null for the type's default; see <see cref="Serializers.Default{T}"/>.</summary>
     public ISerializer<TKey>? KeySerializer { get; init; }
 
     /// <inheritdoc cref="KeySerializer"/>
     public ISerializer<TValue>? ValueSerializer { get; init; }
 
-    /// <summary>Null: a <see cref="DefaultPartitioner"/> of its own.</summary>
+    /// <summary>Null for a new <see cref="DefaultPartitioner"/>.</summary>
     public IPartitioner? Partitioner { get; init; }
 
     public ProducerAcks? Acks { get; init; }

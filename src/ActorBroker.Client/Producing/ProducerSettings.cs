@@ -4,7 +4,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Client;
 
-/// <summary>actorbroker.client.producer.* – documented in reference.conf, where the defaults are – with a producer's options over it.</summary>
+/// <summary>The <c>actorbroker.client.producer</c> settings merged with one producer's options. reference.conf documents each.</summary>
 internal sealed record ProducerSettings(
     ProducerAcks Acks,
     bool IsIdempotent,
@@ -25,7 +25,7 @@ internal sealed record ProducerSettings(
     /// <summary>The broker remembers that many batches of a producer in a partition.</summary>
     public const int MaxInFlightMax = 5;
 
-    private static readonly TimeSpan DurationMax = TimeSpan.FromDays(24);   // what timers take: 2^31 ms
+    private static readonly TimeSpan DurationMax = TimeSpan.FromDays(24);    // the limit of timers, 2^31 ms
 
     /// <summary>Null: the producer has no transactions.</summary>
     public string? TransactionalId { get; init; }

@@ -30,7 +30,7 @@ internal sealed class ProducerShared : IDisposable
     /// <summary>Null: the producer has none.</summary>
     public ProducerTransactions? Transactions { get; }
 
-    /// <summary>Completed when the sends that wait now have been taken, or have failed.</summary>
+    /// <summary>Completes when the currently waiting sends have been buffered or have failed.</summary>
     public Func<Task> WhenNoneWaits { get; set; } = () => Task.CompletedTask;
 
     /// <summary>No more sends are taken.</summary>
@@ -39,10 +39,10 @@ internal sealed class ProducerShared : IDisposable
     /// <summary>Cancelled when sends that wait must give up.</summary>
     public CancellationToken Aborted { get; }
 
-    /// <summary>Completed when the engine is gone.</summary>
+    /// <summary>Completes when the engine has stopped.</summary>
     public Task Ended => _ended.Task;
 
-    /// <summary>Sends that wait for room, or for their topic.</summary>
+    /// <summary>The number of sends that wait for buffer space or metadata.</summary>
     public int Waiting => Volatile.Read(ref _waiting);
 
     /// <summary>False: there are too many.</summary>
@@ -72,7 +72,7 @@ internal sealed class ProducerShared : IDisposable
         await AskEngineAsync(done => new FlushProducer(done), ct).ConfigureAwait(false);
     }
 
-    /// <summary>Completed when the engine says so, or is gone.</summary>
+    /// <summary>Sends a command, and completes when the engine has executed it or has stopped.</summary>
     public async Task AskEngineAsync(Func<TaskCompletionSource, object> command, CancellationToken ct)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -92,14 +92,14 @@ internal sealed class ProducerShared : IDisposable
         await Ended.ConfigureAwait(false);
     }
 
-    /// <summary>Takes no more sends, and has the engine end when all that were taken are answered.</summary>
+    /// <summary>Rejects further sends, and makes the engine stop once the accepted ones have an outcome.</summary>
     public void Close()
     {
         _isClosed = true;
         Engine.Tell(new CloseProducer(Settings.CloseTimeout), ActorRefs.NoSender);
     }
 
-    /// <summary>For the engine only: it ends.</summary>
+    /// <summary>Called only by the engine, when it stops.</summary>
     public void Dispose()
     {
         _isClosed = true;

@@ -29,7 +29,7 @@ public sealed class ProducerTransaction : IAsyncDisposable
         set => _failure = value;
     }
 
-    /// <summary>Something of it may be at a broker: its end has to be told there.</summary>
+    /// <summary>Whether a broker may know of the transaction, so that it needs an EndTxn request.</summary>
     internal bool HasReached
     {
         get => _hasReached;
@@ -39,8 +39,8 @@ public sealed class ProducerTransaction : IAsyncDisposable
     internal bool WasEndAsked { get; set; }
 
     /// <summary>Adds the offsets of all records that the consumer has delivered, including the current one, to the transaction.</summary>
-    /// <param name="consumer">Of a group, with <see cref="CommitMode.Manual"/>.</param>
-    /// <exception cref="InvalidOperationException">It commits its positions itself, or the transaction is not open.</exception>
+    /// <param name="consumer">A consumer with a group and <see cref="CommitMode.Manual"/>.</param>
+    /// <exception cref="InvalidOperationException">The consumer commits automatically, or the transaction is not open.</exception>
     /// <exception cref="TransactionException">The partitions were reassigned. Abort; their new owner receives the records.</exception>
     public Task SendOffsetsAsync<TKey, TValue>(Consumer<TKey, TValue> consumer, CancellationToken ct = default)
     {
@@ -49,8 +49,8 @@ public sealed class ProducerTransaction : IAsyncDisposable
     }
 
     /// <summary>Adds the given offsets of a consumer to the transaction.</summary>
-    /// <param name="consumer">Of a group, with <see cref="CommitMode.Manual"/>.</param>
-    /// <param name="offsets">Of the next records to read, in partitions that the consumer has. <see cref="ConsumerOptions{TKey, TValue}.OnRevoked"/> is the last occasion for those that it gives up.</param>
+    /// <param name="consumer">A consumer with a group and <see cref="CommitMode.Manual"/>.</param>
+    /// <param name="offsets">The next offsets to read, in partitions that the consumer owns. <see cref="ConsumerOptions{TKey, TValue}.OnRevoked"/> is the last chance to add those of revoked partitions.</param>
     /// <inheritdoc cref="SendOffsetsAsync{TKey, TValue}(Consumer{TKey, TValue}, CancellationToken)"/>
     public Task SendOffsetsAsync<TKey, TValue>(Consumer<TKey, TValue> consumer, IEnumerable<KeyValuePair<TopicPartition, Offset>> offsets, CancellationToken ct = default)
     {
@@ -59,8 +59,8 @@ public sealed class ProducerTransaction : IAsyncDisposable
     }
 
     /// <summary>Adds offsets to the transaction, for a group whose partitions are assigned manually.</summary>
-    /// <param name="offsets">Of the next records to read.</param>
-    /// <exception cref="TransactionException">The group does not take them.</exception>
+    /// <param name="offsets">The next offsets to read.</param>
+    /// <exception cref="TransactionException">The group rejected the offsets.</exception>
     public Task SendOffsetsAsync(string groupId, IEnumerable<KeyValuePair<TopicPartition, Offset>> offsets, CancellationToken ct = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(groupId);
@@ -70,14 +70,14 @@ public sealed class ProducerTransaction : IAsyncDisposable
     internal Task SendOffsetsAsync(GroupProgress progress, CancellationToken ct) => _owner.CommitAsync(this, progress, ct);
 
     /// <summary>Flushes all records and commits, retrying for up to delivery-timeout.</summary>
-    /// <exception cref="TransactionException">A record was not written, or the broker has refused: abort it. Another one may succeed.</exception>
-    /// <exception cref="ProducerFencedException">A newer producer has taken over, or the transaction took too long: this producer is at its end.</exception>
-    /// <exception cref="BrokerTimeoutException">Whether it is committed is not known yet. Call it again; the next transaction does not begin before it is known.</exception>
+    /// <exception cref="TransactionException">A record was not written, or the broker rejected the commit. Abort; a new transaction may succeed.</exception>
+    /// <exception cref="ProducerFencedException">A newer producer has taken over, or the transaction timed out. This producer is unusable.</exception>
+    /// <exception cref="BrokerTimeoutException">The outcome is unknown. Call it again; the next transaction cannot begin until the outcome is known.</exception>
     public Task CommitAsync(CancellationToken ct = default) => _owner.CommitAsync(this, ct);
 
     /// <summary>Aborts the transaction, and fails unacknowledged sends.</summary>
     /// <exception cref="InvalidOperationException">It is committed, or may be.</exception>
-    /// <exception cref="BrokerTimeoutException">The broker could not be told. It aborts by itself after transaction-timeout.</exception>
+    /// <exception cref="BrokerTimeoutException">The broker was unreachable. It aborts the transaction itself after transaction-timeout.</exception>
     public Task AbortAsync(CancellationToken ct = default) => _owner.AbortAsync(this, ct);
 
     /// <summary>Aborts the transaction if it is open, ignoring errors. The next transaction waits until this one has ended.</summary>

@@ -3,32 +3,32 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Client.Producing;
 
-/// <summary>The transactions of one producer, one after the other: what is open, and how it ends. The engine writes the records.</summary>
-/// <remarks>Safe from any thread, but one call at a time; <see cref="Refusal"/> and <see cref="Fail"/> at any time.</remarks>
+/// <summary>The state machine of a producer's transactions, one at a time. The engine writes their records.</summary>
+/// <remarks>Callable from any thread, one call at a time. <see cref="Refusal"/> and <see cref="Fail"/> may be called concurrently.</remarks>
 internal sealed class ProducerTransactions(ProducerShared shared, string id, TransactionCalls calls) : IAsyncDisposable
 {
     private volatile ProducerTransaction? _current;
     private volatile ProducerFencedException? _fenced;
     private ProducerIdentity? _identity;
-    private bool _isUsedUp;    // the identity: what was aborted may still be under way with it
+    private bool _isUsedUp;    // the epoch must be bumped, because writes of an aborted transaction may still be in flight
     private int _isBusy;
 
     public static InvalidOperationException NoneIsOpen() => new("This producer writes in transactions, and none is open: BeginTransactionAsync comes first.");
 
-    /// <summary>Why no record is taken; null: it is.</summary>
+    /// <summary>Returns why records are rejected, or null if they are accepted.</summary>
     public Exception? Refusal() => _fenced is { } fenced ? new ProducerFencedException(fenced.Message, fenced)
         : _current is not { Stage: TransactionStage.Open } current ? NoneIsOpen()
         : current.Failure is { } failure ? Failed(failure)
         : null;
 
-    /// <summary>For the engine: something of the transaction is sent.</summary>
+    /// <summary>For the engine: notes that the transaction is about to reach a broker.</summary>
     public void Reach() => _current!.HasReached = true;
 
-    /// <summary>For the engine: null unless a record was refused because the producer is.</summary>
+    /// <summary>For the engine: returns the fencing exception if the error means that the producer is fenced, otherwise null.</summary>
     public ProducerFencedException? Fenced(ProduceException error) => IsFenced(error) ? Fence(error) : null;
 
     /// <summary>For the engine: a record was not written.</summary>
-    /// <returns>What becomes of the others.</returns>
+    /// <returns>The error for the transaction's other records.</returns>
     public Exception Fail(Exception error)
     {
         if (IsFenced(error))
@@ -40,7 +40,7 @@ internal sealed class ProducerTransactions(ProducerShared shared, string id, Tra
         return Refusal() ?? NoneIsOpen();
     }
 
-    /// <summary>Without a record that its caller wanted to be there, it cannot be committed.</summary>
+    /// <summary>Notes a failed send, after which the transaction cannot be committed.</summary>
     public void NoteFailure(Exception error)
     {
         if (_current is { Stage: TransactionStage.Open } current)
@@ -49,10 +49,10 @@ internal sealed class ProducerTransactions(ProducerShared shared, string id, Tra
         }
     }
 
-    /// <summary>For the engine, where brokers do not do that by themselves.</summary>
+    /// <summary>For the engine: adds partitions to the transaction, on brokers that do not add them implicitly.</summary>
     public Task JoinAsync(ProducerIdentity identity, IReadOnlyCollection<TopicPartition> partitions) => calls.JoinAsync(identity, partitions, shared.Aborted);
 
-    /// <summary>Takes over the transactional id, which ends what a former producer has left open with it: a group's positions may depend on that.</summary>
+    /// <summary>Takes over the transactional ID, which ends any transaction of a previous producer. A group's pending offsets may wait for that.</summary>
     public Task TakeOverAsync(CancellationToken ct) => InTurnAsync(() => IdentifyAsync(ct));
 
     public Task<ProducerTransaction> BeginAsync(CancellationToken ct) => InTurnAsync(async () =>
@@ -91,7 +91,7 @@ internal sealed class ProducerTransactions(ProducerShared shared, string id, Tra
 
             transaction.HasReached = true;
             await calls.CommitAsync(_identity!, progress, ct).ConfigureAwait(false);
-            ThrowIfLost(progress);    // if the consumer has them again, it has begun with the positions of before
+            ThrowIfLost(progress);    // if the partitions were reassigned to this consumer, it has restarted at the old offsets
             return true;
         }
         catch (BrokerException refused) when (!IsFenced(refused))
@@ -148,7 +148,7 @@ internal sealed class ProducerTransactions(ProducerShared shared, string id, Tra
         return true;
     });
 
-    /// <summary>Aborts what is open. What cannot be aborted now, the broker aborts after transaction-timeout.</summary>
+    /// <summary>Aborts any open transaction. If that fails, the broker aborts it after transaction-timeout.</summary>
     public async ValueTask DisposeAsync()
     {
         if (_current is not { Stage: TransactionStage.Open or TransactionStage.Closed } open)
@@ -163,7 +163,7 @@ internal sealed class ProducerTransactions(ProducerShared shared, string id, Tra
         }
         catch (Exception failure) when (failure is BrokerException or OperationCanceledException or InvalidOperationException)
         {
-            // The producer is at its end.
+            // The producer is closing anyway.
         }
     }
 
@@ -178,7 +178,7 @@ internal sealed class ProducerTransactions(ProducerShared shared, string id, Tra
         return _identity;
     }
 
-    /// <summary>Takes no more records, and has nothing under way that the next transaction could be taken for.</summary>
+    /// <summary>Stops accepting records, and waits until no write in flight could become part of the next transaction.</summary>
     private async Task CloseAsync(ProducerTransaction transaction, Exception why, CancellationToken ct)
     {
         transaction.Stage = TransactionStage.Closed;
@@ -186,7 +186,7 @@ internal sealed class ProducerTransactions(ProducerShared shared, string id, Tra
         await shared.WhenNoneWaits().WaitAsync(ct).ConfigureAwait(false);
     }
 
-    /// <summary>Asks until it is known how it ended.</summary>
+    /// <summary>Sends EndTxn, with retries, until the outcome is known.</summary>
     private async Task EndAsync(ProducerTransaction transaction, CancellationToken ct)
     {
         var isCommitted = transaction.Stage == TransactionStage.Committing;
@@ -210,12 +210,12 @@ internal sealed class ProducerTransactions(ProducerShared shared, string id, Tra
         }
         catch (BrokerUnavailableException nobody)
         {
-            // This call has done nothing; but a broker may have heard an earlier one.
+            // This call sent nothing, but an earlier one may have reached a broker.
             throw new BrokerTimeoutException($"The outcome of the transaction of '{id}' is not known. {nobody.Message}", innerException: nobody);
         }
         catch (BrokerException refused) when (refused is not (BrokerTimeoutException or ClientClosedException) && !refused.IsRetriable)
         {
-            // The coordinator has no such transaction: nothing of it is open. Whether the producer is still the one that has the id, it says when the next one begins.
+            // The coordinator has no such transaction, so nothing is open. The next InitProducerId reveals whether this producer is fenced.
             _isUsedUp = true;
             transaction.Stage = TransactionStage.Aborted;
             if (isCommitted)
@@ -225,7 +225,7 @@ internal sealed class ProducerTransactions(ProducerShared shared, string id, Tra
         }
     }
 
-    /// <summary>One call at a time; what shuts the producer out, ends it.</summary>
+    /// <summary>Rejects concurrent calls, and records a fencing error permanently.</summary>
     private async Task<T> InTurnAsync<T>(Func<Task<T>> call)
     {
         if (Interlocked.Exchange(ref _isBusy, 1) != 0)
@@ -278,7 +278,7 @@ internal sealed class ProducerTransactions(ProducerShared shared, string id, Tra
         }
     }
 
-    /// <summary>Another transaction with the same records may be committed.</summary>
+    /// <summary>Whether a new transaction with the same records may succeed.</summary>
     private static bool MayPass(Exception why) => why is BrokerException error && (error.IsRetriable || error.Error
         is SessionError.UnknownMember or SessionError.IllegalGeneration or SessionError.RebalanceInProgress or SessionError.OutOfOrderSequence
         or SessionError.InvalidTransactionState or SessionError.TransactionAbortable or SessionError.UnknownTransactionalId);
@@ -299,16 +299,16 @@ internal sealed class ProducerTransactions(ProducerShared shared, string id, Tra
         (why as BrokerException)?.Error ?? SessionError.None, MayPass(why), $"The transaction of '{id}' cannot be committed, and has to be aborted: {why.Message}", why);
 }
 
-/// <summary>Where a transaction is on its way.</summary>
+/// <summary>The state of a transaction.</summary>
 internal enum TransactionStage
 {
-    /// <summary>Takes records.</summary>
+    /// <summary>Accepts records.</summary>
     Open,
 
-    /// <summary>Takes no more, and nothing is decided.</summary>
+    /// <summary>Accepts no more records; the outcome is not decided yet.</summary>
     Closed,
 
-    /// <summary>The coordinator was asked to commit it; there is no answer yet.</summary>
+    /// <summary>EndTxn was sent, and its response is pending.</summary>
     Committing,
 
     /// <inheritdoc cref="Committing"/>

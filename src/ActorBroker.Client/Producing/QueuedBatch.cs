@@ -8,19 +8,19 @@ internal abstract class QueuedBatch
 
     public abstract int RecordCount { get; }
 
-    /// <summary>On the scheduler's monotonic clock: after it the batch fails.</summary>
+    /// <summary>When the batch expires, on the scheduler's monotonic clock.</summary>
     public TimeSpan Deadline { get; set; }
 
     public BatchState State { get; internal set; }
 
-    /// <summary>−1: it has no numbers.</summary>
+    /// <summary>−1 until the batch has sequence numbers.</summary>
     public long ProducerId { get; internal set; } = -1;
 
     public short ProducerEpoch { get; internal set; } = -1;
 
     public int BaseSequence { get; internal set; } = NoSequence;
 
-    /// <summary>It was sent at least once without the certain knowledge that this wrote nothing.</summary>
+    /// <summary>Whether any attempt may have written it.</summary>
     public bool MayBeWritten { get; internal set; }
 
     /// <summary>How often it was sent.</summary>
@@ -41,7 +41,7 @@ internal enum BatchState
     /// <summary>To be sent, for the first time or again.</summary>
     Waiting,
 
-    /// <summary>Sent, and not answered.</summary>
+    /// <summary>Sent, and awaiting its response.</summary>
     InFlight,
 
     /// <summary>Written or failed.</summary>

@@ -3,8 +3,8 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Client.Producing;
 
-/// <summary>The callers' half of a producer: makes bytes of records, chooses partitions, and puts the records into the buffers.</summary>
-/// <remarks>Safe from any thread; never blocks one.</remarks>
+/// <summary>The calling half of a producer: serializes records, chooses their partitions, and buffers them.</summary>
+/// <remarks>Thread-safe, and never blocks.</remarks>
 internal sealed class RecordSender<TKey, TValue>(
     ProducerShared shared, ISerializer<TKey> keySerializer, ISerializer<TValue> valueSerializer, TimeProvider clock)
 {
@@ -18,7 +18,7 @@ internal sealed class RecordSender<TKey, TValue>(
 
     public ProducerShared Shared => shared;
 
-    /// <summary>Takes the record at once, or has it wait in its topic's line.</summary>
+    /// <summary>Buffers the record at once, or queues it behind its topic's waiting sends.</summary>
     public void Send(in ProducerRecord<TKey, TValue> record, ISendOutcome outcome, CancellationToken ct)
     {
         if (shared.IsClosed)
@@ -37,7 +37,7 @@ internal sealed class RecordSender<TKey, TValue>(
         line.Enqueue(record, outcome, ct);
     }
 
-    /// <summary>Completed when those that wait now have been taken, or have failed.</summary>
+    /// <summary>Completes when the currently waiting sends have been buffered or have failed.</summary>
     public Task WhenNoneWaits()
     {
         var waits = new List<Task>();
@@ -49,8 +49,8 @@ internal sealed class RecordSender<TKey, TValue>(
         return Task.WhenAll(waits);
     }
 
-    /// <param name="taken">Bytes of the budget that the caller has for it already; 0 afterwards, they are used or given back.</param>
-    /// <param name="bytes">What it needs, with <see cref="Acceptance.NeedsRoom"/>.</param>
+    /// <param name="taken">Budget bytes that the caller has already reserved. They are used or released, and then set to 0.</param>
+    /// <param name="bytes">The size that the record needs, with <see cref="Acceptance.NeedsRoom"/>.</param>
     public Acceptance TryAccept(TopicLine<TKey, TValue> line, in ProducerRecord<TKey, TValue> record, ISendOutcome outcome, ref long taken, out int bytes)
     {
         bytes = 0;
@@ -74,7 +74,7 @@ internal sealed class RecordSender<TKey, TValue>(
         }
         catch (Exception error)
         {
-            // A serializer or partitioner of the application's, or a record that no batch can hold.
+            // From the application's serializer or partitioner, or a record too large for any batch.
             outcome.Fail(error is BrokerException ? error : new RecordFormatException($"A record for topic {record.Topic} cannot be written: {error.Message}", error));
             return Acceptance.Done;
         }

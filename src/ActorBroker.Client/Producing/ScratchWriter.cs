@@ -2,7 +2,7 @@ using System.Buffers;
 
 namespace ActorBroker.Client.Producing;
 
-/// <summary>Where keys and values become bytes before they are copied into their batch. One a thread; a serializer that sends records itself gets another.</summary>
+/// <summary>A per-thread buffer for serializing keys and values before they are copied into a batch. A serializer that sends records itself gets a second one.</summary>
 internal sealed class ScratchWriter : IBufferWriter<byte>
 {
     private const int KeptBytesMax = ByteSizes.MiB;

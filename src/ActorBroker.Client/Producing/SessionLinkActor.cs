@@ -3,8 +3,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Client.Producing;
 
-/// <summary>One session with one node, for the engine, which is its parent: opens it, passes batches and answers on, says when it is over.
-/// The node's session belongs to this actor, and ends with it.</summary>
+/// <summary>One producer session with one node: opens it, relays batches and responses, and reports its end to the engine, its parent. The session ends with this actor.</summary>
 internal sealed class SessionLinkActor : ReceiveActor, IWithTimers
 {
     private readonly ICanTell _node;
@@ -40,7 +39,7 @@ internal sealed class SessionLinkActor : ReceiveActor, IWithTimers
         Receive<BatchStored>(stored => Context.Parent.Tell(stored));
         Receive<BatchRefused>(refused => Context.Parent.Tell(refused));
         Receive<CloseSession>(closed => Lose(closed.Reason, closed.Message));
-        Receive<Terminated>(_ => Lose(SessionError.None, "the session ended, or its node is out of reach"));
+        Receive<Terminated>(_ => Lose(SessionError.None, "the session ended, or its node is unreachable"));
     }
 
     private void OnOpened(ProducerOpened opened)

@@ -1,7 +1,7 @@
 namespace ActorBroker.Client.Producing;
 
-/// <summary>The task of a caller. Its continuations run elsewhere.</summary>
-/// <param name="transactions">Hear of a failure; null: nobody does.</param>
+/// <summary>Completes the task of a send. Its continuations run asynchronously.</summary>
+/// <param name="transactions">Notified of a failure; null without transactions.</param>
 internal sealed class TaskOutcome(ProducerTransactions? transactions) : TaskCompletionSource<RecordMetadata>(TaskCreationOptions.RunContinuationsAsynchronously), ISendOutcome
 {
     public long TimestampMs { get; set; }
@@ -22,7 +22,7 @@ internal sealed class TaskOutcome(ProducerTransactions? transactions) : TaskComp
     }
 }
 
-/// <summary>An outcome of the application's own, in a transaction.</summary>
+/// <summary>Wraps the application's callback, so that a failure also fails the transaction.</summary>
 internal sealed class NotedOutcome(ProducerTransactions transactions, ISendOutcome outcome) : ISendOutcome
 {
     public long TimestampMs

@@ -3,8 +3,8 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Client.Producing;
 
-/// <summary>What a producer knows of one topic, and the sends to it that wait, in the order of their calls.</summary>
-/// <remarks>Safe from any thread. While a send waits, all later ones of the topic wait behind it.</remarks>
+/// <summary>A producer's state for one topic: its partition buffers, and the sends that wait for metadata or buffer space, in call order.</summary>
+/// <remarks>Thread-safe. While one send waits, all later sends to the topic queue behind it.</remarks>
 internal sealed class TopicLine<TKey, TValue>(string topic, RecordSender<TKey, TValue> sender)
 {
     /// <summary>How long brokers must keep saying that a topic does not exist. Retriable errors are retried until max-block.</summary>
@@ -15,17 +15,17 @@ internal sealed class TopicLine<TKey, TValue>(string topic, RecordSender<TKey, T
     private readonly ProducerShared _shared = sender.Shared;
     private Known _known = Known.Nothing;
     private Waiting? _newest;
-    private Unavailable? _unavailable;    // of the one who serves
+    private Unavailable? _unavailable;    // used only by the serving loop
     private int _count;
 
     public string Topic => topic;
 
     public bool IsEmpty => Volatile.Read(ref _count) == 0;
 
-    /// <summary>As many as there are partitions; none: the topic is not known.</summary>
+    /// <summary>One slot per partition; empty if the topic is unknown.</summary>
     public PartitionBuffer?[] Buffers => Current().Buffers;
 
-    /// <param name="buffers">What <see cref="Buffers"/> has given.</param>
+    /// <param name="buffers">A value of <see cref="Buffers"/>.</param>
     /// <exception cref="ArgumentOutOfRangeException">There is no such partition.</exception>
     public PartitionBuffer BufferOf(PartitionBuffer?[] buffers, int partition)
     {
@@ -103,14 +103,14 @@ internal sealed class TopicLine<TKey, TValue>(string topic, RecordSender<TKey, T
             return;
         }
 
-        // Also where the cancellation that let the one before go has not come to this one yet.
+        // The token that cancelled the previous send may not have run this send's callback yet.
         if (waiting.Cancelled.IsCancellationRequested)
         {
             waiting.Outcome.Fail(new OperationCanceledException(waiting.Cancelled));
             return;
         }
 
-        // What has waited for the first broker beside others does not begin to wait anew.
+        // Sends that were already queued when the first contact failed fail too, instead of each waiting for the full timeout.
         if (_unavailable is { } unavailable && waiting.Deadline <= unavailable.ForDeadlinesUpTo)
         {
             waiting.Outcome.Fail(unavailable.Error);
@@ -147,7 +147,7 @@ internal sealed class TopicLine<TKey, TValue>(string topic, RecordSender<TKey, T
         }
         catch (Exception error)
         {
-            // It becomes the outcome: the caller is who can do something about it.
+            // Any other error becomes the outcome, because only the caller can handle it.
             waiting.Outcome.Fail(error);
         }
     }
@@ -202,7 +202,7 @@ internal sealed class TopicLine<TKey, TValue>(string topic, RecordSender<TKey, T
         return unknownSince ?? _shared.Accumulator.Now();
     }
 
-    /// <summary>What the view says now.</summary>
+    /// <summary>Returns the buffers for the current metadata.</summary>
     private Known Current()
     {
         var view = _shared.Cluster.View;
@@ -212,7 +212,7 @@ internal sealed class TopicLine<TKey, TValue>(string topic, RecordSender<TKey, T
             return known;
         }
 
-        // A topic that the view has lost (it is gone, or was not renewed) is asked for again.
+        // A topic that is missing from the view gets no buffers, so the next send requests its metadata again.
         var count = view.Topics.TryGetValue(topic, out var found) && found.Error == SessionError.None && !found.Partitions.IsDefault ? found.Partitions.Length : 0;
         var buffers = known.Buffers.Length == count ? known.Buffers : new PartitionBuffer?[count];
         known = new Known(view.Number, buffers);
@@ -245,7 +245,7 @@ internal sealed class TopicLine<TKey, TValue>(string topic, RecordSender<TKey, T
 
         public TaskCompletionSource Served { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        /// <summary>One whose turn has not come yet ends as soon as it is cancelled; its place in the line stays.</summary>
+        /// <summary>Fails a queued send as soon as it is cancelled. Its entry stays in the queue.</summary>
         public void WatchCancellation()
         {
             if (Cancelled.CanBeCanceled)

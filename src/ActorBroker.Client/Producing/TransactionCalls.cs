@@ -6,16 +6,15 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Client.Producing;
 
-/// <summary>Questions about the transactions of one transactional id, to its coordinator and to those of groups; asked again while what stands in the way may pass, at most
-/// for the producer's delivery-timeout.</summary>
+/// <summary>The requests of one transactional ID to the transaction and group coordinators. Retriable errors are retried for up to delivery-timeout.</summary>
 /// <remarks>Source: KIP-98, KIP-360 and KIP-447; where the broker has it, KIP-890.</remarks>
 internal sealed class TransactionCalls(BrokerQuestions brokers, string id, ProducerSettings settings)
 {
     private readonly Coordinator _coordinator = new(end => brokers.ToTransactionCoordinatorAsync(id, end));
-    private (string Group, Coordinator Coordinator)? _group;    // of the last positions
+    private (string Group, Coordinator Coordinator)? _group;    // of the last offset commit
 
-    /// <summary>Takes the id over: earlier producers can write no more, and what they had open is aborted.</summary>
-    /// <param name="former">What this producer was until now; null: nothing.</param>
+    /// <summary>Sends InitProducerId, which fences earlier producers and aborts their open transaction.</summary>
+    /// <param name="former">This producer's previous ID and epoch, or null.</param>
     public Task<ProducerIdentity> BeginAsync(ProducerIdentity? former, CancellationToken ct)
     {
         var failure = $"Transactional id '{id}' cannot be used";
@@ -54,13 +53,15 @@ internal sealed class TransactionCalls(BrokerQuestions brokers, string id, Produ
         {
             var response = await brokers.AskAsync<AddPartitionsToTxnResponse>(broker, request, end).ConfigureAwait(false);
             var codes = response.ResultsByTopicV3AndBelow.SelectMany(topic => topic.ResultsByPartition).Select(partition => partition.PartitionErrorCode);
-            Refusal.ThrowIf(codes.Where(code => code != 0).OrderBy(code => code == (short)ErrorCode.OperationNotAttempted).FirstOrDefault(), failure);    // others than the one that is wrong
+            // OPERATION_NOT_ATTEMPTED marks the partitions that did not cause the failure, so it comes last.
+            var error = codes.Where(code => code != 0).OrderBy(code => code == (short)ErrorCode.OperationNotAttempted).FirstOrDefault();
+            Refusal.ThrowIf(error, failure);
             return true;
         }, end), ct);
     }
 
-    /// <summary>Adds a group's positions to the transaction.</summary>
-    /// <exception cref="GroupException">The member is not one of the group any more.</exception>
+    /// <summary>Adds a group's offsets to the transaction.</summary>
+    /// <exception cref="GroupException">The member has been removed from the group.</exception>
     public Task CommitAsync(ProducerIdentity producer, GroupProgress progress, CancellationToken ct)
     {
         var group = progress.GroupId;
@@ -94,10 +95,10 @@ internal sealed class TransactionCalls(BrokerQuestions brokers, string id, Produ
         }, end), ct);
     }
 
-    /// <summary>Ends the transaction. One that has ended so already stays as it is.</summary>
-    /// <param name="isRepeated">It was asked for before, and the answer was lost.</param>
-    /// <returns>What the producer is from now on; null: what it was.</returns>
-    /// <exception cref="ProducerFencedException">A newer producer has taken over, or a repeated commit is refused: then it may have been committed before.</exception>
+    /// <summary>Commits or aborts the transaction. Repeating the same outcome is harmless.</summary>
+    /// <param name="isRepeated">Whether an earlier request was sent, and its response lost.</param>
+    /// <returns>The producer's new ID and epoch; null if unchanged.</returns>
+    /// <exception cref="ProducerFencedException">A newer producer has taken over, or a repeated commit was rejected although the first may have succeeded.</exception>
     public Task<ProducerIdentity?> EndAsync(ProducerIdentity producer, bool isCommitted, bool isRepeated, CancellationToken ct)
     {
         var failure = $"The transaction of '{id}' is not {(isCommitted ? "committed" : "aborted")}";
@@ -110,7 +111,7 @@ internal sealed class TransactionCalls(BrokerQuestions brokers, string id, Produ
             if (wasAsked && isCommitted && response.ErrorCode.ToSessionError() is SessionError.ProducerFenced or SessionError.InvalidProducerEpoch
                 or SessionError.InvalidTransactionState or SessionError.TransactionAbortable or SessionError.UnknownTransactionalId)
             {
-                throw new ProducerFencedException($"Whether the transaction was committed before is not known: an answer was lost, and the next one was {(ErrorCode)response.ErrorCode}.") { MayBeCommitted = true };
+                throw new ProducerFencedException($"Whether the transaction was committed before is not known: a response was lost, and the next one was {(ErrorCode)response.ErrorCode}.") { MayBeCommitted = true };
             }
 
             Refusal.ThrowIf(response.ErrorCode, failure);
@@ -132,7 +133,7 @@ internal sealed class TransactionCalls(BrokerQuestions brokers, string id, Produ
     private Task<T> TryAsync<T>(string failure, Func<CancellationToken, Task<T>> steps, CancellationToken ct) =>
         brokers.TryAsync(failure, steps, settings.DeliveryTimeout, ct);
 
-    /// <summary>The way to a coordinator, kept until somebody else is it, or it is silent.</summary>
+    /// <summary>Caches the connection to a coordinator until a request fails.</summary>
     private sealed class Coordinator(Func<CancellationToken, Task<KafkaConnection>> find)
     {
         private KafkaConnection? _known;

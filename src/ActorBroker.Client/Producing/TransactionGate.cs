@@ -2,8 +2,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Client.Producing;
 
-/// <summary>The engine's part of a producer's transactions: lets batches go only while one is open, as the producer that its coordinator knows, and to partitions that are
-/// part of it.</summary>
+/// <summary>The engine's part of transactions: lets a batch be sent only in an open transaction, with the coordinator's current epoch, to a partition that was added to it.</summary>
 /// <remarks>Runs inside the engine actor.</remarks>
 /// <param name="drop">Fails all that is not acknowledged.</param>
 /// <param name="pump">Sends what may be sent to a partition.</param>
@@ -16,7 +15,7 @@ internal sealed class TransactionGate(
     IActorRef self)
 {
     private readonly HashSet<PartitionLane> _joined = [];
-    private readonly List<PartitionLane> _joining = [];    // not asked for yet
+    private readonly List<PartitionLane> _joining = [];    // not requested yet
     private ProducerIdentity? _identity;
     private CloseTransaction? _closing;
     private bool _isOpen;
@@ -42,7 +41,7 @@ internal sealed class TransactionGate(
         return begin.Identity.Id;
     }
 
-    /// <summary>Numbers of the partition's batches begin anew.</summary>
+    /// <summary>Restarts the partition's sequence numbers with the current producer ID and epoch.</summary>
     public void Number(PartitionLane lane)
     {
         if (_identity is not null)
@@ -51,7 +50,7 @@ internal sealed class TransactionGate(
         }
     }
 
-    /// <summary>False: not now. The partition is pumped when that has changed.</summary>
+    /// <summary>If this returns false, the partition is pumped again once it may send.</summary>
     public bool MaySend(PartitionLane lane, NodeLink link)
     {
         if (!_isOpen)
@@ -98,10 +97,10 @@ internal sealed class TransactionGate(
         AskToJoin();
     }
 
-    /// <summary>What a record's failure says about the producer itself; null: nothing.</summary>
+    /// <summary>Returns the fencing exception if the error means that the producer is fenced, otherwise null.</summary>
     public ProducerFencedException? Fenced(ProduceException error) => transactions.Fenced(error);
 
-    /// <summary>One of its records was not written: the others do not count without it.</summary>
+    /// <summary>Fails the transaction and its other records, because one record was not written.</summary>
     public void Fail(Exception error)
     {
         if (_isOpen)
@@ -119,7 +118,7 @@ internal sealed class TransactionGate(
         CheckQuiet();
     }
 
-    /// <summary>Where the epoch does not rise with each transaction, what is still under way would be taken for a part of the next one.</summary>
+    /// <summary>Completes a pending close once no write is in flight. Without an epoch bump per transaction, a late write would join the next one.</summary>
     public void CheckQuiet()
     {
         if (_closing is { } closing && !_isAsking && links.All(link => link.Joins || link.Unanswered.Count == 0))
@@ -129,7 +128,7 @@ internal sealed class TransactionGate(
         }
     }
 
-    /// <summary>For all partitions that wait, in one request: a coordinator takes one at a time.</summary>
+    /// <summary>Adds all waiting partitions in one request, because a coordinator handles one at a time.</summary>
     private void AskToJoin()
     {
         if (_isAsking || _joining.Count == 0)

@@ -2,8 +2,8 @@ using ActorBroker.Client.Consuming;
 
 namespace ActorBroker.Client.Producing;
 
-/// <summary>Reads a batch, writes what is made of it, and commits both as one transaction; then the next.</summary>
-/// <param name="shared">Of the producer.</param>
+/// <summary>The consume-transform-produce loop. Each batch's output and offsets are one transaction.</summary>
+/// <param name="shared">The producer's state.</param>
 internal sealed class TransformLoop<TInKey, TInValue, TKey, TValue>(
     ProducerShared shared,
     BatchEnumerator<TInKey, TInValue> batches,
@@ -11,15 +11,15 @@ internal sealed class TransformLoop<TInKey, TInValue, TKey, TValue>(
     Func<IReadOnlyList<ConsumeResult<TInKey, TInValue>>, CancellationToken, Task<IEnumerable<ProducerRecord<TKey, TValue>>>> transform,
     CancellationToken ct)
 {
-    /// <summary>Of the transaction's time-out: what begins to take longer than usual still ends in time.</summary>
+    /// <summary>A batch aims at this fraction of the transaction timeout, so that a slowdown still ends in time.</summary>
     private const int PartOfTimeout = 10;
 
     public async Task RunAsync()
     {
-        batches.RecordsMax = 1;    // nobody knows yet how long one takes
+        batches.RecordsMax = 1;    // start small, because the time per record is unknown
         if (shared.Transactions is { } transactions)
         {
-            await transactions.TakeOverAsync(ct).ConfigureAwait(false);    // before the first record, whose position may wait for it
+            await transactions.TakeOverAsync(ct).ConfigureAwait(false);    // first, because OffsetFetch may wait for an earlier producer's open transaction
         }
 
         for (var pause = TimeSpan.Zero; await batches.MoveNextAsync().ConfigureAwait(false);)
@@ -40,19 +40,19 @@ internal sealed class TransformLoop<TInKey, TInValue, TKey, TValue>(
             }
             catch (BrokerException passing) when (passing.IsRetriable && passing is not BrokerUnavailableException { WasNeverAvailable: true })
             {
-                // The batch comes again, or goes to who has its partition now.
+                // The batch is redelivered, here or to its partition's new owner.
                 pause = shared.Cluster.Settings.MetadataBackoff.After(pause);
                 await Task.Delay(pause, shared.Cluster.Clock, ct).ConfigureAwait(false);
             }
             finally
             {
-                // Each has its outcome by now, and the transaction has told it.
+                // Every send has completed, and the transaction has already reported any failure.
                 await Task.WhenAll(sends).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }
 
-    /// <summary>A transaction has as many records as it can finish long before its time-out.</summary>
+    /// <summary>Adapts the batch size, so that a transaction finishes well before its timeout.</summary>
     private void Fit(TimeSpan took)
     {
         var best = shared.Settings.TransactionTimeout / PartOfTimeout;

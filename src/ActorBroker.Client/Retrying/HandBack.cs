@@ -4,13 +4,13 @@ using Akka.Event;
 
 namespace ActorBroker.Client.Retrying;
 
-/// <summary>The way from one consumer to its group's retry topic. As the consumer does, it waits for a cluster that is away.</summary>
-/// <remarks>Any thread.</remarks>
+/// <summary>Forwards a consumer's failed records to its group's retry topic. Like the consumer, it waits while the cluster is unavailable.</summary>
+/// <remarks>Thread-safe.</remarks>
 internal sealed class HandBack(BrokerClient client, string groupId, RetrySettings settings) : IAsyncDisposable
 {
     private const int ReasonLengthMax = 1_000;
 
-    // Compressed: a record may have fitted into its topic only so.
+    // Compressed, because a record may have fit into its original topic only when compressed.
     private readonly Producer<byte[]?, byte[]?> _producer = client.CreateProducer<byte[]?, byte[]?>(new()
     {
         Acks = ProducerAcks.All,
@@ -24,18 +24,18 @@ internal sealed class HandBack(BrokerClient client, string groupId, RetrySetting
 
     public string Topic { get; } = RetryTopics.RetryOf(groupId);
 
-    /// <summary>As they were when the consumer subscribed; null before.</summary>
+    /// <summary>The group's retry settings when the consumer subscribed; null before that.</summary>
     public GroupRetries? Retries { get; private set; }
 
-    /// <summary>What to subscribe to.</summary>
+    /// <summary>Returns the subscription with the retry topic added.</summary>
     /// <exception cref="ArgumentException">One is the group's dead-letter topic.</exception>
     public IEnumerable<string> With(IReadOnlyCollection<string> topics) => topics.Contains(RetryTopics.DeadLettersOf(groupId))
         ? throw new ArgumentException($"Group {groupId} has retries, so it cannot read {RetryTopics.DeadLettersOf(groupId)}: records would loop forever.", nameof(topics))
         : topics.Append(Topic);
 
-    /// <summary>Sees to it that the group has its topics and settings.</summary>
-    /// <param name="onUnavailable">Told each time that no broker has ever answered.</param>
-    /// <exception cref="GroupException">It has none, and cannot get them.</exception>
+    /// <summary>Ensures that the group has its retry topics and settings.</summary>
+    /// <param name="onUnavailable">Called after each failed attempt while no broker has ever responded.</param>
+    /// <exception cref="GroupException">The group has no retries, and they cannot be set up.</exception>
     public async Task<GroupRetries> PrepareAsync(IReadOnlyCollection<string> topics, Action<BrokerUnavailableException> onUnavailable)
     {
         GroupRetries? found = null;
@@ -53,15 +53,15 @@ internal sealed class HandBack(BrokerClient client, string groupId, RetrySetting
         }
         catch (BrokerException refused) when (refused is not ClientClosedException)
         {
-            throw new GroupException(refused.Error, $"Group {groupId} cannot have its retries ({settings}): {refused.Message}");
+            throw new GroupException(refused.Error, $"Could not set up the retries of group {groupId} ({settings}): {refused.Message}");
         }
 
         return Retries = found ?? throw new GroupException(
-            SessionError.InvalidConfig, $"Group {groupId} has no retries: give it some, with `actorbroker groups retry {groupId} --delays 1s,30s,5m` or RetrySettings.After.");
+            SessionError.InvalidConfig, $"Group {groupId} has no retries: set them with `actorbroker groups retry {groupId} --delays 1s,30s,5m` or RetrySettings.After.");
     }
 
-    /// <summary>The application is through with a record: if it has failed, it is handed back. Only after that may its position be passed.</summary>
-    /// <exception cref="BrokerException">The broker does not take it.</exception>
+    /// <summary>Finishes a record, forwarding it if it failed. The position may pass the record only after this completes.</summary>
+    /// <exception cref="BrokerException">The broker rejected it.</exception>
     public async ValueTask SettleAsync(Receipt receipt, CancellationToken ct)
     {
         if (receipt.Close() is not { } failure || receipt.IsHandedBack) return;
@@ -69,8 +69,8 @@ internal sealed class HandBack(BrokerClient client, string groupId, RetrySetting
         receipt.IsHandedBack = true;
     }
 
-    /// <summary>Done when the broker has the record, for its next attempt or as a dead letter.</summary>
-    /// <exception cref="BrokerException">The broker does not take it.</exception>
+    /// <summary>Completes when the broker has stored the record, as a retry or a dead letter.</summary>
+    /// <exception cref="BrokerException">The broker rejected it.</exception>
     public Task StoreAsync(Receipt receipt, RecordFailure failure, CancellationToken ct)
     {
         var record = new ProducerRecord<byte[]?, byte[]?>(Topic, receipt.Record.Key, receipt.Record.Value)
@@ -102,7 +102,7 @@ internal sealed class HandBack(BrokerClient client, string groupId, RetrySetting
         return headers;
     }
 
-    /// <summary>Again and again, while what stands in the way may pass.</summary>
+    /// <summary>Retries retriable errors indefinitely.</summary>
     private async Task PersistAsync(string meanwhile, Action<BrokerUnavailableException> onUnavailable, Func<CancellationToken, Task> attempt, CancellationToken ct)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(ct, _closed.Token);

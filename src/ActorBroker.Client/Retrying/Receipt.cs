@@ -4,7 +4,7 @@ namespace ActorBroker.Client.Retrying;
 
 /// <summary>Why a record was not processed, and what is to become of it.</summary>
 /// <param name="Exception">As text; null: there was none.</param>
-/// <param name="Delay">Instead of the one that the settings have for this attempt.</param>
+/// <param name="Delay">Overrides this attempt's configured delay.</param>
 /// <param name="IsFinal">Another attempt would not help.</param>
 internal sealed record RecordFailure(string Reason, string? Exception = null, TimeSpan? Delay = null, bool IsFinal = false)
 {
@@ -14,9 +14,9 @@ internal sealed record RecordFailure(string Reason, string? Exception = null, Ti
     public static RecordFailure OfUnreadable(string what, Exception cause) => new($"the {what} cannot be read: {cause.Message}", TextHeaders.TextOf(cause), IsFinal: true);
 }
 
-/// <summary>Goes with a record that can be handed back: its bytes as they came, and what the application says of it while it has it in hand.</summary>
-/// <remarks>Any thread.</remarks>
-/// <param name="retries">How often it has come again.</param>
+/// <summary>Accompanies a retriable record: its raw bytes, and any failure that the application reports while processing it.</summary>
+/// <remarks>Thread-safe.</remarks>
+/// <param name="retries">The number of retries so far.</param>
 internal sealed class Receipt(RawRecord record, RecordOrigin origin, int retries)
 {
     private static readonly RecordFailure None = new("");
@@ -29,17 +29,17 @@ internal sealed class Receipt(RawRecord record, RecordOrigin origin, int retries
 
     public int Retries => retries;
 
-    /// <summary>The application has said that it has failed, or never gets to see it.</summary>
+    /// <summary>Whether the application has nacked the record, or it could not be deserialized.</summary>
     public bool HasFailed => Volatile.Read(ref _failure) is { } failure && !ReferenceEquals(failure, None);
 
-    /// <summary>The broker has it.</summary>
+    /// <summary>Whether the broker has stored the record's retry.</summary>
     public bool IsHandedBack
     {
         get => _isHandedBack;
         set => _isHandedBack = value;
     }
 
-    /// <summary>Only in the group's own retry topic do headers say where a record is from: elsewhere they are what somebody has passed on.</summary>
+    /// <summary>Trusts the retry headers only in the group's own retry topic. Elsewhere they were copied from another record.</summary>
     /// <param name="failures">Attempts that have failed since it was read.</param>
     public static Receipt Of(RawRecord record, string retryTopic, int failures = 0)
     {
@@ -49,11 +49,11 @@ internal sealed class Receipt(RawRecord record, RecordOrigin origin, int retries
         return new Receipt(record, RecordOrigin.Parse(record.Headers.Text(RetryHeaders.Origin)) ?? here, before + failures);
     }
 
-    /// <summary>The first word counts.</summary>
-    /// <returns>False: it comes too late, the record counts as processed.</returns>
+    /// <summary>Records a failure. The first call wins.</summary>
+    /// <returns>False if the record already counts as processed.</returns>
     public bool Fail(RecordFailure failure) => !ReferenceEquals(Interlocked.CompareExchange(ref _failure, failure, null), None);
 
-    /// <summary>The application is through with the record.</summary>
-    /// <returns>Null: it is processed.</returns>
+    /// <summary>Marks the application as finished with the record.</summary>
+    /// <returns>Its failure, or null if it was processed.</returns>
     public RecordFailure? Close() => Interlocked.CompareExchange(ref _failure, None, null) is { } failure && !ReferenceEquals(failure, None) ? failure : null;
 }

@@ -3,10 +3,10 @@ using ActorBroker.Messages.Delivery;
 
 namespace ActorBroker.Client;
 
-/// <summary>A group's retries, as the cluster has them.</summary>
-/// <param name="RetryTopic">Where records are handed back, and come again.</param>
-/// <param name="DeadLetterTopic">Where they end.</param>
-/// <param name="DelayMax">No record waits longer.</param>
+/// <summary>A group's retry configuration, as stored in the cluster.</summary>
+/// <param name="RetryTopic">The topic through which failed records are redelivered.</param>
+/// <param name="DeadLetterTopic">The topic that receives them after the last attempt.</param>
+/// <param name="DelayMax">The maximum delay of a record.</param>
 public sealed record GroupRetries(RetrySettings Settings, string RetryTopic, string DeadLetterTopic, TimeSpan DelayMax);
 
 /// <summary>Retry topic operations of <see cref="BrokerAdmin"/>.</summary>
@@ -44,10 +44,9 @@ public static class RetryAdmin
     }
 
     /// <summary>Creates or updates a group's retry and dead-letter topics. Pending records keep their due times.</summary>
-    /// <param name="topics">That the group reads. New topics are made to fit them: they take records as large and as old, and the retry topic has as many
-    /// partitions as the largest. Dead letters are kept until somebody deletes them.</param>
+    /// <param name="topics">The topics that the group reads. New topics accept records as large and as old as these do, and the retry topic gets their largest partition count. Dead letters have unlimited retention.</param>
     /// <exception cref="ArgumentException">The settings are <see cref="RetrySettings.OfGroup"/>.</exception>
-    /// <exception cref="BrokerException">The broker refuses the settings, or the group's name as part of a topic's.</exception>
+    /// <exception cref="BrokerException">The settings are invalid, or the group's name is not valid in a topic name.</exception>
     public static async Task SetRetriesAsync(
         this BrokerAdmin admin, string groupId, RetrySettings settings, IReadOnlyCollection<string>? topics = null, CancellationToken ct = default)
     {
@@ -64,7 +63,7 @@ public static class RetryAdmin
         {
             var (partitions, fitting) = await FitAsync(admin, topics ?? [], ct).ConfigureAwait(false);
 
-            // A record keeps its timestamp, by which it might be too old to be kept on the day that it is given up.
+            // A dead letter keeps its original timestamp, so time-based retention could delete it on arrival.
             var deadLetters = new NewTopic(letters, 1, Configs: new Dictionary<string, string>(fitting) { [Retention] = "-1" });
             await CreateBothAsync(admin, deadLetters, new NewTopic(retries, partitions, Configs: wanted.Concat(fitting).ToDictionary()), ct)
                 .ConfigureAwait(false);
@@ -123,7 +122,7 @@ public static class RetryAdmin
         if (Numbers(BatchBytes) is [_, ..] sizes) fitting[BatchBytes] = Text(Math.Min(sizes.Max() + RoomBytes, int.MaxValue));
         if (Numbers(Retention) is [_, ..] ages)
         {
-            // The oldest record of its topic can still be tried for a week.
+            // Even the oldest record of a source topic can be retried for a week.
             var week = (long)TimeSpan.FromDays(7).TotalMilliseconds;
             fitting[Retention] = Text(ages.Min() < 0 || ages.Max() > long.MaxValue - week ? -1 : ages.Max() + week);
         }

@@ -12,7 +12,7 @@ public sealed record RetrySettings
     /// <summary>Uses the group's existing policy, as set by <c>actorbroker groups retry</c>. The consumer fails if there is none.</summary>
     public static RetrySettings OfGroup { get; } = new([]);
 
-    /// <summary>Before the first retry, the second one, and so on; whole milliseconds.</summary>
+    /// <summary>The delay before each retry, in whole milliseconds.</summary>
     public ImmutableArray<TimeSpan> Delays { get; }
 
     /// <summary>Retries before a record becomes a dead letter: 0 to 1,000. Default: one per delay.</summary>
@@ -21,7 +21,7 @@ public sealed record RetrySettings
     /// <summary>Multiplier for delays after the last of <see cref="Delays"/>: 1 to 100.</summary>
     public double Backoff { get; init; } = 1;
 
-    /// <summary>A record comes again after each of these, and is a dead letter if it fails then, too.</summary>
+    /// <summary>Retries a record after each of these delays. If the last retry fails, it becomes a dead letter.</summary>
     /// <exception cref="ArgumentException">There is none, or one is negative.</exception>
     public static RetrySettings After(params IEnumerable<TimeSpan> delays)
     {
@@ -31,7 +31,7 @@ public sealed record RetrySettings
             : new RetrySettings(all);
     }
 
-    /// <param name="delays">As the setting has them: <c>1s,30s,5m</c>.</param>
+    /// <param name="delays">In the setting's format: <c>1s,30s,5m</c>.</param>
     /// <inheritdoc cref="After(IEnumerable{TimeSpan})"/>
     public static RetrySettings After(string delays) => After(delays.Split(',', StringSplitOptions.TrimEntries).Select(text =>
         TextHeaders.Duration(text) ?? throw new ArgumentException($"'{text}' is not a delay: write milliseconds, or 500ms, 30s, 5m, 2h, 1d.", nameof(delays))));
@@ -46,7 +46,7 @@ public sealed record RetrySettings
 
     internal string DelaysText => string.Join(',', Delays.Select(delay => DeliveryTimes.Format((long)delay.TotalMilliseconds)));
 
-    /// <summary>As the broker has it.</summary>
+    /// <summary>Computes a retry's delay as the broker does.</summary>
     /// <param name="retry">1 for the first one.</param>
     /// <param name="longest">The topic's <c>delivery.delay.max.ms</c>.</param>
     internal TimeSpan DelayOf(int retry, TimeSpan longest) => retry <= Delays.Length ? Delays[retry - 1]

@@ -1,9 +1,9 @@
 namespace ActorBroker.Client;
 
-/// <summary>Reads keys or values of records. Used from many threads at a time.</summary>
+/// <summary>Deserializes keys or values. Must be thread-safe.</summary>
 public interface IDeserializer<out T>
 {
-    /// <param name="bytes">Gone after the call. Kafka's null does not come here: it is null, and refused where <typeparamref name="T"/> cannot be that.</param>
-    /// <exception cref="RecordFormatException">The bytes are no such value.</exception>
+    /// <param name="bytes">Valid only during the call. A null key or value bypasses the deserializer, and is an error unless <typeparamref name="T"/> is nullable.</param>
+    /// <exception cref="RecordFormatException">The bytes are not a valid value.</exception>
     T Deserialize(ReadOnlySpan<byte> bytes);
 }

@@ -2,10 +2,10 @@ using System.Buffers;
 
 namespace ActorBroker.Client;
 
-/// <summary>Writes keys or values of records. Used from many threads at a time.</summary>
+/// <summary>Serializes keys or values. Must be thread-safe.</summary>
 public interface ISerializer<in T>
 {
-    /// <param name="value">Never null: a null reference is written as Kafka's null without asking.</param>
-    /// <exception cref="RecordFormatException">The value has no such form.</exception>
+    /// <param name="value">Never null: a null key or value bypasses the serializer.</param>
+    /// <exception cref="RecordFormatException">The value cannot be serialized.</exception>
     void Serialize(T value, IBufferWriter<byte> to);
 }

@@ -1,6 +1,6 @@
 namespace ActorBroker.Client;
 
-/// <summary>Type of a key or value that is not there: its only value is null. Read as such, whatever the bytes are.</summary>
+/// <summary>The type of an unused key or value. It is always null, whatever the record's bytes are.</summary>
 public sealed class Ignore
 {
     private Ignore()

@@ -31,7 +31,7 @@ public static class Serializers
     /// <param name="type">From a JsonSerializerContext: no reflection.</param>
     public static ISerializer<T> Json<T>(JsonTypeInfo<T> type) => new JsonSerde<T>(type);
 
-    /// <summary>The one of a type that has one: string, byte[], ReadOnlyMemory&lt;byte&gt;, Guid, int, long, their nullable forms, Ignore.</summary>
+    /// <summary>Returns the built-in serializer for string, byte[], ReadOnlyMemory&lt;byte&gt;, Guid, int, long, their nullable forms, or Ignore.</summary>
     /// <exception cref="ArgumentException">The type has none: it needs <see cref="Json{T}(JsonSerializerOptions)"/> or one of your own.</exception>
     public static ISerializer<T> Default<T>() => Serdes.Find<T>() as ISerializer<T> ?? throw Serdes.NoDefault<T>("serializer");
 }
@@ -44,8 +44,7 @@ public static class Deserializers
 
     public static IDeserializer<byte[]> Bytes => BytesSerde.Instance;
 
-    /// <summary>Not copied where the batch is not compressed: the value keeps the message that it came with, up to some megabytes, from
-    /// being collected.</summary>
+    /// <summary>Avoids copying from uncompressed batches. The value then keeps its whole fetch response, up to several megabytes, alive.</summary>
     public static IDeserializer<ReadOnlyMemory<byte>> Memory => BytesSerde.Instance;
 
     public static IDeserializer<Guid> Guid => GuidSerde.Instance;
@@ -67,7 +66,7 @@ public static class Deserializers
     public static IDeserializer<T> Default<T>() => Serdes.Find<T>() as IDeserializer<T> ?? throw Serdes.NoDefault<T>("deserializer");
 }
 
-/// <summary>What has neither bytes nor a value.</summary>
+/// <summary>The serializer and deserializer of <see cref="Ignore"/>.</summary>
 internal sealed class NullSerde : ISerializer<Ignore?>, IDeserializer<Ignore?>
 {
     public static readonly NullSerde Instance = new();
@@ -80,7 +79,7 @@ internal sealed class NullSerde : ISerializer<Ignore?>, IDeserializer<Ignore?>
     public Ignore? Deserialize(ReadOnlySpan<byte> bytes) => null;
 }
 
-/// <summary>A value type that may be null. Null itself comes to no serializer.</summary>
+/// <summary>Wraps a value type's serde for its nullable form. Null itself never reaches a serializer.</summary>
 internal sealed class NullableSerde<T>(ISerializer<T> serializer, IDeserializer<T> deserializer) : ISerializer<T?>, IDeserializer<T?>
     where T : struct
 {

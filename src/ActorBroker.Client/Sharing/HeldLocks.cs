@@ -75,7 +75,7 @@ internal sealed class HeldLocks(Action onFailed)
             && sent.Exists(held => held.Acquisition != sent[0].Acquisition);
         foreach (var held in sent)
         {
-            // A renewal says nothing about an outcome that has followed it.
+            // Ignore a renewal's result if the application has settled the record since.
             if (held.IsLost || (wereRenewals && held.Type != AcknowledgeType.Renew))
             {
                 continue;
@@ -93,7 +93,7 @@ internal sealed class HeldLocks(Action onFailed)
             else if (error != ErrorCode.None && !(wereRenewals && error == ErrorCode.InvalidRecordState))
             {
                 Lose(held);
-                // a refused renewal is no proof: the group may only forbid renewal
+                // A rejected renewal does not prove that the lock is lost: the group may just forbid renewal.
             }
         }
     }

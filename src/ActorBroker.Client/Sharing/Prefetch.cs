@@ -26,7 +26,7 @@ internal sealed class Prefetch : IShareMessage
 
     private bool IsOnDemand => _wasLastSuspect || _suspectsHeld > 0;
 
-    /// <summary>A reader wants one record. The actor is woken wherever that can change a decision.</summary>
+    /// <summary>A reader wants one record. Notifies the actor if that can change whether it fetches.</summary>
     public void OnReading(IActorRef engine)
     {
         var balance = Interlocked.Decrement(ref _balance);

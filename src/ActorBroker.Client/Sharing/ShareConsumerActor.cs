@@ -70,7 +70,7 @@ internal sealed class WorkerPoolActor<TKey, TValue> : ReceiveActor, IWithTimers
         if (received.Consumer != _consumer)
         {
             return;
-            // of the incarnation before a restart
+            // A late result from before a restart.
         }
 
         if (received.Failure is { } failure)

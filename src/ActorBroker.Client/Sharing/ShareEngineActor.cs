@@ -266,7 +266,7 @@ internal sealed class ShareEngineActor<TKey, TValue> : ReceiveActor, IWithTimers
                 link.LocksOf(partition).LoseAll();
             }
 
-            // It is fetched again after the next refresh, while the others go on.
+            // Fetch this partition again after the next refresh. The others continue.
             link.Partitions = [.. link.Partitions.Where(other => other != partition)];
             _isViewStale = true;
         }

@@ -3,13 +3,13 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Client.Wire;
 
-/// <summary>Tells which batches of one answer belong to aborted transactions, from the list that the broker sends with them (KIP-98).</summary>
+/// <summary>Identifies the aborted batches of one fetch response, from its list of aborted transactions (KIP-98).</summary>
 internal sealed class AbortedTransactions(IEnumerable<FetchResponse.AbortedTransaction> aborted)
 {
     private readonly Queue<FetchResponse.AbortedTransaction> _ahead = new(aborted.OrderBy(transaction => transaction.FirstOffset));
     private readonly HashSet<long> _open = [];
 
-    /// <summary>True for a batch whose records nobody must see. Call it for every batch, in order.</summary>
+    /// <summary>Whether the batch belongs to an aborted transaction. Call it for every batch, in order.</summary>
     public bool Have(BatchView batch)
     {
         while (_ahead.TryPeek(out var next) && next.FirstOffset <= batch.LastOffset.Value)

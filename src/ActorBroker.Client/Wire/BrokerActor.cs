@@ -2,8 +2,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Client.Wire;
 
-/// <summary>Answers the client's questions in a broker's place: puts each to it in the Kafka protocol.</summary>
-/// <remarks>A broker answers in order: what it may keep for a while goes through a connection of its own.</remarks>
+/// <summary>Represents one broker in the client: translates each message to a Kafka request, and replies with the response.</summary>
+/// <remarks>A broker responds in order, so a request that it may hold gets a dedicated connection.</remarks>
 internal sealed class BrokerActor : ReceiveActor
 {
     private readonly string _address;
@@ -49,7 +49,7 @@ internal sealed class BrokerActor : ReceiveActor
             return await AskAsync(_connection, request).ConfigureAwait(false);
         }
 
-        var clientId = (request as JoinGroup)?.ClientId ?? _settings.ClientId;    // the broker takes a member's name from its connection
+        var clientId = (request as JoinGroup)?.ClientId ?? _settings.ClientId;    // the broker takes a member's client ID from its connection
         using var connection = await BrokersActor.ConnectAsync(_setup, _address, _settings with { ClientId = clientId }).ConfigureAwait(false);
         return await AskAsync(connection, request).ConfigureAwait(false);
     }
@@ -63,6 +63,6 @@ internal sealed class BrokerActor : ReceiveActor
         ConsumerHeartbeat m => await GroupAnswers.Heartbeat(broker, m).ConfigureAwait(false),
         LeaveGroup m => await GroupAnswers.Leave(broker, m).ConfigureAwait(false),
         CommitGroupOffsets m => await GroupAnswers.Commit(broker, m).ConfigureAwait(false),
-        _ => throw new InvariantException($"{request.GetType().Name} is a question to a broker"),
+        _ => throw new InvariantException($"{request.GetType().Name} is a request for a broker"),
     };
 }

@@ -9,7 +9,7 @@ public sealed record BrokerAddress(string Host, int Port)
 {
     public const int DefaultPort = 9092;
 
-    /// <summary>Reads <c>host:port</c>. The port may be left out; an IPv6 address stands in brackets when a port follows.</summary>
+    /// <summary>Parses <c>host:port</c>. The port is optional. An IPv6 address needs brackets if a port follows.</summary>
     /// <returns>Null if the text is not a valid address.</returns>
     public static BrokerAddress? Parse(string text)
     {

@@ -6,11 +6,10 @@ namespace ActorBroker.Client.Wire;
 /// <summary>Which version of each API to use with one broker.</summary>
 internal sealed class BrokerVersions
 {
-    /// <summary>Has tagged fields, without which <see cref="ListOffsetsRequest.ConfirmsLeader"/> is not sent. Used with brokers that have it, which that mock cluster has not.</summary>
+    /// <summary>The first version with tagged fields that this client uses, needed for <see cref="ListOffsetsRequest.ConfirmsLeader"/>. librdkafka's mock cluster lacks it.</summary>
     private const short ListOffsetsTagged = 9;
 
-    // Later versions name topics by id, take several groups at once or tell epochs (which librdkafka's mock cluster writes in a size
-    // of its own), which is of no use here.
+    // Later versions add topic IDs, batched groups or leader epochs, which this client does not need. librdkafka's mock cluster also encodes those epochs with the wrong size.
     private static readonly Dictionary<ApiKey, short> OurMax = new()
     {
         [ApiKey.Metadata] = 12,    // version 13 adds a top-level error, for a rebootstrap that this client does not implement
@@ -23,7 +22,7 @@ internal sealed class BrokerVersions
         [ApiKey.AddPartitionsToTxn] = 3,    // later ones are for brokers
     };
 
-    /// <summary>Versions that belong to transactions of version 2 (KIP-890), and may be used only where the cluster has that.</summary>
+    /// <summary>The first versions that use transaction version 2 (KIP-890). They require a cluster with that feature.</summary>
     private static readonly Dictionary<ApiKey, short> FirstThatJoins = new()
     {
         [ApiKey.Produce] = 12,
@@ -34,8 +33,8 @@ internal sealed class BrokerVersions
     private readonly Dictionary<ApiKey, (short Min, short Max)> _theirs = [];
     private bool _hasSecondTransactions;
 
-    /// <summary>Before the broker has said what it speaks: how to ask it (KIP-511).</summary>
-    /// <param name="max">Of ApiVersions.</param>
+    /// <summary>The versions before negotiation, which allow only ApiVersions (KIP-511).</summary>
+    /// <param name="max">The ApiVersions version to try.</param>
     public static BrokerVersions ToBegin(short max) => From(new ApiVersionsResponse { ApiKeys = [new() { ApiKey = (short)ApiKey.ApiVersions, MinVersion = 0, MaxVersion = max }] });
 
     public static BrokerVersions From(ApiVersionsResponse response)
@@ -50,7 +49,7 @@ internal sealed class BrokerVersions
         return versions;
     }
 
-    /// <summary>With this API, partitions become part of a transaction by being written to, and its end raises the producer's epoch (KIP-890).</summary>
+    /// <summary>Whether this API uses KIP-890: a write adds its partition to the transaction, and each transaction's end bumps the epoch.</summary>
     public bool Joins(ApiKey key) => FirstThatJoins.TryGetValue(key, out var first) && Choose(key) >= first;
 
     /// <summary>The highest version that both sides speak; null when there is none.</summary>

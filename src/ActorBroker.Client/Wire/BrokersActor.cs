@@ -3,8 +3,7 @@ using Akka.Event;
 
 namespace ActorBroker.Client.Wire;
 
-/// <summary>The client's ways to brokers. Each broker that is asked something has a <see cref="BrokerActor"/> with one connection for short
-/// questions; each session of a producer or consumer has a connection of its own.</summary>
+/// <summary>Owns the connections of producers and consumers. Each broker in use has a <see cref="BrokerActor"/> with one connection for short requests, and each session has its own connection.</summary>
 internal sealed class BrokersActor : ReceiveActor
 {
     /// <summary>Messages that may wait for one connection.</summary>
@@ -113,7 +112,7 @@ internal sealed class BrokersActor : ReceiveActor
             return;
         }
 
-        // Akka compiles, each time, what is more than a local in these expressions.
+        // Capture only locals: Props.Create compiles any other argument expression on every call.
         if (connected.Request.Message is OpenProducer producer)
         {
             var timeout = _settings.RequestTimeout;
@@ -130,7 +129,7 @@ internal sealed class BrokersActor : ReceiveActor
 
     private Task<KafkaConnection> Connect(string address) => ConnectAsync(_setup, address, _settings);
 
-    /// <exception cref="ConnectionLostException">It cannot be.</exception>
+    /// <exception cref="ConnectionLostException">The connection could not be opened.</exception>
     public static async Task<KafkaConnection> ConnectAsync(ClientSetup setup, string address, ClientSettings settings)
     {
         using var patience = new CancellationTokenSource(settings.ConnectTimeout, setup.Clock);
@@ -153,5 +152,5 @@ internal sealed class BrokersActor : ReceiveActor
     private sealed record SessionConnected(ForBroker Request, KafkaConnection? Connection);
 }
 
-/// <summary>From a broker's actor to its parent: the connection has ended, the next message needs another one.</summary>
+/// <summary>From a broker's actor to its parent: the connection has closed, so the next message needs a new one.</summary>
 internal sealed record WayEnded(string Address);

@@ -7,12 +7,12 @@ using ActorBroker.Kafka.Sasl;
 
 namespace ActorBroker.Client.Wire;
 
-/// <summary>Logs a new connection in (KIP-43, KIP-152).</summary>
+/// <summary>Authenticates a new connection with SASL (KIP-43, KIP-152).</summary>
 internal static class ClientLogin
 {
     private const int NonceBytes = 18;
 
-    /// <exception cref="ConnectionLostException">The broker does not let the client in, or is not the one that knows its password.</exception>
+    /// <exception cref="ConnectionLostException">The broker rejected the client, or its SCRAM signature is invalid.</exception>
     public static async Task RunAsync(Func<IRequest, Task<IResponse>> ask, ClientSecurity security, CancellationToken cancel)
     {
         var handshake = (SaslHandshakeResponse)await ask(new SaslHandshakeRequest { Mechanism = security.Mechanism! }).ConfigureAwait(false);

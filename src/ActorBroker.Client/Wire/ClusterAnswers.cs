@@ -4,7 +4,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Client.Wire;
 
-/// <summary>The cluster and its topics, as one broker tells them.</summary>
+/// <summary>Translates <see cref="DescribeCluster"/> to a Metadata request, and its response back.</summary>
 internal static class ClusterAnswers
 {
     public static async Task<ISessionReply> Describe(KafkaConnection broker, DescribeCluster request)
@@ -21,7 +21,7 @@ internal static class ClusterAnswers
             [.. response.Topics.Select(Topic)]);
     }
 
-    /// <summary>A topic some of whose partitions have no leader is there.</summary>
+    /// <summary>A topic with partitions exists, even if some are leaderless.</summary>
     private static ClusterTopic Topic(MetadataResponse.MetadataResponseTopic topic) => new(
         topic.Name ?? "",
         topic.TopicId,

@@ -14,7 +14,6 @@ internal sealed record DescribeCluster(ImmutableArray<string>? Topics, bool Crea
 internal sealed record ClusterDescribed(
     string ClusterId, NodeId Controller, ImmutableArray<ClusterNode> Nodes, ImmutableArray<ClusterTopic> Topics) : ISessionReply;
 
-/// <summary>A node.</summary>
 /// <param name="Rack">"" when unknown.</param>
 internal sealed record ClusterNode(NodeId Id, BrokerAddress At, string Rack)
 {
@@ -25,6 +24,5 @@ internal sealed record ClusterNode(NodeId Id, BrokerAddress At, string Rack)
 /// <summary>A topic, or why it cannot be described.</summary>
 internal sealed record ClusterTopic(string Name, Guid Id, bool IsInternal, SessionError Error, ImmutableArray<ClusterPartition> Partitions);
 
-/// <summary>A partition.</summary>
-/// <param name="Leader"><see cref="NodeId.None"/>: nobody leads it now.</param>
+/// <param name="Leader"><see cref="NodeId.None"/> if the partition has no leader.</param>
 internal sealed record ClusterPartition(int Number, NodeId Leader, LeaderEpoch Epoch, ImmutableArray<NodeId> Replicas);

@@ -2,9 +2,9 @@ using Akka.Event;
 
 namespace ActorBroker.Client.Wire;
 
-/// <summary>A broker could not be reached, or the connection ended before the answer came: the request may have been carried out.</summary>
-/// <param name="isHopeless">Who listens there is no Kafka broker.</param>
-/// <remarks>Actors hear of the end of their connections, also when it is their own end: that is no letter worth a line in the log.</remarks>
+/// <summary>A broker was unreachable, or the connection closed before the response. The request may have been executed.</summary>
+/// <param name="isHopeless">Whether reconnecting cannot help: the peer is not a Kafka broker, or authentication failed.</param>
+/// <remarks>It is also piped to actors, which may have stopped and closed the connection themselves, so it is not logged as a dead letter.</remarks>
 internal sealed class ConnectionLostException(string reason, bool isHopeless = false, Exception? cause = null) : Exception(reason, cause), IDeadLetterSuppression
 {
     public bool IsHopeless { get; } = isHopeless;

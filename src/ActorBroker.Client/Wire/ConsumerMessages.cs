@@ -15,10 +15,9 @@ internal sealed record OpenConsumer : ISessionRequest
 /// <param name="CreditBytesMax">Largest credit of one stream.</param>
 internal sealed record ConsumerOpened(int CreditBytesMax) : ISessionReply;
 
-/// <summary>To a consumer's session: send me the partition from an offset on, as far as the credit goes. Answered by any number of
-/// <see cref="BatchesRead"/>, and by one <see cref="StreamEnded"/> when it cannot go on.</summary>
-/// <param name="Stream">Names the stream; never used before in the session.</param>
-/// <param name="CurrentEpoch">The epoch that the client believes in; <see cref="LeaderEpoch.None"/>: not checked.</param>
+/// <summary>To a consumer session: stream a partition from an offset, within the credit. The replies are any number of <see cref="BatchesRead"/>, and one <see cref="StreamEnded"/> after an error.</summary>
+/// <param name="Stream">The stream's ID, unique in the session.</param>
+/// <param name="CurrentEpoch">The leader epoch in the client's metadata; <see cref="LeaderEpoch.None"/> skips the check.</param>
 /// <param name="CreditBytes">Bytes that the node may send before more is granted. The last batch may exceed it.</param>
 internal sealed record OpenStream(int Stream, TopicPartition Partition, Offset From, LeaderEpoch CurrentEpoch, int CreditBytes) : ISessionMessage
 {
@@ -26,10 +25,10 @@ internal sealed record OpenStream(int Stream, TopicPartition Partition, Offset F
     public IsolationLevel IsolationLevel { get; init; }
 }
 
-/// <summary>To a consumer's session: so many bytes more may be sent.</summary>
+/// <summary>To a consumer session: adds credit to a stream.</summary>
 internal sealed record GrantCredit(int Stream, int Bytes) : ISessionMessage;
 
-/// <summary>To a consumer's session: send no more of this stream. Not answered; batches on their way may still come.</summary>
+/// <summary>To a consumer session: closes a stream. There is no reply, and batches in flight may still arrive.</summary>
 internal sealed record CloseStream(int Stream) : ISessionMessage;
 
 /// <summary>From a session: the next batches of a stream. Their bytes are taken from its credit.</summary>
@@ -37,9 +36,9 @@ internal sealed record CloseStream(int Stream) : ISessionMessage;
 /// <param name="Batches">Whole record batches as the log holds them; the first may begin before the offset that was asked for.</param>
 internal sealed record BatchesRead(int Stream, Offset HighWatermark, Offset LogStart, ReadOnlyMemory<byte> Batches) : ISessionMessage
 {
-    /// <summary>Transactions among the batches whose records are not to be seen.</summary>
+    /// <summary>The aborted transactions among the batches.</summary>
     public IReadOnlyList<FetchResponse.AbortedTransaction> Aborted { get; init; } = [];
 }
 
-/// <summary>From a session: this stream is over. The client opens another one, here or elsewhere.</summary>
+/// <summary>From a session: the stream has ended. The client may reopen it here or on another node.</summary>
 internal sealed record StreamEnded(int Stream, SessionError Error, Offset HighWatermark, Offset LogStart, string Message) : ISessionMessage;

@@ -8,15 +8,14 @@ using Akka.Event;
 namespace ActorBroker.Client.Wire;
 
 /// <summary>A consumer's session with one broker: keeps fetching for all streams that have credit.</summary>
-/// <remarks>A broker keeps a fetch until there is something to read. What is opened meanwhile does not wait for that: it has a second connection.
-/// The session ends with its client, and with either connection.</remarks>
+/// <remarks>A broker holds a fetch until it has data, so streams that become ready meanwhile use a second connection. The session ends with its client, or with either connection.</remarks>
 internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
 {
     private const int StreamBytesMax = ByteSizes.MiB;
     private const int FetchBytesMax = 4 * ByteSizes.MiB;
     private const int FetchWaitMs = 500;
 
-    /// <summary>On the last free connection, which must not be away for long: another stream may get credit.</summary>
+    /// <summary>The fetch wait on the last free connection, which must return soon in case another stream gets credit.</summary>
     private const int ShortWaitMs = 10;
 
     private readonly IActorRef _client;
@@ -30,7 +29,7 @@ internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
     private long _reads;
 
     /// <param name="connect">Makes another connection to the same broker.</param>
-    /// <param name="silenceMax">The session ends when an answer is late by so much: a broker that hangs keeps its connections, and leads nothing any more.</param>
+    /// <param name="silenceMax">The session ends when a response is this late. A hung broker keeps its connections open although it has lost its leaderships.</param>
     public ConsumerSessionActor(IActorRef client, KafkaConnection connection, Func<Task<KafkaConnection>> connect, TimeSpan silenceMax)
     {
         (_client, _connect, _lanes, _silenceMax) = (client, connect, [new Lane { Connection = connection }, new Lane()], silenceMax);
@@ -77,7 +76,7 @@ internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
         }
     }
 
-    /// <summary>Behind all that waits: streams are mostly opened, and given credit, several at a time.</summary>
+    /// <summary>Fetches after the queued messages, because opens and credit grants usually arrive in bursts.</summary>
     private void FetchSoon()
     {
         if (!_isFetchDue)
@@ -98,7 +97,7 @@ internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
 
         if (Array.Find(_lanes, lane => lane is { Connection: not null, IsBusy: false }) is { } free)
         {
-            // Idle streams gather in one long fetch: they wait for those of a short one, which are back at once.
+            // Idle streams wait for a running short fetch, so that they all join one long fetch.
             var other = Array.Find(_lanes, lane => lane.IsBusy);
             if (other is not { IsShort: true } || Array.Exists(ready, stream => !stream.IsIdle))
             {
@@ -108,7 +107,7 @@ internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
         else if (_lanes[1].Connection is null && !_isConnecting)
         {
             _isConnecting = true;
-            _connect().PipeTo(Self);    // a failure comes as Status.Failure, and the first connection tells soon enough
+            _connect().PipeTo(Self);    // a failure is ignored, because the first connection will report a lost broker
         }
     }
 
@@ -130,7 +129,7 @@ internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
         {
             if (!asked.TryAdd(stream.Partition, stream))
             {
-                continue;    // an older stream of the same partition, whose end is on its way
+                continue;    // a duplicate stream of the same partition, which is being closed
             }
 
             stream.IsAsked = true;
@@ -170,7 +169,7 @@ internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
             return;
         }
 
-        fetched.Lane.Throttle = TimeSpan.FromMilliseconds(Math.Max(0, response.ThrottleTimeMs));    // so long the broker may leave the next fetch unread
+        fetched.Lane.Throttle = TimeSpan.FromMilliseconds(Math.Max(0, response.ThrottleTimeMs));    // the broker may delay the next fetch by this much
         foreach (var stream in fetched.Asked.Values)
         {
             (stream.IsAsked, stream.IsIdle) = (false, true);
@@ -214,8 +213,8 @@ internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
         }
     }
 
-    /// <summary>A broker may cut the last batch: it comes again, whole.</summary>
-    /// <param name="next">The offset behind them; null for none.</param>
+    /// <summary>Drops a truncated last batch, which the next fetch returns whole.</summary>
+    /// <param name="next">The offset after the returned batches; null if there is none.</param>
     private static ReadOnlyMemory<byte> WholeBatches(ReadOnlyMemory<byte> records, out Offset? next)
     {
         next = null;
@@ -226,7 +225,7 @@ internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
             at += batch.SizeInBytes;
         }
 
-        // What is no batch at all goes to the consumer, which says so.
+        // Pass unparseable data on, so that the consumer reports it.
         return next is null ? records : records[..at];
     }
 
@@ -234,7 +233,7 @@ internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
     {
         if (Array.Exists(_lanes, lane => lane.IsBusy && lane.DueAt + _silenceMax <= Now))
         {
-            End($"a fetch was not answered within {_silenceMax}");
+            End($"a fetch got no response within {_silenceMax}");
         }
     }
 
@@ -244,7 +243,7 @@ internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
         Context.Stop(Self);
     }
 
-    /// <summary>One stream of the client, and how far it has come.</summary>
+    /// <summary>One stream and its fetch position.</summary>
     private sealed class Reading(OpenStream open)
     {
         public int Number => open.Stream;
@@ -267,7 +266,7 @@ internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
         /// <summary>The last fetch had nothing for it.</summary>
         public bool IsIdle { get; set; }
 
-        /// <summary>A fetch for it is under way.</summary>
+        /// <summary>Whether a fetch for it is in flight.</summary>
         public bool IsAsked { get; set; }
     }
 
@@ -277,13 +276,13 @@ internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
 
         public bool IsBusy { get; set; }
 
-        /// <summary>What is under way comes back soon, with or without records.</summary>
+        /// <summary>Whether the fetch in flight has the short wait.</summary>
         public bool IsShort { get; set; }
 
-        /// <summary>The answer to what is under way comes by then.</summary>
+        /// <summary>When the response to the fetch in flight is due.</summary>
         public TimeSpan DueAt { get; set; }
 
-        /// <summary>For having read too much.</summary>
+        /// <summary>The throttle time of the last response.</summary>
         public TimeSpan Throttle { get; set; }
     }
 

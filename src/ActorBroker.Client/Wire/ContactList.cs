@@ -3,12 +3,11 @@ using System.Collections.Immutable;
 
 namespace ActorBroker.Client.Wire;
 
-/// <summary>In which order nodes are tried: the one that answered last, the others of the view, the contact points. For a group: first
-/// the one that coordinated it when it was last asked. Last comes one that may be cut off from the others, and knows nothing new.</summary>
-/// <remarks>Safe from any thread.</remarks>
+/// <summary>Orders the addresses to try: the group's cached coordinator, the node that responded last, the other known nodes, then the contact points. A node that may be partitioned from the cluster, with stale metadata, comes last.</summary>
+/// <remarks>Thread-safe.</remarks>
 internal sealed class ContactList(ImmutableArray<string> contactPoints)
 {
-    /// <summary>A tool may look at every group there is; a consumer has a few.</summary>
+    /// <summary>Bounds the cache, because a tool may visit every group.</summary>
     private const int CoordinatorsMax = 10_000;
 
     private readonly ConcurrentDictionary<string, string> _coordinators = new(StringComparer.Ordinal);
@@ -38,10 +37,10 @@ internal sealed class ContactList(ImmutableArray<string> contactPoints)
         return [.. all];
     }
 
-    /// <summary>The node there has answered.</summary>
+    /// <summary>Records that this node has responded.</summary>
     public void Remember(string address) => _lastGood = address;
 
-    /// <summary>The node there does not do what it leads, or does not lead what it says it does: the others may know better.</summary>
+    /// <summary>Moves a node to the end, because it is unresponsive or its metadata is stale.</summary>
     public void Doubt(string address)
     {
         _doubtful = address;
@@ -56,7 +55,7 @@ internal sealed class ContactList(ImmutableArray<string> contactPoints)
 
     public void ForgetCoordinator(string group) => _coordinators.TryRemove(group, out _);
 
-    /// <summary>The node there coordinates the group.</summary>
+    /// <summary>Caches a group's coordinator.</summary>
     public void RememberCoordinator(string group, string address)
     {
         if (_coordinators.Count >= CoordinatorsMax)

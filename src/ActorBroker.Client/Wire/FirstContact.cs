@@ -1,8 +1,8 @@
 namespace ActorBroker.Client.Wire;
 
-/// <summary>Whether any broker has ever answered a client. Until then its addresses are more likely wrong than their brokers away.</summary>
-/// <remarks>Safe from any thread.</remarks>
-/// <param name="timeout">How long one call looks for the first broker.</param>
+/// <summary>Tracks whether any broker has ever responded to a client. Until then, a connection failure more likely means a wrong address than an outage.</summary>
+/// <remarks>Thread-safe.</remarks>
+/// <param name="timeout">How long one call tries to reach the first broker.</param>
 internal sealed class FirstContact(TimeSpan timeout)
 {
     private volatile bool _wasMade;
@@ -11,6 +11,6 @@ internal sealed class FirstContact(TimeSpan timeout)
 
     public void Make() => _wasMade = true;
 
-    /// <param name="passed">Since the call began, until it would try again.</param>
+    /// <param name="passed">The time from the call's start to its next attempt.</param>
     public bool IsGivenUp(TimeSpan passed) => !_wasMade && passed >= timeout;
 }

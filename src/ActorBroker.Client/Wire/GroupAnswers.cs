@@ -4,13 +4,13 @@ using ActorBroker.Kafka.Messages;
 
 namespace ActorBroker.Client.Wire;
 
-/// <summary>Questions and commands about consumer groups, asked of one broker: only a group's coordinator answers most of them.</summary>
+/// <summary>Translates the client's group messages to Kafka requests, and the responses back. All but FindCoordinator go to the coordinator.</summary>
 internal static class GroupAnswers
 {
     private const string ProtocolType = "consumer";
 
-    /// <summary>Who coordinates a group; a broker that has kept no groups yet gets ready for it.</summary>
-    /// <returns>Null with an error and the broker's reason: nobody does, or not now.</returns>
+    /// <summary>Finds a group's coordinator. The first such request also makes a cluster set up its group storage.</summary>
+    /// <returns>The coordinator, or null with the broker's error and message.</returns>
     public static async Task<(BrokerAddress? Coordinator, SessionError Error, string Reason)> FindCoordinator(KafkaConnection broker, string group)
     {
         var response = await broker.AskAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { Key = group }).ConfigureAwait(false);

@@ -9,28 +9,28 @@ using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Client.Wire;
 
-/// <summary>One connection to a broker. Requests may follow each other without waiting; answers come in their order.</summary>
-/// <remarks>Any thread. After the first error every request fails: make a new connection. Two loops live with it: one writes, one reads.</remarks>
+/// <summary>One connection to a broker. Requests are pipelined, and responses arrive in request order.</summary>
+/// <remarks>Thread-safe. It runs a write loop and a read loop. After the first error every request fails, and a new connection is needed.</remarks>
 internal sealed class KafkaConnection : IDisposable
 {
-    /// <summary>Why there was no answer: the broker agreed on versions, and closed the connection at the first question.</summary>
+    /// <summary>Failure reason: the broker negotiated versions, then closed the connection at the first request.</summary>
     public const string Starting = "it has closed the connection at the first request: it is starting, or requires authentication (security.protocol)";
 
-    /// <summary>What a listener with TLS does to a client without.</summary>
+    /// <summary>Failure reason: closed before any response, as a TLS listener does with a plaintext client.</summary>
     public const string Wordless = "it has closed the connection without a response";
 
-    /// <summary>Why there was no answer, where the broker had given others.</summary>
+    /// <summary>Failure reason: closed after it had served requests.</summary>
     public const string Closed = "it has closed the connection";
 
     /// <summary>The TCP connection was accepted, but TLS, version negotiation or authentication exceeded the connect timeout.</summary>
     public const string HandshakeTimedOut = "the handshake timed out";
 
     private const int FrameBytesMax = ByteSizes.GiB;
-    private const int FirstFrameBytesMax = ByteSizes.MiB;    // what speaks another protocol claims more
+    private const int FirstFrameBytesMax = ByteSizes.MiB;    // another protocol's first bytes decode as a larger length
     private const int SentAtOnceMax = ByteSizes.MiB;
     private const int ReceiveBytes = 4 * ByteSizes.KiB;
 
-    /// <summary>What every broker answers at once.</summary>
+    /// <summary>The first request of a connection, to which every broker responds at once.</summary>
     public static readonly ApiVersionsRequest Greeting = new() { ClientSoftwareName = "actorbroker", ClientSoftwareVersion = "1.0" };
 
     private readonly IBrokerSocket _socket;
@@ -41,24 +41,24 @@ internal sealed class KafkaConnection : IDisposable
     private BrokerVersions _versions = BrokerVersions.ToBegin(3);
     private int _lastCorrelationId;
     private bool _hasAgreed;
-    private bool _hasServed;    // has answered more than the greeting
+    private bool _hasServed;    // a request after ApiVersions has had its response
 
     private KafkaConnection(IBrokerSocket socket, BrokerAddress address, string clientId) => (_socket, Address, _clientId) = (socket, address, clientId);
 
     public BrokerAddress Address { get; }
 
-    /// <summary>What the broker speaks.</summary>
+    /// <summary>The API versions that the broker supports.</summary>
     public BrokerVersions Versions => Volatile.Read(ref _versions);
 
-    /// <summary>Supplies at least so many bytes for a response, which keeps slices of them. Null allocates them.</summary>
-    /// <remarks>Only for a connection with one user, who sets it while no request is in flight.</remarks>
+    /// <summary>Supplies a buffer of at least the given size for a response, which keeps slices of it. If null, buffers are allocated.</summary>
+    /// <remarks>Only for an unshared connection. Set it while no request is in flight.</remarks>
     public Func<int, byte[]>? ResponseBuffer { get; set; }
 
-    /// <summary>Done when the connection has ended, with the reason.</summary>
+    /// <summary>Completes with the reason when the connection closes.</summary>
     public Task<ConnectionLostException> Ended => _ended.Task;
 
-    /// <summary>Connects, agrees on versions, and logs in where that is wanted.</summary>
-    /// <exception cref="ConnectionLostException">Nobody listens there, or who listens does not speak the protocol.</exception>
+    /// <summary>Connects, negotiates versions, and authenticates if configured.</summary>
+    /// <exception cref="ConnectionLostException">The connection, handshake or authentication failed.</exception>
     public static async Task<KafkaConnection> OpenAsync(
         IBrokerNetwork network, BrokerAddress address, string clientId, ClientSecurity security, CancellationToken cancellationToken)
     {
@@ -91,21 +91,21 @@ internal sealed class KafkaConnection : IDisposable
             {
                 ConnectionLostException => cause,
 
-                // A wait may be ended by disposing of its socket.
+                // Cancellation may dispose the socket, and so surface as another exception.
                 _ when cause is OperationCanceledException || cancellationToken.IsCancellationRequested =>
-                    new ConnectionLostException(socket is null ? "nobody answers" : $"{HandshakeTimedOut}: {AskOfSilence(security)}", cause: cause),
+                    new ConnectionLostException(socket is null ? "no response" : $"{HandshakeTimedOut}: {AskOfSilence(security)}", cause: cause),
                 _ => new ConnectionLostException(cause.Message, cause: cause),
             };
         }
     }
 
-    /// <summary>What to ask a person about an address that has never answered.</summary>
+    /// <summary>A hint for the error message about an address that has never responded.</summary>
     public static string AskOfSilence(ClientSecurity security) => $"is it a Kafka broker, with{(security.UsesTls ? "" : "out")} TLS?";
 
     /// <summary>Sends a request.</summary>
-    /// <param name="done">Called once, on a thread of the connection: with the answer, or with why there is none. It must return soon.</param>
-    /// <param name="hasAnswer">False: Produce with acks 0.</param>
-    /// <param name="clientId">Null: the connection's own.</param>
+    /// <param name="done">Called once on a connection thread, with the response or the failure. It must not block.</param>
+    /// <param name="hasAnswer">False for Produce with acks=0.</param>
+    /// <param name="clientId">Null for the connection's client ID.</param>
     public void Send(IRequest request, Action<IResponse?, Exception?> done, bool hasAnswer = true, string? clientId = null)
     {
         var pending = new PendingAnswer(request, hasAnswer, done) { ClientId = clientId ?? _clientId };
@@ -115,8 +115,8 @@ internal sealed class KafkaConnection : IDisposable
         }
     }
 
-    /// <param name="clientId">Null: the connection's own.</param>
-    /// <exception cref="ConnectionLostException">No answer came.</exception>
+    /// <param name="clientId">Null for the connection's client ID.</param>
+    /// <exception cref="ConnectionLostException">The connection closed before the response.</exception>
     /// <exception cref="NotSupportedException">The broker does not serve this API.</exception>
     public Task<T> AskAsync<T>(IRequest request, string? clientId = null)
         where T : IResponse
@@ -156,7 +156,7 @@ internal sealed class KafkaConnection : IDisposable
         Volatile.Write(ref _hasAgreed, true);
     }
 
-    /// <summary>Encodes and sends what waits, several requests at a time.</summary>
+    /// <summary>The write loop: encodes and sends the queued requests, several per socket write.</summary>
     private async Task WriteAsync()
     {
         List<WireWriter> frames = [];
@@ -196,7 +196,7 @@ internal sealed class KafkaConnection : IDisposable
             End(why);
         }
 
-        // What was written, or asked for, while the connection ended.
+        // Fail the requests that were written or queued while the connection was closing.
         FailUnanswered();
         while (_toWrite.Reader.TryRead(out var pending))
         {
@@ -204,7 +204,7 @@ internal sealed class KafkaConnection : IDisposable
         }
     }
 
-    /// <returns>Null: the broker does not serve it, and who asked was told.</returns>
+    /// <returns>Null if the broker lacks the API. The request has then been failed.</returns>
     private WireWriter? Encode(PendingAnswer pending)
     {
         if (Volatile.Read(ref _versions).Choose(pending.Request.Api) is not { } version)
@@ -283,11 +283,11 @@ internal sealed class KafkaConnection : IDisposable
         return count > 0 ? count : throw new ClosedException();
     }
 
-    /// <summary>Says of a failure what the user can do about it.</summary>
+    /// <summary>Translates an I/O error into a reason that the user can act on.</summary>
     private ConnectionLostException Lost(IOException cause)
     {
         var hasAgreed = Volatile.Read(ref _hasAgreed);
-        // Who closes without having read what was sent resets the connection.
+        // A peer that closes with unread data resets the connection.
         var isClosed = cause is ClosedException || cause.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionReset or SocketError.ConnectionAborted or SocketError.Shutdown };
         var reason = !isClosed ? cause.Message
             : !hasAgreed ? $"{Wordless}: does it want {(_socket is TlsSocket ? "a client certificate that it trusts" : "TLS")}, "
@@ -319,6 +319,6 @@ internal sealed class KafkaConnection : IDisposable
 
     private sealed class ClosedException : IOException;
 
-    /// <summary>What came is not what the protocol says.</summary>
+    /// <summary>The broker's bytes violate the protocol.</summary>
     private sealed class InvalidAnswerException(string message) : IOException(message);
 }

@@ -6,16 +6,16 @@ using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Client.Wire;
 
-/// <summary>A request on its way, and whom its answer is told.</summary>
-/// <param name="hasAnswer">False: Produce with acks 0, done when it is written.</param>
-/// <param name="done">Called once, on a thread of the connection: with the answer, or with why there is none.</param>
+/// <summary>A pending request and its completion callback.</summary>
+/// <param name="hasAnswer">False for Produce with acks=0, which completes once it is written.</param>
+/// <param name="done">Called once on a connection thread, with the response or the failure.</param>
 internal sealed class PendingAnswer(IRequest request, bool hasAnswer, Action<IResponse?, Exception?> done)
 {
     public IRequest Request => request;
 
     public bool HasAnswer => hasAnswer;
 
-    /// <summary>Whom the broker shows as the one who asks.</summary>
+    /// <summary>The client ID for the request header.</summary>
     public required string ClientId { get; init; }
 
     public short Version { get; set; }
@@ -26,8 +26,8 @@ internal sealed class PendingAnswer(IRequest request, bool hasAnswer, Action<IRe
 
     public void Fail(Exception why) => done(null, why);
 
-    /// <summary>Takes the answer's bytes, of which the answer has slices from then on.</summary>
-    /// <returns>Null, or what is wrong with them; then nobody was told.</returns>
+    /// <summary>Decodes the response, which keeps slices of the frame, and calls the callback.</summary>
+    /// <returns>Null on success. Otherwise the protocol error, and the callback was not called.</returns>
     public string? Complete(ReadOnlyMemory<byte> frame)
     {
         var reader = new WireReader(frame);
@@ -57,8 +57,7 @@ internal sealed class PendingAnswer(IRequest request, bool hasAnswer, Action<IRe
         return null;
     }
 
-    /// <summary>A broker that does not know our version of ApiVersions should answer in version 0 (KIP-511); librdkafka's mock mixes the
-    /// two. The error is at the same place in all of them, and all that counts.</summary>
+    /// <summary>A broker that lacks our ApiVersions version should respond in version 0 (KIP-511), but librdkafka's mock mixes the two. Only the error code matters, and it is at the same position in every version.</summary>
     private bool IsUnknownVersion(ReadOnlySpan<byte> frame) =>
         request.Api == ApiKey.ApiVersions && frame.Length >= 6
         && (ErrorCode)BinaryPrimitives.ReadInt16BigEndian(frame[4..]) == ErrorCode.UnsupportedVersion;

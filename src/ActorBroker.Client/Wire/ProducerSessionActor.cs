@@ -6,11 +6,11 @@ using Akka.Actor;
 
 namespace ActorBroker.Client.Wire;
 
-/// <summary>A producer's session with one broker, on a connection of its own. Batches that wait for their turn together travel in one request.</summary>
+/// <summary>A producer's session with one broker, on a dedicated connection. Batches that are queued together share a request.</summary>
 /// <remarks>It ends with its client, and with the connection.</remarks>
 internal sealed class ProducerSessionActor : ReceiveActor
 {
-    /// <summary>What may be unanswered: brokers stop reading a connection that has more under way.</summary>
+    /// <summary>The in-flight limit. Brokers stop reading from a connection that exceeds it.</summary>
     private const int CreditBytes = 32 * ByteSizes.MiB;
     private const int CreditBatches = 1000;
 
@@ -49,7 +49,7 @@ internal sealed class ProducerSessionActor : ReceiveActor
         }
     }
 
-    /// <summary>Brokers answer in order: once one answers this, it has read all batches before it, which closing at once could cut off.</summary>
+    /// <summary>After acks=0 writes, makes one round trip before closing. Responses are in order, so it proves that the broker has read all batches.</summary>
     protected override void PostStop()
     {
         if (_hasSentSilently)
@@ -74,11 +74,11 @@ internal sealed class ProducerSessionActor : ReceiveActor
         if (!_isSendDue)
         {
             _isSendDue = true;
-            Self.Tell(SendTick.Instance, ActorRefs.NoSender);    // behind all that waits
+            Self.Tell(SendTick.Instance, ActorRefs.NoSender);    // runs after the queued messages, so that they share a request
         }
     }
 
-    /// <summary>Requests of one batch a partition: the batches of a partition keep their order.</summary>
+    /// <summary>Sends at most one batch per partition in each request, which preserves their order.</summary>
     private void SendStaged()
     {
         _isSendDue = false;
@@ -133,10 +133,10 @@ internal sealed class ProducerSessionActor : ReceiveActor
             {
                 Answer(client, self, parts, response as ProduceResponse);
             }
-        }, hasAnswer: acks != 0);    // what a lost connection leaves open, the end of the session tells
+        }, hasAnswer: acks != 0);    // after a lost connection, the session's end fails these batches
     }
 
-    /// <param name="response">Null: none is given, with acks 0.</param>
+    /// <param name="response">Null with acks=0.</param>
     private static void Answer(IActorRef client, IActorRef self, Dictionary<TopicPartition, StoreBatch> parts, ProduceResponse? response)
     {
         if (response is null)

@@ -2,7 +2,7 @@ using ActorBroker.Kafka;
 
 namespace ActorBroker.Client.Wire;
 
-/// <summary>The protocol's errors as this client tells them.</summary>
+/// <summary>Maps Kafka error codes to this client's errors and messages.</summary>
 internal static class Refusal
 {
     private const string Separator = ": ";
@@ -64,10 +64,10 @@ internal static class Refusal
         _ => SessionError.InvalidRequest,
     };
 
-    /// <summary>Fails when a broker has refused.</summary>
-    /// <param name="code">As it is in the answer.</param>
-    /// <param name="failure">What has not happened, as a sentence begins.</param>
-    /// <param name="message">The broker's own words, if any.</param>
+    /// <summary>Throws if the error code is not zero.</summary>
+    /// <param name="code">The response's error code.</param>
+    /// <param name="failure">The start of the error message.</param>
+    /// <param name="message">The broker's error message, if any.</param>
     public static void ThrowIf(short code, string failure, string? message = null)
     {
         if (code != 0)
@@ -78,8 +78,8 @@ internal static class Refusal
         }
     }
 
-    /// <summary>Words for a topic's error in metadata, where brokers have no room for any; null: there are none.</summary>
-    /// <param name="rights">That the caller needs, as in <c>Describe on it</c>.</param>
+    /// <summary>Explains a topic error in a Metadata response, which has no message field; null if there is nothing to add.</summary>
+    /// <param name="rights">The required permissions, as in <c>Describe on it</c>.</param>
     public static string? OfTopic(SessionError error, string rights) => error switch
     {
         SessionError.NotAllowed => $"this client needs {rights}",
@@ -87,10 +87,10 @@ internal static class Refusal
         _ => null,
     };
 
-    /// <summary>For people: the protocol's own name, and what the broker says.</summary>
+    /// <summary>Formats the error's protocol name, followed by the broker's message.</summary>
     public static string Explain(short code, string? message) => string.IsNullOrWhiteSpace(message) ? ((ErrorCode)code).ToString() : $"{(ErrorCode)code}{Separator}{message}";
 
-    /// <summary>What <see cref="Explain"/> has put together; null: it was not from there.</summary>
+    /// <summary>Reverses <see cref="Explain"/>; null if the text is not in that format.</summary>
     public static (ErrorCode Code, string? Message)? Parse(string explained)
     {
         var parts = explained.Split(Separator, 2);

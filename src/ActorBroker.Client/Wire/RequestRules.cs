@@ -1,13 +1,12 @@
 namespace ActorBroker.Client.Wire;
 
-/// <summary>When a request is sent again. A request that has an effect each time it is carried out is sent again only when it is
-/// known not to have been.</summary>
+/// <summary>The routing and retry rules for the requests of producers and consumers.</summary>
 internal static class RequestRules
 {
-    /// <summary>The node may keep the request as long as the timeout says: silence means nothing while the node is alive.</summary>
+    /// <summary>Whether the broker may hold the request until its timeout, so that a slow response is no sign of failure.</summary>
     public static bool MayBeHeld(ISessionRequest request) => request is JoinGroup or SyncGroup;
 
-    /// <summary>The group that the request is about: only its coordinator answers. Null: any node answers, or a leader.</summary>
+    /// <summary>The group whose coordinator must receive the request; null if any node will do.</summary>
     public static string? GroupOf(ISessionRequest request) => request switch
     {
         JoinGroup m => m.GroupId,
@@ -19,7 +18,7 @@ internal static class RequestRules
         _ => null,
     };
 
-    /// <summary>The error that a reply of its own kind carries, where it is one of the whole request.</summary>
+    /// <summary>The reply's error, if it applies to the whole request.</summary>
     public static SessionError ErrorOf(ISessionReply reply) => reply switch
     {
         GroupJoined joined => joined.Error,
@@ -30,7 +29,7 @@ internal static class RequestRules
         _ => SessionError.None,
     };
 
-    /// <summary>The refusal says nothing about the request itself: the same one may be tried again at once.</summary>
+    /// <summary>Whether the error is unrelated to the request's content, so that the same request may be retried.</summary>
     public static bool IsTriedAgain(SessionError error) => error
         is SessionError.Overloaded or SessionError.ShuttingDown or SessionError.TimedOut
         or SessionError.CoordinatorLoading or SessionError.CoordinatorNotAvailable or SessionError.NotCoordinator

@@ -9,7 +9,7 @@ internal sealed class SocketNetwork : IBrokerNetwork
 {
     public static readonly SocketNetwork Instance = new();
 
-    /// <summary>Seconds after which a silent broker is asked whether it is there, between such questions, and how many may stay unanswered.</summary>
+    /// <summary>TCP keepalive: the idle time and probe interval in seconds, and the number of failed probes.</summary>
     private const int AliveAfter = 10, AliveInterval = 5, AliveRetries = 3;
 
     public async Task<IBrokerSocket> ConnectAsync(BrokerAddress address, CancellationToken cancellationToken)
@@ -38,7 +38,7 @@ internal sealed class SocketNetwork : IBrokerNetwork
         }
     }
 
-    /// <summary>What a socket throws, in words for a person.</summary>
+    /// <summary>Wraps a socket error with a readable message.</summary>
     public static IOException Lost(Exception cause) => new(cause is ObjectDisposedException ? "the connection is closed" : cause.Message, cause);
 
     private sealed class BrokerSocket(Socket socket) : IBrokerSocket

@@ -5,7 +5,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace ActorBroker.Client.Wire;
 
-/// <summary>TLS on top of a connection to a broker, whatever network that is of.</summary>
+/// <summary>TLS over any <see cref="IBrokerSocket"/>.</summary>
 internal sealed class TlsSocket : IBrokerSocket
 {
     public const string NoTls = "the TLS handshake failed";
@@ -15,13 +15,13 @@ internal sealed class TlsSocket : IBrokerSocket
 
     private TlsSocket(SslStream stream) => _stream = stream;
 
-    /// <summary>Shakes hands; the inner connection belongs to the new one.</summary>
-    /// <param name="host">That the broker's certificate must name.</param>
-    /// <exception cref="IOException">It did not come about; the message says why.</exception>
+    /// <summary>Performs the handshake, and takes ownership of the inner socket.</summary>
+    /// <param name="host">The name that the broker's certificate must match.</param>
+    /// <exception cref="IOException">The handshake failed; the message says why.</exception>
     public static async Task<TlsSocket> OpenAsync(IBrokerSocket inner, string host, ClientSecurity security, CancellationToken cancel)
     {
         var stream = new SslStream(new SocketStream(inner));
-        using var cut = cancel.Register(inner.Dispose);    // a network knows no other way to end a wait
+        using var cut = cancel.Register(inner.Dispose);    // disposing is the only way to cancel a socket's pending operation
         try
         {
             await stream.AuthenticateAsClientAsync(OptionsFor(host, security), cancel).ConfigureAwait(false);
@@ -85,7 +85,7 @@ internal sealed class TlsSocket : IBrokerSocket
         return options;
     }
 
-    /// <summary>A broker's connection as the base library wants it.</summary>
+    /// <summary>Adapts a broker socket to the stream that <see cref="SslStream"/> needs.</summary>
     private sealed class SocketStream(IBrokerSocket socket) : Stream
     {
         public override bool CanRead => true;

@@ -21,14 +21,14 @@ public sealed class ClientSetup(IBrokerNetwork? network = null, TimeProvider? cl
     internal ClientSetup WithAkkaContactPoints(ActorSystem system) =>
         new(new AkkaContactNetwork(system, Network), Clock) { Security = Security, WayTo = WayTo, NewId = NewId };
 
-    /// <summary>Who answers the client's messages at an address, instead of a broker.</summary>
+    /// <summary>For tests: replaces the recipient of the client's messages for an address.</summary>
     internal Func<ActorSystem, string, ICanTell>? WayTo { get; init; }
 
-    /// <summary>Each time another one, which no other client has.</summary>
+    /// <summary>Generates globally unique IDs.</summary>
     internal Func<Guid> NewId { get; init; } = Guid.NewGuid;
 }
 
-/// <summary>Takes messages for one broker. What does not reach it is answered with <see cref="OutOfReach"/>.</summary>
+/// <summary>The recipient of messages for one broker. An undeliverable message gets an <see cref="OutOfReach"/> reply.</summary>
 internal sealed class WayToBroker(IActorRef brokers, string address) : ICanTell
 {
     public void Tell(object message, IActorRef sender) => brokers.Tell(new ForBroker(address, message, sender), ActorRefs.NoSender);
@@ -37,8 +37,8 @@ internal sealed class WayToBroker(IActorRef brokers, string address) : ICanTell
 /// <summary>To <see cref="BrokersActor"/>: a message for the broker at an address.</summary>
 internal sealed record ForBroker(string Address, object Message, IActorRef Sender) : INoSerializationVerificationNeeded;
 
-/// <summary>Reply: the message did not reach the broker, or its answer did not come back.</summary>
-/// <param name="Reason">Follows on the address.</param>
-/// <param name="IsHopeless">Who listens there is no Kafka broker.</param>
-/// <remarks>Who has asked several things hears it several times, the last time perhaps after its end.</remarks>
+/// <summary>Reply: the message did not reach the broker, or its response was lost.</summary>
+/// <param name="Reason">The failure, without the address.</param>
+/// <param name="IsHopeless">See <see cref="ConnectionLostException.IsHopeless"/>.</param>
+/// <remarks>There is one reply per message, so the last may arrive after the sender has stopped.</remarks>
 internal sealed record OutOfReach(string Address, string Reason, bool IsHopeless) : INoSerializationVerificationNeeded, IDeadLetterSuppression;

@@ -73,7 +73,7 @@ public sealed class SettingsReader(Config config, string path, string? template 
     private static string Time(long ticks) => Rounded(
         ticks, (TimeSpan.TicksPerDay, "d"), (TimeSpan.TicksPerHour, "h"), (TimeSpan.TicksPerMinute, "m"), (TimeSpan.TicksPerSecond, "s"), (TimeSpan.TicksPerMillisecond, "ms"));
 
-    /// <summary>In the largest unit that leaves no rest.</summary>
+    /// <summary>Formats a value in the largest unit that divides it exactly.</summary>
     private static string Rounded(long value, params ReadOnlySpan<(long Size, string Name)> units)
     {
         foreach (var (size, name) in units[..^1])

@@ -4,8 +4,8 @@ using System.Text;
 
 namespace ActorBroker.Messages.Door;
 
-/// <summary>Reads the fields of one message, which may come from anybody: what it claims is checked before memory is taken for it.</summary>
-/// <exception cref="SerializationException">Thrown by every method when the bytes are not what they should be.</exception>
+/// <summary>Reads the fields of an untrusted message. Lengths are validated before memory is allocated.</summary>
+/// <exception cref="SerializationException">Thrown by every method for malformed input.</exception>
 internal sealed class DoorReader(byte[] bytes)
 {
     private int _at;
@@ -33,7 +33,7 @@ internal sealed class DoorReader(byte[] bytes)
     public IReadOnlyList<T> List<T>(Func<DoorReader, T> read)
     {
         var count = Int32();
-        if (count < 0 || count > bytes.Length - _at)    // each item has a byte at least
+        if (count < 0 || count > bytes.Length - _at)    // each item takes at least one byte
         {
             throw Wrong($"{count} items in {bytes.Length - _at} bytes");
         }
@@ -47,7 +47,7 @@ internal sealed class DoorReader(byte[] bytes)
         return items;
     }
 
-    /// <summary>All that was not read.</summary>
+    /// <summary>Returns the unread bytes.</summary>
     public byte[] Rest() => bytes[_at..];
 
     private ReadOnlySpan<byte> Take(int length)

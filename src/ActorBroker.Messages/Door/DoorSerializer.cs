@@ -5,8 +5,7 @@ using Akka.Serialization;
 
 namespace ActorBroker.Messages.Door;
 
-/// <summary>Serializes every <see cref="IDoorMessage"/>. A manifest is a letter for the message and a digit for its fields: a later build may append
-/// fields, which earlier ones ignore; what cannot be appended gets the next digit.</summary>
+/// <summary>Serializes every <see cref="IDoorMessage"/>. A manifest is a character for the type and a digit for the version. Later releases may append fields, which earlier ones ignore; any other change needs a new version.</summary>
 /// <remarks>Thread-safe. Numbers are little-endian. Strings and byte arrays are length-prefixed, with −1 for null.</remarks>
 public sealed class DoorSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
@@ -136,7 +135,7 @@ public sealed class DoorSerializer(ExtendedActorSystem system) : SerializerWithS
     private static DoorHeader ReadHeader(DoorReader from) => new(from.Text(), from.Bytes());
 }
 
-/// <summary>The forms that several messages share.</summary>
+/// <summary>Field encodings that several messages share.</summary>
 internal static class DoorWriter
 {
     public static void Write(this BinaryWriter to, string topic, ReadOnlyMemory<byte>? key, ReadOnlyMemory<byte>? value)

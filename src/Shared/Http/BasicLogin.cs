@@ -2,7 +2,7 @@ using System.Text;
 
 namespace ActorBroker;
 
-/// <summary>Name and password as browsers and Prometheus send them (RFC 7617).</summary>
+/// <summary>Encodes and decodes HTTP Basic credentials (RFC 7617).</summary>
 internal static class BasicLogin
 {
     private const string Scheme = "Basic ";
@@ -10,8 +10,8 @@ internal static class BasicLogin
     public static string Write(string user, string password) =>
         Scheme + Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{password}"));
 
-    /// <param name="header">Authorization; null: there is none.</param>
-    /// <returns>No user: nobody logs in.</returns>
+    /// <param name="header">The Authorization header, or null.</param>
+    /// <returns>A null user if there are no Basic credentials.</returns>
     public static (string? User, string Password) Read(string? header)
     {
         if (header is null || !header.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase))

@@ -317,7 +317,7 @@ public sealed class ClusterTests
         Assert.Contains("'orders' has no partition 9", (await cluster.RunAsync("topics move orders-9 --to 1")).FailedWith(1).Error, StringComparison.Ordinal);
         cluster.Refusal = (ErrorCode.InvalidReplicaAssignment, "there is no node 7");
         Assert.Contains(
-            "orders-0 is not begun, nor that of orders-1, orders-2: there is no node 7", (await cluster.RunAsync("topics move orders --to 7")).FailedWith(1).Error, StringComparison.Ordinal);
+            "orders-0 was not started, nor that of orders-1, orders-2: there is no node 7", (await cluster.RunAsync("topics move orders --to 7")).FailedWith(1).Error, StringComparison.Ordinal);
     }
 
     private static FakeCluster Orders() =>

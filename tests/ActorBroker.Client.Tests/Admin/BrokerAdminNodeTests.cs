@@ -4,7 +4,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Client.Tests.Admin;
 
-/// <summary>The administration against a real node, over the network.</summary>
+/// <summary>Tests the admin client against a real node, over the network.</summary>
 public sealed class BrokerAdminNodeTests(RemoteNode remote) : IClassFixture<RemoteNode>
 {
     private BrokerAdmin Admin => remote.Client.Admin;

@@ -7,7 +7,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Client.Tests.Admin;
 
-/// <summary>Whom the administration asks, how often, and what it makes of the answers; with brokers that answer as they are told. Node N is at port N.</summary>
+/// <summary>Tests the admin client's routing, retries and response handling against scripted brokers. Node N listens on port N.</summary>
 public sealed class BrokerAdminTests : IDisposable
 {
     private static readonly TopicPartition Orders = new("orders", 0);
@@ -72,7 +72,7 @@ public sealed class BrokerAdminTests : IDisposable
         Assert.Equal(3, Asked<CreateTopicsRequest>().Count);
     }
 
-    /// <summary>The controller that was asked first had begun with it when it was replaced.</summary>
+    /// <summary>The first controller had started the deletion when it was replaced.</summary>
     [Fact]
     public async Task A_topic_is_deleted_that_is_gone_when_the_next_controller_is_asked()
     {
@@ -233,7 +233,7 @@ public sealed class BrokerAdminTests : IDisposable
         Assert.Equal(before + 2, Asked<DeleteTopicsRequest>().Count);
     }
 
-    /// <summary>Who hears that no broker answers may rely on it that nothing was done.</summary>
+    /// <summary>BrokerUnavailableException promises that nothing was done, so it must not be thrown here.</summary>
     [Fact]
     public async Task A_deletion_after_which_all_nodes_are_gone_may_have_been_done()
     {
@@ -407,7 +407,7 @@ public sealed class BrokerAdminTests : IDisposable
         Assert.Equal([both[1]], await _admin.CancelMovesAsync(both));
         var refused = await Assert.ThrowsAsync<BrokerException>(() => _admin.MovePartitionsAsync(both, [new NodeId(7)]));
 
-        Assert.StartsWith("The reassignment of orders-0 is not begun, nor that of orders-1: ", refused.Message, StringComparison.Ordinal);
+        Assert.StartsWith("The reassignment of orders-0 was not started, nor that of orders-1: ", refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -423,7 +423,7 @@ public sealed class BrokerAdminTests : IDisposable
         Backoff = new BackoffSettings(TimeSpan.FromMilliseconds(5), TimeSpan.FromMilliseconds(20)),
     };
 
-    /// <summary>The answer to one kind of request; the cluster is there besides.</summary>
+    /// <summary>Scripts the response to one request type. Metadata requests are still served.</summary>
     private void Answer<T>(Func<int, T, IResponse> answer)
         where T : IRequest => _brokers.Answer = (port, request) => request is T asked ? answer(port, asked) : Metadata(request);
 

@@ -85,7 +85,7 @@ public sealed class ClusterRequestTests
         world.Pass(TimeSpan.FromSeconds(2));
         var error = await Assert.ThrowsAsync<BrokerUnavailableException>(() => SimulatedWorld.Outcome(request));
 
-        Assert.Equal("No broker answers at gone:9095 (out of reach), typo:9092 (out of reach)", error.Message);
+        Assert.Equal("No broker answers at gone:9095 (unreachable), typo:9092 (unreachable)", error.Message);
     }
 
     [Fact]
@@ -99,7 +99,7 @@ public sealed class ClusterRequestTests
         Assert.Empty(world.Warnings);
 
         world.Pass(TimeSpan.FromSeconds(3));
-        Assert.Contains("here:9092 (out of reach)", Assert.Single(world.Warnings), StringComparison.Ordinal);
+        Assert.Contains("here:9092 (unreachable)", Assert.Single(world.Warnings), StringComparison.Ordinal);
         world.Pass(TimeSpan.FromSeconds(150));
         Assert.Equal(3, world.Warnings.Count);
 
@@ -121,7 +121,7 @@ public sealed class ClusterRequestTests
         foreach (var request in lost)
         {
             var error = await Assert.ThrowsAsync<BrokerUnavailableException>(() => FakeCluster.Outcome(request));
-            Assert.Contains("here:9092 (out of reach)", error.Message, StringComparison.Ordinal);
+            Assert.Contains("here:9092 (unreachable)", error.Message, StringComparison.Ordinal);
         }
     }
 

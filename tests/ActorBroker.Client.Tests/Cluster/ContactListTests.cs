@@ -4,7 +4,7 @@ namespace ActorBroker.Client.Tests.Cluster;
 
 public sealed class ContactListTests
 {
-    /// <summary>A node that is cut off from the others answers all the same, with what it knew.</summary>
+    /// <summary>A partitioned node still responds, but with stale metadata.</summary>
     [Fact]
     public void Who_answered_last_is_asked_first_and_who_is_doubted_last()
     {

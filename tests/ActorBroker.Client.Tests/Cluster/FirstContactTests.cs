@@ -3,7 +3,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Client.Tests.Cluster;
 
-/// <summary>Applications with a client that has never had a broker.</summary>
+/// <summary>Tests a client that has never reached a broker.</summary>
 public sealed class FirstContactTests : IDisposable
 {
     private readonly FakeNetwork _brokers = new() { Gone = { 1, 2 } };

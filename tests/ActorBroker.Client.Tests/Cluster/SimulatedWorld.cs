@@ -7,7 +7,7 @@ using Akka.Event;
 
 namespace ActorBroker.Client.Tests.Cluster;
 
-/// <summary>An actor system whose time stands still and whose actors run on the thread that tells them something, with a node that answers as it is told.</summary>
+/// <summary>An actor system with manual time and a calling-thread dispatcher, and one scripted node.</summary>
 internal sealed class SimulatedWorld : IDisposable
 {
     public const string Here = FakeAnswers.Here;
@@ -51,13 +51,13 @@ internal sealed class SimulatedWorld : IDisposable
 
     public ClusterAccess Cluster { get; }
 
-    /// <summary>What the node has got, and when.</summary>
+    /// <summary>The requests that the node has received, and when.</summary>
     public List<(TimeSpan At, ISessionRequest Request)> Got { get; } = [];
 
     /// <summary>What the client has logged.</summary>
     public List<string> Warnings { get; } = [];
 
-    /// <summary>What the node says; null: nothing.</summary>
+    /// <summary>The node's response to a request; null for none.</summary>
     public Func<ISessionRequest, ISessionReply?> Answer { get; set; } = request => request is DescribeCluster describe ? FakeAnswers.Describe(describe.Topics ?? []) : null;
 
     private IActorRef Node { get; set; } = ActorRefs.Nobody;
@@ -82,7 +82,7 @@ internal sealed class SimulatedWorld : IDisposable
         }
     }
 
-    /// <summary>The outcome of what needs no more simulated time.</summary>
+    /// <summary>Awaits a task that needs no more simulated time.</summary>
     public static Task<T> Outcome<T>(Task<T> task) => task.WaitAsync(TimeSpan.FromSeconds(30));
 
     public void Dispose() => System.Terminate();

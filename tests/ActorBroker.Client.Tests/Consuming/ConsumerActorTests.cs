@@ -188,7 +188,7 @@ public sealed class ConsumerActorTests
             Consumer = new ConsumerOptions<string, string> { GroupId = "g" },
         }));
 
-    /// <summary>Under the guardian, which restarts it whenever it fails.</summary>
+    /// <summary>Starts the actor under the guardian, which restarts it on every failure.</summary>
     private static void BeginPoisoned(RecordStore store, ActorPath target, Picky? values = null) =>
         store.System.ActorOf(ConsumerActor.Props(store.Client, new ConsumerActorOptions<string, string>
         {
@@ -206,7 +206,7 @@ public sealed class ConsumerActorTests
         return store.System.ActorOf(Props.Create(() => new Recorder(got)), name);
     }
 
-    /// <summary>The name of a stopped actor is free a little later. Takes it.</summary>
+    /// <summary>Tries to create the target. A stopped actor's name becomes free with a delay.</summary>
     private bool TakesName(RecordStore store, string name)
     {
         try
@@ -226,7 +226,7 @@ public sealed class ConsumerActorTests
         Assert.Equal(values, _got.Select(delivery => delivery.Value));
     }
 
-    /// <summary>By their places in what the target has got.</summary>
+    /// <summary>Acknowledges deliveries by their index in the received sequence.</summary>
     private void Acknowledge(IActorRef target, params int[] places)
     {
         var got = _got.ToArray();

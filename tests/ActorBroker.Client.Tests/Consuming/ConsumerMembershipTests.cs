@@ -52,7 +52,7 @@ public sealed class ConsumerMembershipTests
     public void A_member_that_the_group_has_given_up_loses_its_partitions_and_joins_again(SessionError error)
     {
         Answer(3, 0);
-        Answer(4);    // it gives that up when it hears the rest
+        Answer(4);    // a revocation is in progress when the error arrives
         Assert.Equal(new GroupEffect.Revoke(AreLost: true), _member.OnAnswered(Answered(0, error), null));
         Assert.IsType<GroupEffect.Nothing>(Answer(5, 0));
         Assert.IsType<GroupEffect.Nothing>(_member.OnSessionLost());

@@ -109,7 +109,7 @@ public sealed class GroupConsumerTests
 
         await secondRecords.DisposeAsync();
         await Outcome(second.DisposeAsync().AsTask());
-        Assert.Equal("second", (await firstRecords.NextAsync()).Value);    // was in hand when its consumer was disposed of
+        Assert.Equal("second", (await firstRecords.NextAsync()).Value);    // it was the current record when its consumer was disposed
         Assert.Equal(4, first.Assignment.Count);
     }
 
@@ -146,7 +146,7 @@ public sealed class GroupConsumerTests
         await store.AddAsync("t", 0, "0-2");
         await store.AddAsync("t", 1, "1-2");
         await Eventually.TrueAsync(() => seen.Count >= 6);
-        Assert.Equal(["0-0", "0-1", "0-2", "1-0", "1-1", "1-2"], seen.Order());    // what was in hand was committed
+        Assert.Equal(["0-0", "0-1", "0-2", "1-0", "1-1", "1-2"], seen.Order());    // the current record was committed
         await Outcome(first.DisposeAsync().AsTask());
         await Outcome(second.DisposeAsync().AsTask());
         await Outcome(Task.WhenAll(firstReads, secondReads));

@@ -8,7 +8,7 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Client.Tests.Consuming;
 
-/// <summary>Groups take a member for dead soon after its connection has ended.</summary>
+/// <summary>A coordinator removes a member soon after its connection closes.</summary>
 public sealed class LostConnectionTests
 {
     [Fact]
@@ -69,7 +69,7 @@ public sealed class LostConnectionTests
         await Task.WhenAny(next);
     }
 
-    /// <summary>One after the other, each would wait longer than the one before.</summary>
+    /// <summary>Sequential refreshes would each wait for a longer backoff.</summary>
     [Fact]
     public async Task Who_leads_the_partitions_of_many_topics_is_asked_in_one_question()
     {
@@ -97,7 +97,7 @@ public sealed class LostConnectionTests
         Assert.True(network.Asked.Count(asked => asked.Request is MetadataRequest) < Topics / 2);
     }
 
-    /// <summary>As of a node that hangs: its connections stay, and nothing comes.</summary>
+    /// <summary>Simulates a hung node, whose connections stay open without responses.</summary>
     [Fact]
     public async Task A_fetch_that_is_never_answered_is_sent_again_on_another_connection()
     {
@@ -124,7 +124,7 @@ public sealed class LostConnectionTests
         Assert.Equal("2", records.Current.Value);
     }
 
-    /// <summary>Nobody else in the client asks who leads now.</summary>
+    /// <summary>Nothing else in this client refreshes the metadata.</summary>
     [Fact]
     [Trait(Tier.Name, Tier.Integration)]
     public async Task Partitions_of_a_node_that_died_are_read_on_where_they_are_led_then()
@@ -161,7 +161,7 @@ public sealed class LostConnectionTests
         }
     }
 
-    /// <summary>It may still be looking for its group's coordinator, and must not become a member when nobody is there any more.</summary>
+    /// <summary>It may still be searching for its coordinator, and must not join after it is disposed.</summary>
     [Fact]
     public async Task A_consumer_that_is_disposed_of_while_it_joins_leaves_no_member_behind()
     {
@@ -186,7 +186,7 @@ public sealed class LostConnectionTests
         }
     }
 
-    /// <summary>An actor system that ends takes its connections along, and nobody says goodbye.</summary>
+    /// <summary>Terminating the actor system closes its connections without leaving the group.</summary>
     [Fact]
     public async Task A_static_member_that_was_killed_has_its_partitions_back_long_before_its_session_ends()
     {

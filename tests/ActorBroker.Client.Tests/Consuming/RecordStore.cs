@@ -7,7 +7,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Client.Tests.Consuming;
 
-/// <summary>A broker node, a client that reaches it, and a hand that puts batches into it.</summary>
+/// <summary>A broker node, a client connected to it, and an actor that appends raw batches.</summary>
 internal sealed class RecordStore : IAsyncDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
@@ -61,7 +61,7 @@ internal sealed class RecordStore : IAsyncDisposable
 
     public Consumer<string, string> Consumer(ConsumerOptions<string, string>? options = null) => Client.CreateConsumer(options);
 
-    /// <summary>The next so many values, in an enumeration of its own, all of them processed.</summary>
+    /// <summary>Reads this many values in a new enumeration.</summary>
     public static async Task<List<string>> ReadAsync(Consumer<string, string> consumer, int count)
     {
         await using var records = new Reading(consumer);
@@ -142,7 +142,7 @@ internal sealed class Reading(Consumer<string, string> consumer, CancellationTok
         return values;
     }
 
-    /// <summary>Asks for one more record, which is not there yet: what was given out counts as processed now.</summary>
+    /// <summary>Requests the next record without awaiting it, which marks the delivered ones as processed.</summary>
     public Task<bool> AskAsync() => _records.MoveNextAsync().AsTask();
 
     public ConsumeResult<string, string> Current => _records.Current;

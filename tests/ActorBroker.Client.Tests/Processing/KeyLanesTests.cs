@@ -9,7 +9,7 @@ public sealed class KeyLanesTests
 {
     private static readonly TopicPartition Orders = new("orders", 0);
 
-    /// <summary>Handlers that take long and fail, reads of any length, commits, and crashes after which only the last commit is left.</summary>
+    /// <summary>Simulates slow and failing handlers, reads of any length, commits, and crashes that keep only the last commit.</summary>
     [Fact]
     public void In_any_life_every_record_is_done_and_none_before_those_of_its_key()
     {
@@ -118,7 +118,7 @@ public sealed class KeyLanesTests
             else if (_running.Count > 0) Finish(_running[_random.Next(_running.Count)]);
         }
 
-        /// <summary>Exactly what was done at the last commit does not come again.</summary>
+        /// <summary>After a restart, exactly the records finished at the last commit are skipped.</summary>
         private void Restart()
         {
             _running.Clear();

@@ -25,7 +25,7 @@ public sealed class ProcessingTests(RetryNode node)
             await node.UntilPositionAsync("beside", 1);
         }
 
-        // The next member does what was not done, and nothing else.
+        // The next member processes only the unfinished records.
         await using var next = Start(Options("beside"), async (record, ct) => await seen.Writer.WriteAsync(record.Value, ct));
         await node.UntilPositionAsync("beside", 6);
         Assert.Equal(["a1", "a2"], await TakeAsync(seen, seen.Reader.Count));
@@ -90,7 +90,7 @@ public sealed class ProcessingTests(RetryNode node)
         var letter = Assert.Single(await node.LettersAsync("strict", 1));
         Assert.Equal(("no stock", "strict-0@0", 3), (letter.Reason, letter.Origin, letter.Attempts));
 
-        // The letter has passed through the retry topic unseen, and leaves no lag there.
+        // The dead letter passed through the retry topic undelivered, and leaves no lag there.
         TopicPartition retries = new("strict.retry", 0);
         await Eventually.TrueAsync(async () => (await node.Client.Admin.GroupOffsetsAsync("strict")).GetValueOrDefault(retries)?.Offset
             == (await node.Client.Admin.OffsetsAsync([retries], OffsetSpec.Latest))[retries].Offset);
@@ -130,7 +130,7 @@ public sealed class ProcessingTests(RetryNode node)
             Assert.Equal(["b3/0"], await TakeAsync(seen, 1));
         }
 
-        // No key waits longer than the group allows: that ends the hour.
+        // A backoff is capped by the group's maximum delay, so lowering that ends the one-hour wait.
         Assert.Equal(0, await node.PositionAsync("restart"));
         await node.Client.Admin.AlterConfigsAsync("restart.retry", new Dictionary<string, string> { ["retry.delays"] = "1ms", ["delivery.delay.max.ms"] = "1" });
         await using var last = Start(Options("restart", "1ms") with { KeepsKeyOrder = true }, HandleAsync);

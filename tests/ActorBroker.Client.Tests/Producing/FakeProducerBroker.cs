@@ -19,18 +19,18 @@ internal enum Reaction
     /// <summary>Ends without having appended.</summary>
     End,
 
-    /// <summary>Appends, and says that it timed out.</summary>
+    /// <summary>Appends, and returns a timeout error.</summary>
     StoreAndTimeOut,
 
     NotLeader,
     Overloaded,
     Invalid,
 
-    /// <summary>Keeps it until <see cref="FakeProducerBroker.GoOn"/>.</summary>
+    /// <summary>Holds the batch until <see cref="FakeProducerBroker.GoOn"/>.</summary>
     Stall,
 }
 
-/// <summary>An actor system with the client, and a node whose sessions do what they are told. It judges sequence numbers as the broker does.</summary>
+/// <summary>An actor system with the client and a node with scripted sessions. It validates sequence numbers as the broker does.</summary>
 internal sealed class FakeProducerBroker : IDisposable
 {
     private readonly Lock _gate = new();
@@ -81,7 +81,7 @@ internal sealed class FakeProducerBroker : IDisposable
         }
     }
 
-    /// <summary>Handles what was kept, as <see cref="React"/> says now.</summary>
+    /// <summary>Handles the stalled batches according to the current <see cref="React"/>.</summary>
     public void GoOn()
     {
         (IActorRef Session, StoreBatch Batch)[] stalled;

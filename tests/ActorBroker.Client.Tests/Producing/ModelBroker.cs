@@ -12,14 +12,14 @@ internal sealed class ModelBatch(int id, int recordCount) : QueuedBatch
     public override string ToString() => $"#{Id}";
 }
 
-/// <summary>A partition as the broker keeps it: sequence numbers are judged as its log judges them.</summary>
+/// <summary>A model of a partition, which validates sequence numbers as the log does.</summary>
 internal sealed class ModelBroker
 {
     private readonly Dictionary<long, Producer> _producers = [];
 
     public List<int> Log { get; } = [];
 
-    /// <summary>The error; none: it is in the log, now or before.</summary>
+    /// <summary>Returns the error, or None if the batch is in the log, including as a duplicate.</summary>
     public SessionError Append(Sent sent)
     {
         if (sent.ProducerId < 0)
@@ -62,7 +62,7 @@ internal sealed class ModelBroker
         return SessionError.None;
     }
 
-    /// <summary>The numbers as they were when it was sent.</summary>
+    /// <summary>A batch with the producer ID, epoch and sequence that it was sent with.</summary>
     public sealed record Sent(ModelBatch Batch, long ProducerId, short Epoch, int Sequence)
     {
         public static Sent Of(ModelBatch batch) => new(batch, batch.ProducerId, batch.ProducerEpoch, batch.BaseSequence);

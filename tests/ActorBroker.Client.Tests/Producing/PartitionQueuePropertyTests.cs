@@ -17,7 +17,7 @@ public sealed class PartitionQueuePropertyTests
         }
     }
 
-    /// <summary>One history. What a session has sent reaches the partition in order, perhaps long after the session is gone.</summary>
+    /// <summary>One run. A session's batches reach the partition in order, possibly long after the session has ended.</summary>
     private sealed class Run(int seed, int inFlightMax)
     {
         private readonly Random _random = new(seed);
@@ -105,7 +105,7 @@ public sealed class PartitionQueuePropertyTests
             }
             else if (dice < 96)
             {
-                // The session gives up a batch that the partition still holds.
+                // The session times out a batch that the partition still holds.
                 foreach (var delivery in _mailbox.Where(delivery => delivery is { IsAnswered: false, Session.IsAlive: true }).Take(1))
                 {
                     delivery.IsAnswered = true;

@@ -3,7 +3,7 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Client.Tests.Producing;
 
-/// <summary>What happens between a call and the session: batches, waiting, giving up.</summary>
+/// <summary>Tests batching, waiting and cancellation between a send call and the session.</summary>
 public sealed class ProducerBufferTests
 {
     [Fact]

@@ -2,7 +2,7 @@ using ActorBroker.Client.Tests.Support;
 
 namespace ActorBroker.Client.Tests.Producing;
 
-/// <summary>A producer whose node ends sessions, refuses, stalls and keeps answers to itself.</summary>
+/// <summary>Tests a producer whose node ends sessions, returns errors, stalls and drops responses.</summary>
 public sealed class ProducerRetryTests
 {
     [Theory]

@@ -8,7 +8,7 @@ namespace ActorBroker.Client.Tests.Retrying;
 [CollectionDefinition(nameof(RetryNode))]
 public sealed class SharesRetryNode : ICollectionFixture<RetryNode>;
 
-/// <summary>One node and one client for all tests of retries; each has a name for its topic and its group.</summary>
+/// <summary>One node and client shared by the retry tests. Each test uses one name for its topic and its group.</summary>
 public sealed class RetryNode : IAsyncLifetime
 {
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);

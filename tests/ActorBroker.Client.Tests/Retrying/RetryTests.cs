@@ -123,8 +123,8 @@ public sealed class RetryTests(RetryNode node)
     }
 
     [Theory]
-    [InlineData("none", null, "has no retries: give it some")]
-    [InlineData("absurd", "400d", "cannot have its retries (400d, 1 attempt)")]
+    [InlineData("none", null, "has no retries: set them")]
+    [InlineData("absurd", "400d", "retries of group absurd (400d, 1 attempt)")]
     public async Task Retries_that_a_group_cannot_have_end_the_enumeration_with_the_reason(string name, string? delays, string words)
     {
         await using var consumer = Subscribed(name, delays is null ? RetrySettings.OfGroup : RetrySettings.After(delays));

@@ -7,18 +7,18 @@ namespace ActorBroker.Client.Tests.Support;
 /// <summary>Actor systems with the client's settings.</summary>
 internal static class Applications
 {
-    /// <summary>One whose broker is an actor in it: at <see cref="FakeAnswers.Here"/>, and nobody anywhere else.</summary>
+    /// <summary>Creates a system whose broker is a local actor at <see cref="FakeAnswers.Here"/>. All other addresses are unreachable.</summary>
     public static ActorSystem WithFakeBroker(Config config) => ActorSystem.Create("world", BootstrapSetup.Create().WithConfig(config).And(new ClientSetup
     {
         WayTo = (system, address) => system.ActorSelection(address == FakeAnswers.Here ? "/user/broker/sessions" : "/user/nobody"),
     }));
 
-    /// <summary>One that reaches brokers over the network.</summary>
+    /// <summary>Creates a system that reaches brokers over TCP.</summary>
     /// <param name="settings">HOCON.</param>
     /// <param name="contactPoints">In the order in which they are tried.</param>
     public static ActorSystem Remote(string settings, params string[] contactPoints) => Remote(null, settings, contactPoints);
 
-    /// <summary>One that reaches brokers over that network; null: by TCP.</summary>
+    /// <summary>Creates a system that reaches brokers over the given network; null for TCP.</summary>
     public static ActorSystem Remote(IBrokerNetwork? network, string settings, params string[] contactPoints) => ActorSystem.Create("app", BootstrapSetup.Create().WithConfig(ConfigurationFactory.ParseString($$"""
         akka { loglevel = OFF, stdout-loglevel = OFF }
         actorbroker.client {

@@ -4,12 +4,12 @@ using Akka.Actor;
 
 namespace ActorBroker.Client.Tests.Support;
 
-/// <summary>All that applications do with a client whose broker is not there, up to the first answer.</summary>
+/// <summary>Exercises each kind of client call against an unreachable cluster.</summary>
 internal static class Callers
 {
     private static readonly TopicPartition Orders = new("orders", 0);
 
-    /// <summary>Calls at the same time: administration, producer, and consumers of a group, of a partition, and from an offset on. What each of them hears.</summary>
+    /// <summary>Runs an admin call, a send and three kinds of consumer concurrently, and returns each one's exception.</summary>
     public static Task<BrokerUnavailableException[]> FailAsync(ActorSystem system)
     {
         var client = BrokerClient.Get(system);

@@ -5,10 +5,10 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Client.Tests.Support;
 
-/// <summary>Answers of a cluster of one node.</summary>
+/// <summary>Metadata responses of a single-node cluster.</summary>
 internal static class FakeAnswers
 {
-    /// <summary>Where the node is.</summary>
+    /// <summary>The node's address.</summary>
     public const string Here = "here:9092";
 
     public static ClusterDescribed Describe(params ImmutableArray<string> topics) => new(

@@ -5,7 +5,7 @@ using Akka.Configuration;
 
 namespace ActorBroker.Client.Tests.Support;
 
-/// <summary>An actor system with the client, and with a node that answers as it is told. Real time, short pauses.</summary>
+/// <summary>An actor system with the client and one scripted node. It uses real time and short backoffs.</summary>
 internal sealed class FakeCluster : IDisposable
 {
     private static readonly TimeSpan OutcomeMax = TimeSpan.FromSeconds(60);
@@ -33,7 +33,7 @@ internal sealed class FakeCluster : IDisposable
 
     public BrokerClient Client { get; }
 
-    /// <summary>What the node says; null: nothing. Called by its actor.</summary>
+    /// <summary>The node's response to a request; null for none. Called in its actor.</summary>
     public Func<ISessionRequest, ISessionReply?> Answer { get; set; } = request => request is DescribeCluster describe ? FakeAnswers.Describe(describe.Topics ?? []) : null;
 
     public IReadOnlyList<ISessionRequest> Got => [.. _got];

@@ -9,24 +9,24 @@ using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Client.Tests.Support;
 
-/// <summary>Brokers that answer as they are told, without a socket.</summary>
+/// <summary>Scripted brokers, without sockets.</summary>
 internal sealed class FakeNetwork : IBrokerNetwork
 {
-    /// <summary>What the broker at a port says; null: nothing. It may throw an <see cref="IOException"/>, which ends the connection.</summary>
+    /// <summary>The response of the broker at a port; null for none. Throwing an <see cref="IOException"/> closes the connection.</summary>
     public Func<int, IRequest, IResponse?> Answer { get; set; } = (_, _) => null;
 
-    /// <summary>Ports where nobody listens.</summary>
+    /// <summary>Ports that refuse connections.</summary>
     public HashSet<int> Gone { get; } = [];
 
-    /// <summary>Ports of brokers that close the connection at every question, as one does that is starting.</summary>
+    /// <summary>Ports of starting brokers, which close the connection at any request but ApiVersions.</summary>
     public HashSet<int> Starting { get; } = [];
 
     public HashSet<ApiKey> Missing { get; } = [];
 
-    /// <summary>At the next request of such a kind the connection ends, when the broker has done what was asked.</summary>
+    /// <summary>The next request with such an API key is executed, and then the connection closes without a response.</summary>
     public HashSet<ApiKey> Lost { get; } = [];
 
-    /// <summary>What was asked, without greetings.</summary>
+    /// <summary>The received requests, except ApiVersions.</summary>
     public ConcurrentQueue<(int Port, IRequest Request)> Got { get; } = [];
 
     public Task<IBrokerSocket> ConnectAsync(BrokerAddress address, CancellationToken cancellationToken) =>

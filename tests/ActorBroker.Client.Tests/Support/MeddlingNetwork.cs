@@ -8,22 +8,22 @@ using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Client.Tests.Support;
 
-/// <summary>The real network, except that answers may be changed, or lost together with their connection.</summary>
+/// <summary>The real network, except that responses can be changed, or dropped together with their connection.</summary>
 internal sealed class MeddlingNetwork : IBrokerNetwork
 {
-    /// <summary>What arrives of an answer; null: nothing, and the connection ends.</summary>
+    /// <summary>Transforms a response. Null drops it and closes the connection.</summary>
     public Func<IRequest, IResponse, IResponse?> Meddle { get; set; } = (_, response) => response;
 
-    /// <summary>A request of which the answer does not come, while the connection stays; as long as it says so when the answer is there.</summary>
+    /// <summary>Selects requests whose response is withheld while the connection stays open. Evaluated when the response arrives.</summary>
     public Func<IRequest, bool> Withhold { get; set; } = _ => false;
 
-    /// <summary>Nothing comes from there any more.</summary>
+    /// <summary>A host that refuses connections and returns no more responses.</summary>
     public string? DeadHost { get; set; }
 
-    /// <summary>What was asked, with its version.</summary>
+    /// <summary>The requests sent, with their versions.</summary>
     public ConcurrentQueue<(IRequest Request, short Version)> Asked { get; } = [];
 
-    /// <summary>Brokers seem to know only the first version of transactions.</summary>
+    /// <summary>Makes brokers appear to support only transaction version 1.</summary>
     public static IResponse WithOldTransactions(IRequest request, IResponse response)
     {
         if (response is ApiVersionsResponse versions)
@@ -34,7 +34,7 @@ internal sealed class MeddlingNetwork : IBrokerNetwork
         return response;
     }
 
-    /// <summary>Brokers seem to know only the classic protocol of groups.</summary>
+    /// <summary>Makes brokers appear to support only the classic group protocol.</summary>
     public static IResponse WithOldGroups(IRequest request, IResponse response)
     {
         (response as ApiVersionsResponse)?.ApiKeys.RemoveAll(api => api.ApiKey == (short)ApiKey.ConsumerGroupHeartbeat);
@@ -86,7 +86,7 @@ internal sealed class MeddlingNetwork : IBrokerNetwork
             inner.Dispose();
         }
 
-        /// <summary>Nothing: the connection has ended.</summary>
+        /// <summary>Returns the next response frame; empty once the connection has closed.</summary>
         private async Task<ReadOnlyMemory<byte>> NextAsync()
         {
             var length = new byte[FrameReader.LengthBytes];

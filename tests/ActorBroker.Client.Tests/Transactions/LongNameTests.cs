@@ -2,7 +2,7 @@ using static ActorBroker.Client.Tests.Transactions.TransactionNode;
 
 namespace ActorBroker.Client.Tests.Transactions;
 
-/// <summary>A name that no broker takes is no reason to ask again.</summary>
+/// <summary>An ID that is too long is a fatal error, and is not retried.</summary>
 public sealed class LongNameTests
 {
     private static readonly string TooLong = new('z', 40_000);

@@ -4,7 +4,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Client.Tests.Transactions;
 
-/// <summary>A node, and a client whose answers may be meddled with.</summary>
+/// <summary>A node, and a client whose responses can be intercepted.</summary>
 internal sealed class TransactionNode : IAsyncDisposable
 {
     public const string Id = "billing-1";
@@ -50,7 +50,7 @@ internal sealed class TransactionNode : IAsyncDisposable
     public Producer<string, string> Producer(TimeSpan? transactionTimeout = null, string id = Id) =>
         Client.CreateProducer(new ProducerOptions<string, string> { TransactionalId = id, TransactionTimeout = transactionTimeout });
 
-    /// <summary>One whose positions are committed by transactions.</summary>
+    /// <summary>Creates a consumer whose offsets are committed by transactions.</summary>
     public Consumer<string, string> Member(string group = "g") => Client.CreateConsumer(new ConsumerOptions<string, string>
     {
         GroupId = group,

@@ -69,7 +69,7 @@ public sealed class TransactionTests
 
         var partition = new TopicPartition("t", 0);
         var stable = await Outcome(node.Client.Admin.OffsetsAsync([partition], OffsetSpec.Latest with { IsolationLevel = IsolationLevel.ReadCommitted }));
-        Assert.Equal(2, stable[partition].Offset.Value);    // behind the marker: nobody has to wait for a timeout
+        Assert.Equal(2, stable[partition].Offset.Value);    // past the abort marker, so consumers need not wait for a timeout
         Assert.Empty(await node.ReadAsync("t"));
     }
 
@@ -202,7 +202,7 @@ public sealed class TransactionTests
         Assert.Equal(["a", "b"], await node.ReadAsync("t"));
     }
 
-    /// <summary>Who hears that nothing was done does it again.</summary>
+    /// <summary>BrokerUnavailableException would make the caller repeat the transaction.</summary>
     [Fact]
     public async Task A_commit_after_which_no_broker_answers_is_in_doubt_until_one_does()
     {
@@ -221,7 +221,7 @@ public sealed class TransactionTests
         Assert.Equal(["v"], await node.ReadAsync("t"));
     }
 
-    /// <summary>As a coordinator answers that was replaced before the transaction began, and does not know it yet.</summary>
+    /// <summary>Simulates a stale coordinator that was replaced before the transaction began.</summary>
     [Theory]
     [InlineData(ErrorCode.InvalidTxnState)]
     [InlineData(ErrorCode.InvalidProducerIdMapping)]

@@ -7,7 +7,7 @@ using static ActorBroker.Client.Tests.Transactions.TransactionNode;
 
 namespace ActorBroker.Client.Tests.Transactions;
 
-/// <summary>Positions of groups that are committed with a transaction.</summary>
+/// <summary>Tests group offsets that are committed in a transaction.</summary>
 public sealed class TransactionalOffsetTests
 {
     [Theory]
@@ -74,7 +74,7 @@ public sealed class TransactionalOffsetTests
         Assert.Null(await node.PositionAsync("in"));
     }
 
-    /// <summary>The consumer may have got them again meanwhile, and have begun with the positions of before.</summary>
+    /// <summary>The consumer may have been assigned them again meanwhile, and restarted at the old offsets.</summary>
     [Fact]
     public async Task Partitions_that_are_lost_while_their_positions_are_sent_are_not_committed()
     {

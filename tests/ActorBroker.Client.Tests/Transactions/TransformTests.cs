@@ -99,7 +99,7 @@ public sealed class TransformTests
         }
     }
 
-    /// <summary>All that waits is more than fits into the time-out of one transaction.</summary>
+    /// <summary>The backlog takes longer than one transaction timeout.</summary>
     [Fact]
     public async Task A_slow_function_gets_through_a_backlog_in_transactions_that_end_in_time()
     {

@@ -9,7 +9,7 @@ using Akka.Event;
 
 namespace ActorBroker.Client.Tests.Wire;
 
-/// <summary>What comes too late for an actor of the client, and is no news to anybody: it has no line in the application's log.</summary>
+/// <summary>Harmless messages that reach a stopped client actor must not be logged as dead letters.</summary>
 public sealed class DeadLetterTests : IDisposable
 {
     private readonly FakeNetwork _brokers = new() { Answer = (_, request) => request is MetadataRequest ? new MetadataResponse() : null };

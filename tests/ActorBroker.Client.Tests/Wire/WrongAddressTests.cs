@@ -6,7 +6,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Client.Tests.Wire;
 
-/// <summary>What a client hears that dials a port where no Kafka broker is.</summary>
+/// <summary>Tests the errors for an address at which no Kafka broker listens.</summary>
 public sealed class WrongAddressTests : IDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
@@ -78,7 +78,7 @@ public sealed class WrongAddressTests : IDisposable
         var lost = await Assert.ThrowsAsync<ConnectionLostException>(
             () => KafkaConnection.OpenAsync(new DisposingNetwork(), BrokerAddress.Parse(Address)!, "app", ClientSecurity.None, new CancellationToken(canceled: true)));
 
-        Assert.Equal("nobody answers", lost.Message);
+        Assert.Equal("no response", lost.Message);
     }
 
     private async Task AssertNamedAsync(ActorSystem system, string message)

@@ -5,12 +5,10 @@ namespace ActorBroker.Client;
 
 /// <summary>
 /// A consumer as an actor: sends each record to a target as <see cref="Delivered{TKey, TValue}"/> and expects an <see cref="Ack"/> for it.
-/// At most <see cref="ConsumerActorOptions{TKey, TValue}.MaxUnacked"/> are under way. A record counts as processed when it and all before it
-/// in its partition are acknowledged; only that is committed. What is not acknowledged is delivered again, in order: when the target says
-/// <see cref="Ready"/>, when it has died and another one has taken its place, and after a timeout.
+/// At most <see cref="ConsumerActorOptions{TKey, TValue}.MaxUnacked"/> records are unacknowledged. An offset is committed only when all records before it are acknowledged.
+/// Unacknowledged records are redelivered in order when the target sends <see cref="Ready"/>, when a new actor replaces the target, and after a timeout.
 /// </summary>
-/// <remarks>It fails a second after reading has failed for good (<see cref="BrokerException"/>), so that its supervisor decides; a new incarnation goes on
-/// at the committed positions. When it stops, it commits what is acknowledged and leaves its group.</remarks>
+/// <remarks>One second after a fatal <see cref="BrokerException"/>, the actor throws it to its supervisor; after a restart it resumes at the committed offsets. When it stops, it commits the acknowledged records and leaves its group.</remarks>
 public static class ConsumerActor
 {
     /// <exception cref="ArgumentException">An option cannot be used.</exception>
@@ -41,7 +39,7 @@ public static class ConsumerActor
             throw new ArgumentException("Topics are assigned by a group: set GroupId in Consumer, or name Partitions.", nameof(options));
         }
 
-        // What the actor's constructor throws reaches nobody but the log.
+        // Validate here, because an exception in the actor's constructor would only be logged.
         foreach (var topic in options.Topics)
         {
             TopicNameRule.Require(topic);

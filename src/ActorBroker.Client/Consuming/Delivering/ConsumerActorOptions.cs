@@ -3,28 +3,27 @@ using Akka.Actor;
 
 namespace ActorBroker.Client;
 
-/// <summary>What a <see cref="ConsumerActor"/> reads, and to whom it delivers.</summary>
+/// <summary>The source and target of a <see cref="ConsumerActor"/>.</summary>
 public sealed record ConsumerActorOptions<TKey, TValue>
 {
-    /// <summary>Path of the actor that gets the records. An actor that dies is looked for at its path again and again.</summary>
+    /// <summary>The path of the actor that receives the records. If that actor stops, the path is resolved again until it has a successor.</summary>
     public required ActorPath Target { get; init; }
 
     /// <summary>Topics to subscribe to; needs <see cref="ConsumerOptions{TKey, TValue}.GroupId"/>. Either this or <see cref="Partitions"/>.</summary>
     public ImmutableArray<string> Topics { get; init; } = [];
 
-    /// <summary>Partitions to read without sharing them with others.</summary>
+    /// <summary>Partitions to assign manually.</summary>
     public ImmutableArray<TopicPartitionStart> Partitions { get; init; } = [];
 
-    /// <summary>Records that the target has and has not acknowledged: at least 1. The next one is delivered when one of them is.</summary>
+    /// <summary>The maximum number of unacknowledged records, at least 1.</summary>
     public int MaxUnacked { get; init; } = 100;
 
-    /// <summary>All that is not acknowledged is delivered again when the oldest of it has not been for so long: longer than processing
-    /// <see cref="MaxUnacked"/> records takes.</summary>
+    /// <summary>All unacknowledged records are redelivered when the oldest has waited this long. Set it above the time needed to process <see cref="MaxUnacked"/> records.</summary>
     public TimeSpan RedeliverAfter { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>How often acknowledged positions are committed, where there is a group.</summary>
+    /// <summary>How often acknowledged offsets are committed, if there is a group.</summary>
     public TimeSpan CommitInterval { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>The consumer itself. Its commit mode and its callbacks are the actor's own; delivery is at least once.</summary>
+    /// <summary>The consumer's options. The actor overrides the commit mode and the callbacks, and delivers at least once.</summary>
     public ConsumerOptions<TKey, TValue> Consumer { get; init; } = new();
 }

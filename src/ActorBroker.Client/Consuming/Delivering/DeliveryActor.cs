@@ -9,12 +9,12 @@ using Akka.Event;
 
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>See <see cref="ConsumerActor"/>. One record is asked for at a time, while the target may have more.</summary>
+/// <summary>Implements <see cref="ConsumerActor"/>. It pulls one record at a time while the target has capacity.</summary>
 internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, IDisposable
 {
     private static readonly TimeSpan LookAgainAfter = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Akka's supervisors restart at once, and what has failed for good fails again. Meanwhile the target may acknowledge what it has.</summary>
+    /// <summary>Delays a fatal failure, because supervisors restart at once and the failure would repeat in a tight loop. The target may still acknowledge meanwhile.</summary>
     private static readonly TimeSpan FailAfter = TimeSpan.FromSeconds(1);
 
     private readonly ConsumerActorOptions<TKey, TValue> _options;
@@ -88,7 +88,7 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
         LookForTarget();
     }
 
-    /// <summary>The consumer carries out in this order: the commit, then its end.</summary>
+    /// <summary>The consumer handles its commands in order, so it commits before it closes.</summary>
     protected override void PostStop()
     {
         _revoker?.Tell(Done.Instance);
@@ -150,7 +150,7 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
 
         if (pulled.Of is not { IsGone: true })
         {
-            pulled.Record.Receipt?.Close();    // the target answers with a message
+            pulled.Record.Receipt?.Close();    // the target reports failure with a Nack message instead
             _target?.Tell(_unacked.Add(pulled.Record, Now));
         }
 
@@ -171,7 +171,7 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
             return;
         }
 
-        if (failed.Error is not BrokerUnavailableException)    // the client itself says that, once a minute
+        if (failed.Error is not BrokerUnavailableException)    // the client logs that one itself, once a minute
         {
             _logging.Warning("Reading is interrupted: {0}", failed.Error.Message);
         }
@@ -190,12 +190,12 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
         Pull();
     }
 
-    /// <summary>The record stays unacknowledged until the broker has it.</summary>
+    /// <summary>The record stays unacknowledged until the broker has stored its retry.</summary>
     private void OnNack(Nack nack)
     {
         if (_consumer.HandBack is not { } handBack)
         {
-            _logging.Warning("{0} has answered with Nack, and the consumer has no Retry: the record is redelivered after {1}", _options.Target, _options.RedeliverAfter);
+            _logging.Warning("{0} sent Nack, and the consumer has no Retry: the record is redelivered after {1}", _options.Target, _options.RedeliverAfter);
         }
         else if (_unacked.Find(nack.DeliveryId)?.Receipt is { } receipt && _handingBack.Add(nack.DeliveryId))
         {
@@ -277,7 +277,7 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
             DeliverAgain();
         }
 
-        // A path may lead elsewhere, and an Identify may be lost on its way.
+        // Resolve the target again, because an Identify can be lost.
         if (_target is null)
         {
             LookForTarget();
@@ -292,7 +292,7 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
         }
     }
 
-    // ---- positions
+    // ---- commits
 
     private void Commit()
     {
@@ -308,7 +308,7 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
     {
         if (committed.By != this || committed.Number != _commits)
         {
-            return;    // of partitions that were revoked meanwhile
+            return;    // superseded by a revocation's commit
         }
 
         _committing = null;
@@ -321,7 +321,7 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
 
     // ---- rebalances
 
-    /// <summary>The group takes partitions. What the target has of them in hand may still be acknowledged, for a while.</summary>
+    /// <summary>Gives the target a limited time to acknowledge its records from the revoked partitions.</summary>
     private void OnRevoke(Revoke revoke)
     {
         if (revoke.By != this)
@@ -349,17 +349,17 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
             return;
         }
 
-        _unacked.PutBack(_committing ?? []);    // they may fail, and this is the last chance
+        _unacked.PutBack(_committing ?? []);    // the commit in flight may fail, and this is the last chance
         var positions = _unacked.TakeAcknowledged();
         (_revoker, _committing) = (null, null);
         _unacked.Forget(_revoked);
         _commits++;
         var committed = positions.Count == 0 ? Task.CompletedTask : _consumer.CommitAsync(positions);
-        committed.PipeTo(revoker, Self, () => Done.Instance, _ => Done.Instance);    // a refusal means that they are lost
+        committed.PipeTo(revoker, Self, () => Done.Instance, _ => Done.Instance);    // a rejected commit means that the partitions are lost
         Pull();
     }
 
-    // What an incarnation has asked for may come to the next one, which is not to hear it: hence By.
+    // By identifies the incarnation that began the operation, so that results from before a restart are ignored.
     private sealed record Pulled(object By, ConsumeResult<TKey, TValue>? Record, AssignedPartition? Of);
 
     private sealed record PullFailed(object By, Exception Error);

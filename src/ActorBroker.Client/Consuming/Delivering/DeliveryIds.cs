@@ -1,7 +1,7 @@
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>Numbers deliveries over all incarnations of a consumer actor: its target may still answer what an earlier one has delivered.</summary>
-/// <remarks>Any thread.</remarks>
+/// <summary>Allocates delivery IDs across restarts of a consumer actor, whose target may still acknowledge earlier deliveries.</summary>
+/// <remarks>Thread-safe.</remarks>
 internal sealed class DeliveryIds
 {
     private long _last;

@@ -3,7 +3,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>What is delivered and not acknowledged, and how far each partition is acknowledged without a gap. Pure.</summary>
+/// <summary>Tracks unacknowledged deliveries, and the offset up to which each partition is acknowledged without a gap. No I/O.</summary>
 internal sealed class UnackedRecords<TKey, TValue>(DeliveryIds ids)
 {
     private readonly SortedDictionary<long, Delivery> _open = [];
@@ -13,7 +13,7 @@ internal sealed class UnackedRecords<TKey, TValue>(DeliveryIds ids)
     /// <summary>Records that wait for their acknowledgement.</summary>
     public int Count => _open.Count;
 
-    /// <summary>When the oldest of them was delivered, the last time; null: there are none.</summary>
+    /// <summary>When the oldest was last delivered; null if there is none.</summary>
     public TimeSpan? OldestAt => _open.Count == 0 ? null : _open.First().Value.At;
 
     public Delivered<TKey, TValue> Add(ConsumeResult<TKey, TValue> record, TimeSpan now)
@@ -29,7 +29,7 @@ internal sealed class UnackedRecords<TKey, TValue>(DeliveryIds ids)
         return delivery;
     }
 
-    /// <summary>All of them, oldest first, to be delivered now.</summary>
+    /// <summary>Returns all unacknowledged deliveries, oldest first, and restarts their timeouts.</summary>
     public IReadOnlyList<Delivered<TKey, TValue>> Again(TimeSpan now)
     {
         Delivered<TKey, TValue>[] all = [.. _open.Values.Select(delivery => delivery.Of)];
@@ -41,10 +41,10 @@ internal sealed class UnackedRecords<TKey, TValue>(DeliveryIds ids)
         return all;
     }
 
-    /// <summary>Null when it is not open.</summary>
+    /// <summary>Null unless the delivery is unacknowledged.</summary>
     public ConsumeResult<TKey, TValue>? Find(long deliveryId) => _open.TryGetValue(deliveryId, out var delivery) ? delivery.Of.Record : null;
 
-    /// <summary>False when it is not open: acknowledged before, or of a partition that was revoked.</summary>
+    /// <summary>Returns false if it was already acknowledged, or its partition was revoked.</summary>
     public bool Acknowledge(long deliveryId)
     {
         if (!_open.Remove(deliveryId, out var delivery))
@@ -70,7 +70,7 @@ internal sealed class UnackedRecords<TKey, TValue>(DeliveryIds ids)
         return taken;
     }
 
-    /// <summary>They could not be committed: they are to be tried again, unless there are newer ones.</summary>
+    /// <summary>Restores offsets whose commit failed, unless newer ones exist.</summary>
     public void PutBack(Dictionary<TopicPartition, Offset> positions)
     {
         foreach (var (partition, position) in positions)
@@ -81,7 +81,7 @@ internal sealed class UnackedRecords<TKey, TValue>(DeliveryIds ids)
 
     public bool HasAnyOf(IReadOnlyCollection<TopicPartition> partitions) => _open.Values.Any(delivery => partitions.Contains(delivery.Of.Record.TopicPartition));
 
-    /// <summary>What waits of these partitions is forgotten: somebody else gets it.</summary>
+    /// <summary>Drops the state of revoked partitions. Their next owner receives the unacknowledged records.</summary>
     public void Forget(IReadOnlyCollection<TopicPartition> partitions)
     {
         foreach (var partition in partitions)

@@ -16,7 +16,7 @@ internal static class Assignors
         _ => throw new ArgumentOutOfRangeException(nameof(assignor), assignor, "There is no such assignor."),
     };
 
-    /// <summary>What the broker calls it where it shares out partitions itself (KIP-848); null: its usual one.</summary>
+    /// <summary>The name of the server-side assignor (KIP-848); null for the broker's default.</summary>
     public static string? ServerNameOf(GroupAssignor assignor) => assignor switch
     {
         GroupAssignor.Range => "range",
@@ -25,8 +25,8 @@ internal static class Assignors
     };
 
     /// <param name="name">Kafka's name of the algorithm.</param>
-    /// <param name="partitionCounts">Of each topic that exists.</param>
-    /// <returns>Something for each member, perhaps nothing but an empty list. Null: no such algorithm here.</returns>
+    /// <param name="partitionCounts">The partition count of each existing topic.</param>
+    /// <returns>An assignment, possibly empty, for each member; null for an unknown algorithm.</returns>
     public static Dictionary<string, List<TopicPartition>>? Assign(
         string name, IReadOnlyCollection<AssignorMember> members, IReadOnlyDictionary<string, int> partitionCounts)
     {

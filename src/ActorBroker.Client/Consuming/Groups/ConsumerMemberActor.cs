@@ -7,13 +7,13 @@ using Akka.Event;
 
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>Says heartbeats of the new consumer protocol, and carries out what <see cref="ConsumerMembership"/> makes of the answers. Child of the engine.</summary>
+/// <summary>Sends the heartbeats of the KIP-848 protocol, and executes the effects that <see cref="ConsumerMembership"/> returns. A child of the engine.</summary>
 internal sealed class ConsumerMemberActor : ReceiveActor, IWithTimers, IDisposable
 {
     private static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ShortestWait = TimeSpan.FromSeconds(1);
 
-    /// <summary>For an instance id that is taken. A member that was killed is gone by then, if its connection has ended with it.</summary>
+    /// <summary>When to warn about an instance ID that is in use. By then the group has removed a killed member whose connection closed.</summary>
     private static readonly TimeSpan WarnAfter = TimeSpan.FromSeconds(3);
 
     private readonly ClusterAccess _cluster;
@@ -60,7 +60,7 @@ internal sealed class ConsumerMemberActor : ReceiveActor, IWithTimers, IDisposab
 
     protected override void PostStop() => _ended.Cancel();
 
-    /// <summary>One heartbeat at a time: the next one says what is new meanwhile.</summary>
+    /// <summary>Sends a heartbeat. If one is in flight, the next follows its response and carries any changes.</summary>
     private void Say()
     {
         if (_membership.State == ConsumerMemberState.Out)
@@ -96,7 +96,7 @@ internal sealed class ConsumerMemberActor : ReceiveActor, IWithTimers, IDisposab
                     "Group {0}: instance id '{1}' is in use by another member. This one waits until that member leaves or its session times out", _settings.GroupId, _settings.InstanceId);
             }
 
-            SayLater(Pause());    // the member before was killed: the group waits for it as long
+            SayLater(Pause());    // the previous instance may have been killed, and is removed within a session timeout
             return;
         }
 
@@ -128,7 +128,7 @@ internal sealed class ConsumerMemberActor : ReceiveActor, IWithTimers, IDisposab
         }
     }
 
-    /// <summary>The group knows topics that the client does not: these are new, or have just been deleted.</summary>
+    /// <summary>Refreshes metadata, because the assignment has unknown topic IDs: those topics are new, or were just deleted.</summary>
     private void FindTopics()
     {
         var pause = _topicsPause;
@@ -136,7 +136,7 @@ internal sealed class ConsumerMemberActor : ReceiveActor, IWithTimers, IDisposab
         _cluster.RefreshAsync(_topics, createMissing: false, _cluster.View.Number, _ended.Token).PipeTo(Self, Self, _ => new TopicsRenewed(pause), _ => new TopicsRenewed(longer));
     }
 
-    /// <summary>The next answer names what it is to have once more.</summary>
+    /// <summary>Sends another heartbeat, whose response repeats the assignment.</summary>
     private void OnTopicsRenewed(TopicsRenewed renewed)
     {
         if (renewed.Pause == TimeSpan.Zero)
@@ -149,7 +149,7 @@ internal sealed class ConsumerMemberActor : ReceiveActor, IWithTimers, IDisposab
         }
     }
 
-    /// <summary>What it is to have, as far as the client knows the topics.</summary>
+    /// <summary>Resolves the assignment's topic IDs to names, omitting unknown ones.</summary>
     private ImmutableHashSet<GivenPartition> Named(ImmutableArray<(Guid TopicId, int Partition)> partitions)
     {
         var view = _cluster.View.Topics;
@@ -166,7 +166,7 @@ internal sealed class ConsumerMemberActor : ReceiveActor, IWithTimers, IDisposab
             return;
         }
 
-        _logging.Debug("Group {0}: a heartbeat was not answered: {1}", _settings.GroupId, failed.Error.Message);
+        _logging.Debug("Group {0}: a heartbeat failed: {1}", _settings.GroupId, failed.Error.Message);
         switch (failed.Error)
         {
             case BrokerUnavailableException { WasNeverAvailable: true } never:
@@ -233,7 +233,8 @@ internal sealed class ConsumerMemberActor : ReceiveActor, IWithTimers, IDisposab
         _isLeaving = true;
         if (_isAsking)
         {
-            Timers.StartSingleTimer(nameof(GoodbyeTick), new GoodbyeTick(), LeaveTimeout);    // else it could overtake what makes it a member, which would stay one then
+            // Wait for the heartbeat in flight: if the leave overtook a join, the member would stay in the group.
+            Timers.StartSingleTimer(nameof(GoodbyeTick), new GoodbyeTick(), LeaveTimeout);
         }
         else
         {
@@ -241,7 +242,7 @@ internal sealed class ConsumerMemberActor : ReceiveActor, IWithTimers, IDisposab
         }
     }
 
-    /// <summary>Once: nothing is asked afterwards.</summary>
+    /// <summary>Sends the leave heartbeat, which is the member's last request.</summary>
     private void SayGoodbye()
     {
         Timers.CancelAll();
@@ -258,7 +259,7 @@ internal sealed class ConsumerMemberActor : ReceiveActor, IWithTimers, IDisposab
         }
     }
 
-    /// <summary>The group gives the member a second to be heard through another one.</summary>
+    /// <summary>Sends a heartbeat at once: after a disconnect, the coordinator gives the member one second to reconnect.</summary>
     private void OnConnectionLost(ConnectionLost lost)
     {
         if (lost.Connection == _connection)
@@ -282,8 +283,8 @@ internal sealed class ConsumerMemberActor : ReceiveActor, IWithTimers, IDisposab
     private sealed record ConnectionLost(Task Connection);
 }
 
-/// <summary>To the engine: the group knows the member as this one from now on.</summary>
+/// <summary>To the engine: the member's ID and epoch from now on.</summary>
 internal sealed record MemberMoved(GroupIdentity Identity);
 
-/// <summary>To the engine: the broker does not serve the new protocol, or not to this group.</summary>
+/// <summary>To the engine: the broker, or this group, does not support the KIP-848 protocol.</summary>
 internal sealed record ClassicGroupNeeded(ImmutableArray<string> Topics);

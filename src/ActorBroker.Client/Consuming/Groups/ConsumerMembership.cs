@@ -4,7 +4,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>A partition of one life of a topic: after it was deleted and created again, it is another one.</summary>
+/// <summary>A partition with its topic ID, which distinguishes a re-created topic from the deleted one.</summary>
 internal readonly record struct GivenPartition(Guid TopicId, TopicPartition Partition);
 
 internal enum ConsumerMemberState
@@ -12,19 +12,19 @@ internal enum ConsumerMemberState
     Joining,
     Member,
 
-    /// <summary>Some of its partitions are being given up.</summary>
+    /// <summary>Some of its partitions are being revoked.</summary>
     Revoking,
 
-    /// <summary>The group has given its partitions to others: it gives up all, and joins again then.</summary>
+    /// <summary>The member was fenced or timed out. It revokes all partitions, then rejoins.</summary>
     Losing,
 
     /// <summary>It has left, or cannot be a member.</summary>
     Out,
 }
 
-/// <summary>One member's part in the new consumer protocol (KIP-848): what its heartbeats say, and what it does about the answers. No clock, no messages, no actor.</summary>
-/// <remarks>Each heartbeat says all, and so hears all: no answer that was lost is missed.</remarks>
-/// <param name="memberId">Another one for each consumer.</param>
+/// <summary>The member's state machine for the KIP-848 protocol. It has no clock and does no I/O.</summary>
+/// <remarks>Every heartbeat carries the full state, and so returns the full assignment. A lost response therefore does no harm.</remarks>
+/// <param name="memberId">Unique for each consumer.</param>
 internal sealed class ConsumerMembership(ConsumerSettings settings, ImmutableArray<string> topics, string memberId)
 {
     private const int Leaves = -1;
@@ -39,17 +39,17 @@ internal sealed class ConsumerMembership(ConsumerSettings settings, ImmutableArr
     /// <summary>0: not a member yet, or not any more.</summary>
     public int Epoch { get; private set; }
 
-    /// <summary>What it says now.</summary>
+    /// <summary>Builds the next heartbeat.</summary>
     public ConsumerHeartbeat Heartbeat() => Say(Epoch);
 
-    /// <summary>The consumer ends. A static member is expected back.</summary>
+    /// <summary>Builds the leave heartbeat. A static member leaves only temporarily.</summary>
     public ConsumerHeartbeat Leave()
     {
         State = ConsumerMemberState.Out;
         return Say(settings.InstanceId.Length > 0 ? LeavesForAWhile : Leaves);
     }
 
-    /// <param name="assigned">What it is to have; null: as before.</param>
+    /// <param name="assigned">The target assignment; null if unchanged.</param>
     public GroupEffect OnAnswered(ConsumerHeartbeatAnswered answer, ImmutableHashSet<GivenPartition>? assigned)
     {
         if (State is ConsumerMemberState.Losing or ConsumerMemberState.Out)
@@ -72,7 +72,7 @@ internal sealed class ConsumerMembership(ConsumerSettings settings, ImmutableArr
         }
     }
 
-    /// <summary>Others have its partitions, or may have.</summary>
+    /// <summary>The session has expired, so other members may own its partitions.</summary>
     public GroupEffect OnSessionLost()
     {
         if (State is not (ConsumerMemberState.Member or ConsumerMemberState.Revoking))
@@ -84,7 +84,7 @@ internal sealed class ConsumerMembership(ConsumerSettings settings, ImmutableArr
         return new GroupEffect.Revoke(AreLost: true);
     }
 
-    /// <summary>What was to be given up is. The group is to hear of it at once.</summary>
+    /// <summary>The revocation is complete. The caller must send a heartbeat at once.</summary>
     public void OnRevoked()
     {
         if (State == ConsumerMemberState.Losing)

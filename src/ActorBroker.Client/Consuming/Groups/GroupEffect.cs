@@ -7,7 +7,6 @@ namespace ActorBroker.Client.Consuming;
 /// <summary>What the member has to do now.</summary>
 internal abstract record GroupEffect
 {
-    /// <summary>Nothing.</summary>
     public sealed record Nothing : GroupEffect
     {
         public static readonly Nothing Instance = new();
@@ -19,15 +18,15 @@ internal abstract record GroupEffect
     /// <summary>Find out how many partitions these topics have.</summary>
     public sealed record FindTopics(ImmutableArray<string> Topics) : GroupEffect;
 
-    /// <summary>Give the partitions up, and say so.</summary>
-    /// <param name="AreLost">Somebody else may have them already.</param>
+    /// <summary>Revoke the partitions, then confirm it.</summary>
+    /// <param name="AreLost">Whether another member may already own them.</param>
     public sealed record Revoke(bool AreLost) : GroupEffect
     {
         /// <summary>Null: all.</summary>
         public ImmutableArray<TopicPartition>? Only { get; init; }
     }
 
-    /// <summary>Read these, too.</summary>
+    /// <summary>Add these partitions to the assignment.</summary>
     public sealed record Assign(ImmutableArray<TopicPartition> Partitions) : GroupEffect;
 
     /// <summary>Join after a pause.</summary>
@@ -36,12 +35,12 @@ internal abstract record GroupEffect
         public static readonly JoinLater Instance = new();
     }
 
-    /// <summary>Take part in the classic protocol.</summary>
+    /// <summary>Fall back to the classic protocol.</summary>
     public sealed record BecomeClassic : GroupEffect
     {
         public static readonly BecomeClassic Instance = new();
     }
 
-    /// <summary>This member cannot be one.</summary>
+    /// <summary>A fatal error has ended the membership.</summary>
     public sealed record Fail(GroupException Error) : GroupEffect;
 }

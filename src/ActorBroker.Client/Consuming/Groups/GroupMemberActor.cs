@@ -7,10 +7,10 @@ using Akka.Event;
 
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>Carries out what <see cref="GroupMembership"/> decides. Child of the engine, to which it tells partitions and takes them.</summary>
+/// <summary>Executes the effects of <see cref="GroupMembership"/>, the classic protocol. A child of the engine, to which it assigns and revokes partitions.</summary>
 internal sealed class GroupMemberActor : ReceiveActor, IWithTimers, IDisposable
 {
-    private static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(5);   // the session timeout does the same a little later
+    private static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(5);    // if the leave fails, the session timeout removes the member
     private readonly ClusterAccess _cluster;
     private readonly ConsumerSettings _settings;
     private readonly ImmutableArray<string> _topics;
@@ -128,7 +128,7 @@ internal sealed class GroupMemberActor : ReceiveActor, IWithTimers, IDisposable
         }
         else
         {
-            _logging.Debug("Group {0}: a heartbeat was not answered: {1}", _settings.GroupId, answered.Failure.Message);
+            _logging.Debug("Group {0}: a heartbeat failed: {1}", _settings.GroupId, answered.Failure.Message);
         }
     }
 
@@ -143,8 +143,7 @@ internal sealed class GroupMemberActor : ReceiveActor, IWithTimers, IDisposable
         WatchTopics();
     }
 
-    /// <summary>The leader sees to it that new partitions, and topics that come into being, are read. The view renews itself now and
-    /// then; for missing topics it is renewed here.</summary>
+    /// <summary>The group leader triggers a rebalance when topics or partitions appear. Metadata refreshes periodically by itself; missing topics are refreshed here.</summary>
     private void WatchTopics()
     {
         if (_membership.State != GroupState.Stable || _membership.WatchedTopics.IsEmpty)
@@ -175,7 +174,7 @@ internal sealed class GroupMemberActor : ReceiveActor, IWithTimers, IDisposable
         _isRefreshing = false;
         if (_membership.State == GroupState.Counting && _membership.WatchedTopics.Any(topic => !_cluster.View.Topics.ContainsKey(topic)) && found.Error is null)
         {
-            RefreshTopics(-1);   // what was under way was asked for an earlier generation
+            RefreshTopics(-1);    // that refresh was for an earlier generation's topics
             return;
         }
 
@@ -213,27 +212,27 @@ internal sealed class GroupMemberActor : ReceiveActor, IWithTimers, IDisposable
     private sealed record JoinTick;
 }
 
-/// <summary>To the engine: read these, beside those that were not given up.</summary>
+/// <summary>To the engine: add these partitions to the assignment.</summary>
 internal sealed record AssignedByGroup(ImmutableArray<TopicPartition> Partitions, GroupIdentity Identity);
 
-/// <summary>To the engine: give partitions up. Answered by <see cref="PartitionsGivenUp"/>; once, if it is told again meanwhile.</summary>
+/// <summary>To the engine: revoke partitions. The reply is one <see cref="PartitionsGivenUp"/>, even if the command is repeated meanwhile.</summary>
 internal sealed record RevokeCommand(bool AreLost)
 {
     /// <summary>Null: all.</summary>
     public ImmutableArray<TopicPartition>? Only { get; init; }
 }
 
-/// <summary>To the member: done.</summary>
+/// <summary>To the member: the revocation is complete.</summary>
 internal sealed record PartitionsGivenUp;
 
-/// <summary>To the engine: there will be no partitions.</summary>
+/// <summary>To the engine: a fatal error has ended the membership.</summary>
 internal sealed record GroupFailed(GroupException Error);
 
-/// <summary>To the member: what a commit was refused with.</summary>
+/// <summary>To the member: a commit failed with this error.</summary>
 internal sealed record CommitRefused(int Generation, SessionError Error);
 
 /// <summary>To the member: leave the group. Answered by <see cref="LeftGroup"/>.</summary>
 internal sealed record LeaveCommand;
 
-/// <summary>To the engine: not a member any more.</summary>
+/// <summary>To the engine: the member has left.</summary>
 internal sealed record LeftGroup;

@@ -10,18 +10,18 @@ internal enum GroupState
     Out,
     Joining,
 
-    /// <summary>It leads, and counts partitions.</summary>
+    /// <summary>The member is the group leader, and waits for the partition counts.</summary>
     Counting,
     Syncing,
     Stable,
 
-    /// <summary>Its partitions are being given up; it joins again then.</summary>
+    /// <summary>Its partitions are being revoked before it rejoins.</summary>
     Revoking,
     Failed,
 }
 
-/// <summary>One member's part in the group protocol: what it is told, and what it does about it. No clock, no messages, no actor.</summary>
-/// <remarks>Partitions are given up before it joins again (Kafka's eager protocol), which both assignors need.</remarks>
+/// <summary>The member's state machine for the classic group protocol. It has no clock and does no I/O.</summary>
+/// <remarks>It revokes all partitions before rejoining (the eager protocol), which both assignors require.</remarks>
 internal sealed class GroupMembership(ConsumerSettings settings, ImmutableArray<string> topics)
 {
     private ImmutableArray<AssignorMember> _members = [];
@@ -36,7 +36,7 @@ internal sealed class GroupMembership(ConsumerSettings settings, ImmutableArray<
 
     public int Generation { get; private set; } = -1;
 
-    /// <summary>Topics whose partitions the member watches for the group; nothing unless it leads.</summary>
+    /// <summary>The topics whose partition counts the group leader watches; empty for other members.</summary>
     public ImmutableArray<string> WatchedTopics { get; private set; } = [];
 
     public GroupEffect Begin() => Join();
@@ -112,7 +112,7 @@ internal sealed class GroupMembership(ConsumerSettings settings, ImmutableArray<
         ? new GroupEffect.Send(new HeartbeatGroup(settings.GroupId, Generation, MemberId, settings.InstanceId))
         : GroupEffect.Nothing.Instance;
 
-    /// <summary>What a heartbeat or a commit of that generation was answered with.</summary>
+    /// <summary>Handles the result of a heartbeat or commit of that generation.</summary>
     public GroupEffect OnAnswered(int generation, SessionError error)
     {
         if (generation != Generation || State is not (GroupState.Stable or GroupState.Revoking))
@@ -136,14 +136,14 @@ internal sealed class GroupMembership(ConsumerSettings settings, ImmutableArray<
         }
     }
 
-    /// <summary>No heartbeat has got through for so long that the group has given the partitions to others.</summary>
+    /// <summary>No heartbeat succeeded within the session timeout, so the group has reassigned the partitions.</summary>
     public GroupEffect OnSessionLost()
     {
         _mustStartAnew |= State is GroupState.Stable or GroupState.Revoking;
         return State is GroupState.Stable ? Revoke(areLost: true) : GroupEffect.Nothing.Instance;
     }
 
-    /// <summary>The partitions are given up.</summary>
+    /// <summary>The revocation is complete.</summary>
     public GroupEffect OnRevoked()
     {
         if (State != GroupState.Revoking)
@@ -155,14 +155,14 @@ internal sealed class GroupMembership(ConsumerSettings settings, ImmutableArray<
         return Join();
     }
 
-    /// <summary>A request to join, to count or to sync had no answer.</summary>
+    /// <summary>A JoinGroup, Metadata or SyncGroup request failed.</summary>
     public GroupEffect OnFailed(BrokerException error) => State is GroupState.Joining or GroupState.Counting or GroupState.Syncing
         ? error.IsRetriable ? JoinLater() : Fail(error.Error, $"cannot be joined: {error.Message}")
         : GroupEffect.Nothing.Instance;
 
     public GroupEffect OnJoinDue() => State == GroupState.Joining ? Join() : GroupEffect.Nothing.Instance;
 
-    /// <summary>The consumer ends. A static member is expected back.</summary>
+    /// <summary>Leaves the group. A static member sends no LeaveGroup.</summary>
     public GroupEffect Leave()
     {
         var mustTell = MemberId.Length > 0 && settings.InstanceId.Length == 0 && State is not (GroupState.Out or GroupState.Failed);

@@ -4,8 +4,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>The consumer's place in its group: the actor that takes part in it.</summary>
-/// <remarks>Runs inside the engine actor, whose child that is.</remarks>
+/// <summary>The engine's handle to its group member actor, of either protocol.</summary>
+/// <remarks>Runs inside the engine actor, which is the member's parent.</remarks>
 internal sealed class GroupPlace(ClusterAccess cluster, ConsumerSettings settings, ConsumerBoard board, IActorContext context)
 {
     private IActorRef? _member;
@@ -37,7 +37,7 @@ internal sealed class GroupPlace(ClusterAccess cluster, ConsumerSettings setting
         _member = context.ActorOf(Props.Create(() => new GroupMemberActor(access, member, topics)), "classic-member");
     }
 
-    /// <summary>A refused commit tells how the group sees the member.</summary>
+    /// <summary>Reports a failed commit to the member, because the error may mean that it must rejoin.</summary>
     public void TellRefusal(BrokerException error) => Tell(new CommitRefused(board.Member.Generation, error.Error));
 
     public void Tell(object message) => _member?.Tell(message);
