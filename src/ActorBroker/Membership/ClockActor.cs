@@ -16,7 +16,7 @@ internal sealed class ClockActor : ReceiveActor, IWithTimers
 {
     /// <summary>A round's responses count until the next one begins, which bounds their error by half of this.</summary>
     private const long RoundMs = 2 * TimeSpan.MillisecondsPerSecond;
-    private const long SaveMs = 5 * TimeSpan.MillisecondsPerMinute;
+    private const long SaveMs = TimeSpan.MillisecondsPerMinute;
 
     /// <summary>Nodes that are offline do not count, but a cluster never shrinks below this many by that.</summary>
     private const int NodesMin = 3;

@@ -27,10 +27,14 @@ internal sealed class ClockJumps(int seed, int nodeCount, Trace trace) : Cluster
     /// <summary>A segment waits for its last record, and a partition for its leader and its object store.</summary>
     private static readonly TimeSpan LateMax = TimeSpan.FromSeconds(45);
 
+    /// <summary>A lone node that starts with its clock in the past knows only the time that it has recorded, once a minute.</summary>
+    private static readonly TimeSpan LostTimeMax = TimeSpan.FromSeconds(62);
+
     private readonly Dictionary<TopicPartition, List<(long Offset, TimeSpan SentAt, TimeSpan AckedAt)>> _kept = [];
     private readonly Dictionary<string, TimeSpan> _usedAt = [];
     private Producer<string, string> _producer = null!;
     private bool _isEnding;
+    private bool _hasLostTime;
     private int _deleted;
 
     protected override string Summary => $"{Rounds} jumps, {_deleted} records deleted on time";
@@ -62,6 +66,10 @@ internal sealed class ClockJumps(int seed, int nodeCount, Trace trace) : Cluster
         }
 
         await World.Pause(StateRetention - Retention);
+
+        // After a failover, a coordinator begins to expire offsets only once a request has loaded it.
+        await Task.WhenAll(_usedAt.Keys.Select(name => Client.Admin.GroupOffsetsAsync(name, timeout: Patience)));
+        await World.Pause(TimeSpan.FromSeconds(3));
         await CheckCoordinatorsAsync();
     }
 
@@ -93,6 +101,7 @@ internal sealed class ClockJumps(int seed, int nodeCount, Trace trace) : Cluster
         World.Note(node.Host.Name, $"its clock jumps by {node.ClockStep.TotalDays} days");
         if (round / 2 == 1)
         {
+            _hasLostTime = Nodes.Length == 1 && node.ClockStep < TimeSpan.Zero;
             node.Kill();
             node.Start();
             await node.ReadyAsync();
@@ -105,6 +114,7 @@ internal sealed class ClockJumps(int seed, int nodeCount, Trace trace) : Cluster
         await UseCoordinatorsAsync($"during-{round}");
         node.ClockStep = TimeSpan.Zero;
         await World.Pause(TimeSpan.FromSeconds(5));
+        _hasLostTime = false;
         CheckReports(null);
         await CheckCoordinatorsAsync();
     }
@@ -135,8 +145,10 @@ internal sealed class ClockJumps(int seed, int nodeCount, Trace trace) : Cluster
         try
         {
             var sent = await _producer.SendAsync(new(topic, null, "record") { Partition = partition, Timestamp = timestamp });
+            var behind = VirtualWorld.Epoch + sentAt - sent.Timestamp;
+            var isUnknowable = _hasLostTime && behind > TimeSpan.Zero && behind <= LostTimeMax;
             _kept.TryAdd(name, []);
-            _kept[name].Add((sent.Offset.Value, sentAt, World.Now));
+            _kept[name].Add((sent.Offset.Value, isUnknowable ? sentAt - behind : sentAt, World.Now));
         }
         catch (BrokerException refused)
         {

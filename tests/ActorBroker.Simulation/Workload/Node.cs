@@ -86,7 +86,7 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
         Disk.Clock = machine.Clock;
         _lies ??= new LyingDisk(Disk, DataFolder, lie);
         _lies.Begin();
-        var storage = new NodeStorage(Disk, DataFolder, machine.Clock)
+        var storage = new NodeStorage(Disk, DataFolder, ClusterClock.Open(machine.Clock, read.Clock, Disk, DataFolder))
         {
             Bucket = new NodeBucket(read.ObjectStore, Disk, DataFolder, machine.Clock, Bucket?.For(machine)),
         };
