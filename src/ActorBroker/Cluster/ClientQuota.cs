@@ -19,6 +19,7 @@ public sealed record QuotaEntity(string Type, string? Name)
     private const int NameLettersMax = 1000;
 
     /// <summary>The client id of a <see cref="UserAndClientId"/>; null: the default.</summary>
+    [JsonPropertyName("ClientName")]
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal string? ClientName { get; init; }

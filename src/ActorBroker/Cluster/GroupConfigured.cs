@@ -4,7 +4,10 @@ namespace ActorBroker.Cluster;
 
 /// <summary>Event: a group overrides exactly these settings of the nodes. They outlive the group, as in Kafka.</summary>
 /// <param name="SessionTimeoutMs">Null, here and for the interval: the coordinator's setting applies.</param>
-internal sealed record GroupConfigured(string Group, int? SessionTimeoutMs = null, int? HeartbeatIntervalMs = null) : IMetadataEvent
+internal sealed record GroupConfigured(
+    [property: JsonPropertyName("Group")] string Group,
+    [property: JsonPropertyName("SessionTimeoutMs")] int? SessionTimeoutMs = null,
+    [property: JsonPropertyName("HeartbeatIntervalMs")] int? HeartbeatIntervalMs = null) : IMetadataEvent
 {
     public const string SessionTimeout = "consumer.session.timeout.ms";
     public const string HeartbeatInterval = "consumer.heartbeat.interval.ms";
@@ -14,10 +17,12 @@ internal sealed record GroupConfigured(string Group, int? SessionTimeoutMs = nul
     public const int AssignmentIntervalSince = 10;
 
     /// <summary>The shortest time between two target assignments (KIP-1263); null: none.</summary>
+    [JsonPropertyName("AssignmentIntervalMs")]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? AssignmentIntervalMs { get; init; }
 
     /// <summary>A share group's settings by name; null for none. Since <see cref="IShareRpc.Since"/>.</summary>
+    [JsonPropertyName("Share")]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Dictionary<string, string>? Share { get; init; }
 

@@ -144,18 +144,22 @@ public sealed record StoredCluster(
     Guid ClusterId, long ProducerIdsEnd, long MoveNumbersEnd, StoredNode[] Nodes, StoredTopic[] Topics, int DeletedEpochsEnd = 1, Guid[]? GivenUpFolders = null,
     Dictionary<string, string>? TopicDefaults = null, QuotaConfigured[]? Quotas = null, UserConfigured[]? Users = null, AccessRule[]? Access = null) : IStored
 {
+    [JsonPropertyName("Groups")]
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal GroupConfigured[]? Groups { get; init; }
 
+    [JsonPropertyName("ClusterVersion")]
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal int ClusterVersion { get; init; }
 
+    [JsonPropertyName("IsrResetCount")]
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal long IsrResetCount { get; init; }
 
+    [JsonPropertyName("Emptied")]
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal EmptiedReplica[]? Emptied { get; init; }
@@ -165,6 +169,7 @@ public sealed record StoredCluster(
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StoredNode(NodeRegistered Registration, NodeStatusChanged Status, NodeThrottle? Throttle = null)
 {
+    [JsonPropertyName("Process")]
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal int Process { get; init; }

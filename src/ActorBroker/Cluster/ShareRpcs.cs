@@ -1,9 +1,13 @@
+using System.Text.Json.Serialization;
 using ActorBroker.Replication;
 
 namespace ActorBroker.Cluster;
 
 /// <summary>A partition as one share group consumes it.</summary>
-internal sealed record ShareKey(string Group, Guid TopicId, int Partition);
+internal sealed record ShareKey(
+    [property: JsonPropertyName("Group")] string Group,
+    [property: JsonPropertyName("TopicId")] Guid TopicId,
+    [property: JsonPropertyName("Partition")] int Partition);
 
 /// <summary>A peer RPC of share groups. Sent only to nodes of version <see cref="Since"/> or later.</summary>
 internal interface IShareRpc : INodeLetter
@@ -18,7 +22,12 @@ internal interface IShareRpc : INodeLetter
 /// <param name="Owner">New for every claim. Only the last claim's owner can write.</param>
 /// <param name="Sequence">Rises with every write of the owner.</param>
 /// <param name="State">Replaces the stored state. Null claims the partition and reads its state.</param>
-internal sealed record StoreShareState(ShareKey Key, int LeaderEpoch, Guid Owner, long Sequence, byte[]? State) : IShareRpc
+internal sealed record StoreShareState(
+    [property: JsonPropertyName("Key")] ShareKey Key,
+    [property: JsonPropertyName("LeaderEpoch")] int LeaderEpoch,
+    [property: JsonPropertyName("Owner")] Guid Owner,
+    [property: JsonPropertyName("Sequence")] long Sequence,
+    [property: JsonPropertyName("State")] byte[]? State) : IShareRpc
 {
     public ShareStateStored Reply(ShareStoreOutcome outcome, byte[]? state = null) => new(Key, Owner, Sequence, outcome, state);
 }
@@ -36,10 +45,20 @@ internal enum ShareStoreOutcome
 }
 
 /// <summary>Reply to <see cref="StoreShareState"/>, with the state after a claim.</summary>
-internal sealed record ShareStateStored(ShareKey Key, Guid Owner, long Sequence, ShareStoreOutcome Outcome, byte[]? State) : IShareRpc;
+internal sealed record ShareStateStored(
+    [property: JsonPropertyName("Key")] ShareKey Key,
+    [property: JsonPropertyName("Owner")] Guid Owner,
+    [property: JsonPropertyName("Sequence")] long Sequence,
+    [property: JsonPropertyName("Outcome")] ShareStoreOutcome Outcome,
+    [property: JsonPropertyName("State")] byte[]? State) : IShareRpc;
 
 /// <summary>Request for the high watermarks of partitions, to compute lag. Answered by <see cref="ShareEndsFound"/>.</summary>
-internal sealed record FindShareEnds(Guid Call, Guid TopicId, int[] Partitions) : IShareRpc;
+internal sealed record FindShareEnds(
+    [property: JsonPropertyName("Call")] Guid Call,
+    [property: JsonPropertyName("TopicId")] Guid TopicId,
+    [property: JsonPropertyName("Partitions")] int[] Partitions) : IShareRpc;
 
 /// <summary>Reply: an offset for each partition, or −1 where the node is not the leader.</summary>
-internal sealed record ShareEndsFound(Guid Call, long[] Ends) : IShareRpc;
+internal sealed record ShareEndsFound(
+    [property: JsonPropertyName("Call")] Guid Call,
+    [property: JsonPropertyName("Ends")] long[] Ends) : IShareRpc;

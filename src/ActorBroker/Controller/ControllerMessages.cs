@@ -86,6 +86,7 @@ public sealed record CreateTopic(
 public sealed record DeleteTopic(RequestId Id, string Name) : IControllerCommand
 {
     /// <summary>If set, a later topic with the same name is not deleted.</summary>
+    [JsonPropertyName("TopicId")]
     [JsonInclude]
     internal Guid? TopicId { get; init; }
 }
@@ -197,10 +198,12 @@ public sealed record QuorumDescribed(
 public sealed record QuorumReplica(NodeId Node, long LogEnd)
 {
     /// <summary>The time since its last response to the leader; null if unknown.</summary>
+    [JsonPropertyName("SinceResponse")]
     [JsonInclude]
     internal TimeSpan? SinceResponse { get; init; }
 
     /// <summary>The time since it last had the leader's whole log; null if unknown.</summary>
+    [JsonPropertyName("SinceCaughtUp")]
     [JsonInclude]
     internal TimeSpan? SinceCaughtUp { get; init; }
 }

@@ -61,6 +61,43 @@ public sealed class ControllerSerializer(ExtendedActorSystem system) : Serialize
         ["share-ends-found"] = typeof(ShareEndsFound),
     };
 
+    /// <summary>The keys are the names on the wire, and stay when a type is renamed.</summary>
+    private static readonly Dictionary<string, Type> Commands = new(StringComparer.Ordinal)
+    {
+        ["CreateTopic"] = typeof(CreateTopic),
+        ["DeleteTopic"] = typeof(DeleteTopic),
+        ["CreatePartitions"] = typeof(CreatePartitions),
+        ["ConfigureTopic"] = typeof(ConfigureTopic),
+        ["ReserveProducerId"] = typeof(ReserveProducerId),
+        ["MovePartitions"] = typeof(MovePartitions),
+        ["DrainNode"] = typeof(DrainNode),
+        ["ThrottleNode"] = typeof(ThrottleNode),
+        ["DescribeQuorum"] = typeof(DescribeQuorum),
+        ["ElectRemaining"] = typeof(ElectRemaining),
+        ["RemoveNode"] = typeof(RemoveNode),
+        ["ChangeQuota"] = typeof(ChangeQuota),
+        ["ChangeUsers"] = typeof(ChangeUsers),
+        ["ChangeAccess"] = typeof(ChangeAccess),
+        ["ConfigureGroup"] = typeof(ConfigureGroup),
+        ["MetadataBarrier"] = typeof(MetadataBarrier),
+        ["RestoreMetadata"] = typeof(RestoreMetadata),
+    };
+
+    private static readonly Dictionary<string, Type> Replies = new(StringComparer.Ordinal)
+    {
+        ["TopicReady"] = typeof(TopicReady),
+        ["TopicGone"] = typeof(TopicGone),
+        ["ProducerIdReserved"] = typeof(ProducerIdReserved),
+        ["ControllerRefused"] = typeof(ControllerRefused),
+        ["MovesPlanned"] = typeof(MovesPlanned),
+        ["NodeChanged"] = typeof(NodeChanged),
+        ["QuorumDescribed"] = typeof(QuorumDescribed),
+        ["QuotaChanged"] = typeof(QuotaChanged),
+        ["SecurityChanged"] = typeof(SecurityChanged),
+        ["GroupConfigChanged"] = typeof(GroupConfigChanged),
+        ["MetadataCommitted"] = typeof(MetadataCommitted),
+    };
+
     /// <summary>What travels by Akka.Remote, too: how nodes find each other. Whoever reaches a node's Akka port could send it; so
     /// nothing else is read that comes from there.</summary>
     private static readonly HashSet<string> ByAkka = new(StringComparer.Ordinal)
@@ -77,15 +114,8 @@ public sealed class ControllerSerializer(ExtendedActorSystem system) : Serialize
         Converters =
         {
             new PartitionConverter(),
-            new KindConverter<IControllerCommand>(
-                typeof(CreateTopic), typeof(DeleteTopic), typeof(CreatePartitions), typeof(ConfigureTopic), typeof(ReserveProducerId),
-                typeof(MovePartitions), typeof(DrainNode), typeof(ThrottleNode), typeof(DescribeQuorum), typeof(ElectRemaining), typeof(RemoveNode),
-                typeof(ChangeQuota), typeof(ChangeUsers), typeof(ChangeAccess), typeof(ConfigureGroup), typeof(MetadataBarrier),
-                typeof(RestoreMetadata)),
-            new KindConverter<IReply>(
-                typeof(TopicReady), typeof(TopicGone), typeof(ProducerIdReserved), typeof(ControllerRefused), typeof(MovesPlanned),
-                typeof(NodeChanged), typeof(QuorumDescribed), typeof(QuotaChanged), typeof(SecurityChanged), typeof(GroupConfigChanged),
-                typeof(MetadataCommitted)),
+            new KindConverter<IControllerCommand>(Commands),
+            new KindConverter<IReply>(Replies),
         },
     };
 
@@ -162,16 +192,18 @@ public sealed class ControllerSerializer(ExtendedActorSystem system) : Serialize
         : throw new InvariantException($"{message.GetType().Name} has bytes");
 
     /// <summary>One of several kinds: <c>["KindName", {…}]</c>.</summary>
-    private sealed class KindConverter<T>(params Type[] kinds) : JsonConverter<T>
+    private sealed class KindConverter<T>(Dictionary<string, Type> kinds) : JsonConverter<T>
         where T : class
     {
+        private readonly Dictionary<Type, string> _names = kinds.ToDictionary(kind => kind.Value, kind => kind.Key);
+
         public override bool CanConvert(Type typeToConvert) => typeToConvert == typeof(T);
 
         public override T Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
         {
             Expect(reader.TokenType == JsonTokenType.StartArray && reader.Read() && reader.TokenType == JsonTokenType.String);
-            var name = reader.GetString();
-            var kind = Array.Find(kinds, each => each.Name == name) ?? throw new JsonException($"'{name}' is not a {typeof(T).Name}");
+            var name = reader.GetString()!;
+            var kind = kinds.GetValueOrDefault(name) ?? throw new JsonException($"'{name}' is not a {typeof(T).Name}");
             Expect(reader.Read());
             var value = (T?)JsonSerializer.Deserialize(ref reader, kind, options);
             Expect(reader.Read() && reader.TokenType == JsonTokenType.EndArray);
@@ -181,7 +213,7 @@ public sealed class ControllerSerializer(ExtendedActorSystem system) : Serialize
         public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options)
         {
             writer.WriteStartArray();
-            writer.WriteStringValue(value.GetType().Name);
+            writer.WriteStringValue(_names[value.GetType()]);
             JsonSerializer.Serialize(writer, value, value.GetType(), options);
             writer.WriteEndArray();
         }
@@ -207,6 +239,8 @@ public sealed class ControllerSerializer(ExtendedActorSystem system) : Serialize
         public override void Write(Utf8JsonWriter writer, TopicPartition value, JsonSerializerOptions options) =>
             JsonSerializer.Serialize(writer, new Named(value.Topic, value.Partition), options);
 
-        private sealed record Named(string Topic, int Partition);
+        private sealed record Named(
+            [property: JsonPropertyName("Topic")] string Topic,
+            [property: JsonPropertyName("Partition")] int Partition);
     }
 }

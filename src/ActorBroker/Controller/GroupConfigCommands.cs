@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json.Serialization;
 using ActorBroker.Cluster;
 using ActorBroker.Messages;
 
@@ -7,15 +8,21 @@ namespace ActorBroker.Controller;
 /// <summary>Command: change a group's settings. Answered by <see cref="GroupConfigChanged"/> or <see cref="ControllerRefused"/>.</summary>
 /// <param name="Changes">By setting name; null returns a setting to its default.</param>
 internal sealed record ConfigureGroup(
-    RequestId Id, string Group, ImmutableDictionary<string, int?> Changes, int DefaultSessionMs, int DefaultIntervalMs, bool ValidateOnly)
+    [property: JsonPropertyName("Id")] RequestId Id,
+    [property: JsonPropertyName("Group")] string Group,
+    [property: JsonPropertyName("Changes")] ImmutableDictionary<string, int?> Changes,
+    [property: JsonPropertyName("DefaultSessionMs")] int DefaultSessionMs,
+    [property: JsonPropertyName("DefaultIntervalMs")] int DefaultIntervalMs,
+    [property: JsonPropertyName("ValidateOnly")] bool ValidateOnly)
     : IControllerCommand
 {
     /// <summary>As <see cref="Changes"/>, for the settings of share groups.</summary>
+    [JsonPropertyName("ShareChanges")]
     public ImmutableDictionary<string, string?> ShareChanges { get; init; } = ImmutableDictionary<string, string?>.Empty;
 }
 
 /// <summary>Reply to <see cref="ConfigureGroup"/>.</summary>
-internal sealed record GroupConfigChanged(RequestId Id) : IReply;
+internal sealed record GroupConfigChanged([property: JsonPropertyName("Id")] RequestId Id) : IReply;
 
 /// <summary>Applies <see cref="ConfigureGroup"/> on the metadata leader, so that concurrent changes are validated together.</summary>
 internal static class GroupConfigCommands

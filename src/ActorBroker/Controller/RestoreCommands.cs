@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using ActorBroker.Cluster;
 using ActorBroker.Messages;
 
@@ -5,16 +6,27 @@ namespace ActorBroker.Controller;
 
 /// <summary>Command: commit a record that changes nothing. The reply, <see cref="MetadataCommitted"/>, arrives when the sender's image
 /// has every earlier change.</summary>
-internal sealed record MetadataBarrier(RequestId Id) : IControllerCommand;
+internal sealed record MetadataBarrier([property: JsonPropertyName("Id")] RequestId Id) : IControllerCommand;
 
 /// <summary>Command: add what the cluster lacks of a snapshot. Answered by <see cref="MetadataCommitted"/>.</summary>
 /// <param name="Settings">Users, ACLs, quotas, group settings, topic defaults and the end of the producer IDs.</param>
-internal sealed record RestoreMetadata(RequestId Id, StoredCluster? Settings, SnapshotTopic[] Topics) : IControllerCommand;
+internal sealed record RestoreMetadata(
+    [property: JsonPropertyName("Id")] RequestId Id,
+    [property: JsonPropertyName("Settings")] StoredCluster? Settings,
+    [property: JsonPropertyName("Topics")] SnapshotTopic[] Topics) : IControllerCommand;
 
-internal sealed record MetadataCommitted(RequestId Id, long ProducerIdsEnd) : IReply;
+internal sealed record MetadataCommitted(
+    [property: JsonPropertyName("Id")] RequestId Id,
+    [property: JsonPropertyName("ProducerIdsEnd")] long ProducerIdsEnd) : IReply;
 
 /// <summary>A topic without its placement.</summary>
-internal sealed record SnapshotTopic(Guid Id, string Name, int Partitions, int Replicas, bool IsTiered, Dictionary<string, string> Configs);
+internal sealed record SnapshotTopic(
+    [property: JsonPropertyName("Id")] Guid Id,
+    [property: JsonPropertyName("Name")] string Name,
+    [property: JsonPropertyName("Partitions")] int Partitions,
+    [property: JsonPropertyName("Replicas")] int Replicas,
+    [property: JsonPropertyName("IsTiered")] bool IsTiered,
+    [property: JsonPropertyName("Configs")] Dictionary<string, string> Configs);
 
 /// <summary>The metadata leader's part in snapshots and restores. Both commands are idempotent.</summary>
 internal static class RestoreCommands

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using ActorBroker.Cluster;
 using ActorBroker.Replication;
 using Akka.Actor;
@@ -11,13 +12,23 @@ namespace ActorBroker.Membership;
 /// <param name="EventsVersion">The node's <see cref="MetadataState.EventsVersion"/>; 0 before version 9.</param>
 /// <param name="IsRunning">A registered process verifies that it still is this node. Answered only if it is not.</param>
 internal sealed record RegisterNode(
-    int Node, Guid FolderId, Guid ClusterId, int Incarnation, string Host, int Port, string? Rack, string AkkaAddress,
-    ListenerAddress[]? Listeners = null, int EventsVersion = 0, bool IsRunning = false) : IPeerMessage
+    [property: JsonPropertyName("Node")] int Node,
+    [property: JsonPropertyName("FolderId")] Guid FolderId,
+    [property: JsonPropertyName("ClusterId")] Guid ClusterId,
+    [property: JsonPropertyName("Incarnation")] int Incarnation,
+    [property: JsonPropertyName("Host")] string Host,
+    [property: JsonPropertyName("Port")] int Port,
+    [property: JsonPropertyName("Rack")] string? Rack,
+    [property: JsonPropertyName("AkkaAddress")] string AkkaAddress,
+    [property: JsonPropertyName("Listeners")] ListenerAddress[]? Listeners = null,
+    [property: JsonPropertyName("EventsVersion")] int EventsVersion = 0,
+    [property: JsonPropertyName("IsRunning")] bool IsRunning = false) : IPeerMessage
 {
     /// <summary>The first <see cref="MetadataState.EventsVersion"/> whose nodes read <see cref="IsRunning"/>.</summary>
     public const int VerifiedSince = 10;
 
     /// <summary>The sender's <see cref="ProcessId"/>; 0 up to release 1.1.0.</summary>
+    [JsonPropertyName("Process")]
     public int Process { get; init; }
 }
 
@@ -26,33 +37,44 @@ internal sealed record RegisterNode(
 /// <param name="Version">The image is up to date, for this node's start, from here on.</param>
 /// <param name="FolderId">Of the request; null from a node of 1.0.0.</param>
 internal sealed record NodeAccepted(
-    Guid ClusterId, int Incarnation, StoredMembership Membership, long Version, Guid? FolderId = null) : IPeerMessage;
+    [property: JsonPropertyName("ClusterId")] Guid ClusterId,
+    [property: JsonPropertyName("Incarnation")] int Incarnation,
+    [property: JsonPropertyName("Membership")] StoredMembership Membership,
+    [property: JsonPropertyName("Version")] long Version,
+    [property: JsonPropertyName("FolderId")] Guid? FolderId = null) : IPeerMessage;
 
 /// <summary>Reply: the node cannot be part of this cluster. It ends.</summary>
 /// <param name="FolderId">Of the request; null before release 1.2.0.</param>
 /// <param name="IsRunning">Of the request.</param>
-internal sealed record NodeRejected(string Reason, Guid? FolderId = null, bool IsRunning = false) : IPeerMessage;
+internal sealed record NodeRejected(
+    [property: JsonPropertyName("Reason")] string Reason,
+    [property: JsonPropertyName("FolderId")] Guid? FolderId = null,
+    [property: JsonPropertyName("IsRunning")] bool IsRunning = false) : IPeerMessage;
 
 /// <summary>Reply of a node that does not lead.</summary>
 /// <param name="HasMetadata">Whether it is part of a founded cluster.</param>
-internal sealed record AskElsewhere(bool HasMetadata) : IPeerMessage;
+internal sealed record AskElsewhere([property: JsonPropertyName("HasMetadata")] bool HasMetadata) : IPeerMessage;
 
 /// <summary>Command: a node is about to end. Repeated until <see cref="LeaveProgress"/> says that it may.</summary>
 /// <param name="IsGone">It ends now.</param>
-internal sealed record LeaveNode(int Node, bool IsGone) : IPeerMessage;
+internal sealed record LeaveNode(
+    [property: JsonPropertyName("Node")] int Node,
+    [property: JsonPropertyName("IsGone")] bool IsGone) : IPeerMessage;
 
 /// <summary>Reply: whether the cluster can do without the node.</summary>
 /// <param name="PartitionsAlone">That nobody else has.</param>
-internal sealed record LeaveProgress(int PartitionsAlone, bool MayGo) : IPeerMessage;
+internal sealed record LeaveProgress(
+    [property: JsonPropertyName("PartitionsAlone")] int PartitionsAlone,
+    [property: JsonPropertyName("MayGo")] bool MayGo) : IPeerMessage;
 
 /// <summary>Question of a node without a metadata leader, to a node that is no member of its Akka cluster. Answered by <see cref="ClusterFound"/>, or not at all.</summary>
-internal sealed record FindCluster(Guid ClusterId) : IPeerMessage;
+internal sealed record FindCluster([property: JsonPropertyName("ClusterId")] Guid ClusterId) : IPeerMessage;
 
 /// <summary>Event: a node of this cluster has probed this one, which has not joined an Akka cluster yet.</summary>
 internal sealed record PeerDiscovered(Address Address);
 
 /// <summary>Reply: this cluster has a leader here.</summary>
-internal sealed record ClusterFound(Guid ClusterId) : IPeerMessage;
+internal sealed record ClusterFound([property: JsonPropertyName("ClusterId")] Guid ClusterId) : IPeerMessage;
 
 /// <summary>Command to the controller: the node is about to end. Answered by <see cref="ClusterLeft"/>.</summary>
 internal sealed record LeaveCluster;

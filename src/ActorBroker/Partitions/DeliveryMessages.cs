@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using ActorBroker.Messages;
 using ActorBroker.Replication;
 
@@ -29,8 +30,13 @@ internal sealed record DeadLettersWritten(byte[] Batch, string? Problem);
 
 /// <summary>Command to the node that leads a partition of a dead-letter topic: append this batch. Answered by <see cref="DeadLettersPassed"/>.</summary>
 /// <param name="Call">Of the sender; another one each time, also after it was started anew.</param>
-internal sealed record PassDeadLetters(Guid Call, TopicPartition To, byte[] Batch) : INodeLetter, IDeadLetterMessage;
+internal sealed record PassDeadLetters(
+    [property: JsonPropertyName("Call")] Guid Call,
+    [property: JsonPropertyName("To")] TopicPartition To,
+    [property: JsonPropertyName("Batch")] byte[] Batch) : INodeLetter, IDeadLetterMessage;
 
 /// <summary>Reply to <see cref="PassDeadLetters"/>.</summary>
 /// <param name="Problem">Null: the batch is committed.</param>
-internal sealed record DeadLettersPassed(Guid Call, string? Problem) : INodeLetter, IDeadLetterMessage;
+internal sealed record DeadLettersPassed(
+    [property: JsonPropertyName("Call")] Guid Call,
+    [property: JsonPropertyName("Problem")] string? Problem) : INodeLetter, IDeadLetterMessage;

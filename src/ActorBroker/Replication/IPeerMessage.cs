@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace ActorBroker.Replication;
 
 /// <summary>What two nodes tell each other.</summary>
@@ -6,6 +8,7 @@ internal interface IPeerMessage;
 /// <summary>A message with bytes that are not JSON.</summary>
 internal interface IHasBytes : IPeerMessage
 {
+    [JsonPropertyName("Bytes")]
     byte[] Bytes { get; init; }
 }
 

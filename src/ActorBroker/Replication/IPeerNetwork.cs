@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace ActorBroker.Replication;
 
 /// <summary>How a node reaches the others; a simulation has its own.</summary>
@@ -27,7 +29,10 @@ internal interface IPeerConnection : IDisposable
 
 /// <summary>An address at which a node may be reached by the others.</summary>
 /// <param name="IsTls">It speaks TLS there.</param>
-internal sealed record PeerPlace(string Host, int Port, bool IsTls = false)
+internal sealed record PeerPlace(
+    [property: JsonPropertyName("Host")] string Host,
+    [property: JsonPropertyName("Port")] int Port,
+    [property: JsonPropertyName("IsTls")] bool IsTls = false)
 {
     public override string ToString() => Host.Contains(':', StringComparison.Ordinal) ? $"[{Host}]:{Port}" : $"{Host}:{Port}";
 }

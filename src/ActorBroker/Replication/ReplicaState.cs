@@ -13,6 +13,7 @@ public sealed record ReplicaState(
     [property: JsonPropertyName("ClusterId")] Guid GroupId, int Incarnation, int Epoch, StoredReplica? Vote, long CommitHint, StoredMembership[] Memberships,
     StoredStartOver? StartingOver, string? Boot = null, StoredPowerLoss? Power = null) : IWholeState
 {
+    [JsonPropertyName("Controls")]
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal StoredControls? Controls { get; init; }
@@ -67,6 +68,7 @@ public sealed record StoredMembership(long Offset, int Epoch, StoredReplica[] Vo
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StoredStartOver(long StartOffset, StoredMembership Membership)
 {
+    [JsonPropertyName("ControlsBefore")]
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal long ControlsBefore { get; init; }

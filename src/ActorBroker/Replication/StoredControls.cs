@@ -1,9 +1,14 @@
+using System.Text.Json.Serialization;
 using ActorBroker.Raft;
 
 namespace ActorBroker.Replication;
 
 /// <summary><see cref="ControlEntries"/> on disk, as two arrays of equal length.</summary>
-internal sealed record StoredControls(long StartOffset, long Dropped, long[] Offsets, int[] Epochs)
+internal sealed record StoredControls(
+    [property: JsonPropertyName("StartOffset")] long StartOffset,
+    [property: JsonPropertyName("Dropped")] long Dropped,
+    [property: JsonPropertyName("Offsets")] long[] Offsets,
+    [property: JsonPropertyName("Epochs")] int[] Epochs)
 {
     /// <returns>Null for <see cref="ControlEntries.None"/>.</returns>
     public static StoredControls? Of(ControlEntries controls) => controls == ControlEntries.None ? null : new(

@@ -9,7 +9,12 @@ namespace ActorBroker.Controller.Replication;
 /// <param name="TopicId">Of the topic that was created or deleted.</param>
 /// <param name="Refusals">See <see cref="MovesPlanned.Refusals"/>; null if there are none.</param>
 /// <param name="Loss">See <see cref="NodeChanged.Loss"/>.</param>
-internal sealed record CommandReceipt(Guid Origin, long Call, Guid TopicId = default, MoveRefusal?[]? Refusals = null, string? Loss = null);
+internal sealed record CommandReceipt(
+    [property: JsonPropertyName("Origin")] Guid Origin,
+    [property: JsonPropertyName("Call")] long Call,
+    [property: JsonPropertyName("TopicId")] Guid TopicId = default,
+    [property: JsonPropertyName("Refusals")] MoveRefusal?[]? Refusals = null,
+    [property: JsonPropertyName("Loss")] string? Loss = null);
 
 /// <summary>The events of a metadata record that has a receipt.</summary>
 internal sealed class CommandEvents(IList<IMetadataEvent> events, CommandReceipt receipt) : ReadOnlyCollection<IMetadataEvent>(events)
