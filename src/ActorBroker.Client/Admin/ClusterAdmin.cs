@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using ActorBroker.Client.Wire;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
@@ -105,7 +106,7 @@ public static class ClusterAdmin
 
     /// <summary>Lists the partition reassignments in progress.</summary>
     /// <exception cref="BrokerException">UnsupportedVersion: the brokers do not support reassignments.</exception>
-    public static async Task<IReadOnlyList<PartitionMove>> ListMovesAsync(
+    public static async Task<IReadOnlyList<PartitionMove>> ListReassignmentsAsync(
         this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default)
     {
         var response = await admin.AskControllerAsync<ListPartitionReassignmentsResponse>(
@@ -120,10 +121,10 @@ public static class ClusterAdmin
             .OrderBy(move => move.Partition.Topic, StringComparer.Ordinal).ThenBy(move => move.Partition.Partition)];
     }
 
-    /// <summary>Starts partition reassignments. Poll <see cref="ListMovesAsync"/> for completion.</summary>
+    /// <summary>Starts partition reassignments. Poll <see cref="ListReassignmentsAsync"/> for completion.</summary>
     /// <param name="to">The target replicas, with the preferred leader first.</param>
     /// <exception cref="BrokerException">A partition cannot be reassigned. The other reassignments still start.</exception>
-    public static Task MovePartitionsAsync(
+    public static Task ReassignPartitionsAsync(
         this BrokerAdmin admin,
         IReadOnlyCollection<TopicPartition> partitions,
         IReadOnlyCollection<NodeId> to,
@@ -131,7 +132,7 @@ public static class ClusterAdmin
         CancellationToken ct = default) =>
         admin.ReassignAsync(partitions, [.. to.Select(node => node.Value)], timeout, ct);
 
-    /// <summary>Starts changing the replication factor, with automatic placement. Poll <see cref="ListMovesAsync"/> for completion.
+    /// <summary>Starts changing the replication factor, with automatic placement. Poll <see cref="ListReassignmentsAsync"/> for completion.
     /// ActorBroker only.</summary>
     /// <param name="replicas">The new replication factor, at least 1.</param>
     /// <exception cref="BrokerException">The cluster has too few nodes.</exception>
@@ -144,9 +145,31 @@ public static class ClusterAdmin
 
     /// <summary>Cancels reassignments, and returns the partitions to automatic placement.</summary>
     /// <returns>The partitions that had a reassignment or a manual placement.</returns>
-    public static Task<IReadOnlyList<TopicPartition>> CancelMovesAsync(
+    public static Task<IReadOnlyList<TopicPartition>> CancelReassignmentsAsync(
         this BrokerAdmin admin, IReadOnlyCollection<TopicPartition> partitions, TimeSpan? timeout = null, CancellationToken ct = default) =>
         admin.ReassignAsync(partitions, null, timeout, ct);
+
+    /// <summary>The earlier name of <see cref="ListReassignmentsAsync"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public static Task<IReadOnlyList<PartitionMove>> ListMovesAsync(
+        this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default) =>
+        admin.ListReassignmentsAsync(timeout, ct);
+
+    /// <summary>The earlier name of <see cref="ReassignPartitionsAsync"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public static Task MovePartitionsAsync(
+        this BrokerAdmin admin,
+        IReadOnlyCollection<TopicPartition> partitions,
+        IReadOnlyCollection<NodeId> to,
+        TimeSpan? timeout = null,
+        CancellationToken ct = default) =>
+        admin.ReassignPartitionsAsync(partitions, to, timeout, ct);
+
+    /// <summary>The earlier name of <see cref="CancelReassignmentsAsync"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public static Task<IReadOnlyList<TopicPartition>> CancelMovesAsync(
+        this BrokerAdmin admin, IReadOnlyCollection<TopicPartition> partitions, TimeSpan? timeout = null, CancellationToken ct = default) =>
+        admin.CancelReassignmentsAsync(partitions, timeout, ct);
 
     /// <summary>The topics of which a node has replicas. It needs Describe on the cluster, and none on the topics.</summary>
     internal static Task<IReadOnlyList<string>> ListStoredTopicsAsync(this BrokerAdmin admin, NodeId node, CancellationToken ct)

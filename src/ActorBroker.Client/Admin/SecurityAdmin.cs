@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Security.Cryptography;
 using ActorBroker.Client.Wire;
 using ActorBroker.Kafka;
@@ -39,7 +40,7 @@ public static class SecurityAdmin
     }
 
     /// <summary>Lists all ACLs.</summary>
-    public static Task<IReadOnlyList<AccessRule>> ListAccessAsync(this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default) =>
+    public static Task<IReadOnlyList<AccessRule>> ListAclsAsync(this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default) =>
         admin.Brokers.TryAsync<IReadOnlyList<AccessRule>>("Could not list ACLs", async end =>
         {
             var broker = await admin.Brokers.ToAnyAsync(end).ConfigureAwait(false);
@@ -55,7 +56,7 @@ public static class SecurityAdmin
 
     /// <summary>Creates ACLs. Existing ones are unchanged.</summary>
     /// <exception cref="BrokerException">One of them is refused; others may have been added.</exception>
-    public static Task AddAccessAsync(this BrokerAdmin admin, IReadOnlyCollection<AccessRule> rules, TimeSpan? timeout = null, CancellationToken ct = default) => admin.ChangeAsync<CreateAclsResponse>(
+    public static Task CreateAclsAsync(this BrokerAdmin admin, IReadOnlyCollection<AccessRule> rules, TimeSpan? timeout = null, CancellationToken ct = default) => admin.ChangeAsync<CreateAclsResponse>(
         "ACLs were not added",
         new CreateAclsRequest
         {
@@ -79,7 +80,7 @@ public static class SecurityAdmin
 
     /// <summary>Deletes ACLs.</summary>
     /// <returns>The number deleted.</returns>
-    public static async Task<int> RemoveAccessAsync(this BrokerAdmin admin, IReadOnlyCollection<AccessRule> rules, TimeSpan? timeout = null, CancellationToken ct = default)
+    public static async Task<int> DeleteAclsAsync(this BrokerAdmin admin, IReadOnlyCollection<AccessRule> rules, TimeSpan? timeout = null, CancellationToken ct = default)
     {
         var count = 0;
         await admin.ChangeAsync<DeleteAclsResponse>(
@@ -109,6 +110,24 @@ public static class SecurityAdmin
             ct).ConfigureAwait(false);
         return count;
     }
+
+    /// <summary>The earlier name of <see cref="ListAclsAsync"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public static Task<IReadOnlyList<AccessRule>> ListAccessAsync(
+        this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default) =>
+        admin.ListAclsAsync(timeout, ct);
+
+    /// <summary>The earlier name of <see cref="CreateAclsAsync"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public static Task AddAccessAsync(
+        this BrokerAdmin admin, IReadOnlyCollection<AccessRule> rules, TimeSpan? timeout = null, CancellationToken ct = default) =>
+        admin.CreateAclsAsync(rules, timeout, ct);
+
+    /// <summary>The earlier name of <see cref="DeleteAclsAsync"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public static Task<int> RemoveAccessAsync(
+        this BrokerAdmin admin, IReadOnlyCollection<AccessRule> rules, TimeSpan? timeout = null, CancellationToken ct = default) =>
+        admin.DeleteAclsAsync(rules, timeout, ct);
 
     /// <summary>Changes all mechanisms at once. Apache Kafka allows one change per user and request, so there it sends one each.</summary>
     private static async Task ChangeAsync(

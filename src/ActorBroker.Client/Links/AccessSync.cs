@@ -16,7 +16,7 @@ internal sealed class AccessSync(BrokerAdmin source, BrokerAdmin target)
     {
         try
         {
-            return await admin.ListAccessAsync(ct: ct);
+            return await admin.ListAclsAsync(ct: ct);
         }
         catch (BrokerException refused) when (refused.Reason.StartsWith(nameof(ErrorCode.SecurityDisabled), StringComparison.Ordinal))
         {
@@ -32,9 +32,9 @@ internal sealed class AccessSync(BrokerAdmin source, BrokerAdmin target)
         Dictionary<AccessRule, string> refused = [];
         foreach (var some in rules.OrderBy(rule => rule.IsAllowed).Chunk(RulesPerRequest))
         {
-            foreach (var rule in await WhyInvalidAsync(admin.AddAccessAsync(some, ct: ct)) is null ? [] : some)
+            foreach (var rule in await WhyInvalidAsync(admin.CreateAclsAsync(some, ct: ct)) is null ? [] : some)
             {
-                if (await WhyInvalidAsync(admin.AddAccessAsync([rule], ct: ct)) is { } reason)
+                if (await WhyInvalidAsync(admin.CreateAclsAsync([rule], ct: ct)) is { } reason)
                 {
                     refused[rule] = reason;
                 }
@@ -72,7 +72,7 @@ internal sealed class AccessSync(BrokerAdmin source, BrokerAdmin target)
         var revoked = here.Except(there).Where(rule => before.ContainsKey(KeyOf(rule))).OrderBy(rule => !rule.IsAllowed);
         foreach (var some in revoked.Chunk(RulesPerRequest))
         {
-            await target.RemoveAccessAsync(some, ct: ct);
+            await target.DeleteAclsAsync(some, ct: ct);
         }
 
         return there.DistinctBy(KeyOf).ToDictionary(KeyOf, rule => StatusOf(refused.GetValueOrDefault(rule)));

@@ -1,20 +1,15 @@
+using System.ComponentModel;
 using Akka.Configuration;
 
 namespace ActorBroker.Messages.Door;
 
-/// <summary>The Akka gateway, through which a remote actor system produces and reads records with this namespace's messages.</summary>
+/// <summary>The earlier name of <see cref="BrokerGateway"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class BrokerDoor
 {
-    /// <summary>The gateway's path on any node, as in <c>akka.tcp://ActorBroker@host:port/user/broker/door</c>.</summary>
-    public const string Path = "/user/broker/door";
+    /// <inheritdoc cref="BrokerGateway.Path"/>
+    public const string Path = BrokerGateway.Path;
 
-    /// <summary>Serializer configuration that the sending actor system must include.</summary>
-    public static Config Config { get; } = ConfigurationFactory.ParseString("""
-        akka.remote.dot-netty.tcp.maximum-frame-size = 8m    # as nodes have it: Akka drops a larger message, with a line in its log
-        akka.actor {
-          serializers.actorbroker-door = "ActorBroker.Messages.Door.DoorSerializer, ActorBroker.Messages"
-          serialization-bindings { "ActorBroker.Messages.Door.IDoorMessage, ActorBroker.Messages" = actorbroker-door }
-          serialization-identifiers { "ActorBroker.Messages.Door.DoorSerializer, ActorBroker.Messages" = 4712 }
-        }
-        """);
+    /// <inheritdoc cref="BrokerGateway.Config"/>
+    public static Config Config => BrokerGateway.Config;
 }

@@ -2,8 +2,11 @@ using System.Text;
 
 namespace ActorBroker.Messages.Door;
 
-/// <summary>Message to or from a <see cref="BrokerDoor"/>. Immutable.</summary>
-public interface IDoorMessage;
+/// <summary>An immutable message to or from the <see cref="BrokerGateway"/>. Ask for it to receive both successes and failures.</summary>
+public interface IGatewayMessage;
+
+/// <summary>The earlier name of <see cref="IGatewayMessage"/>, to which the serializer is bound.</summary>
+public interface IDoorMessage : IGatewayMessage;
 
 /// <summary>
 /// Command: write one record. The reply is <see cref="Produced"/> or <see cref="ProduceFailed"/>. Order is preserved per sender and

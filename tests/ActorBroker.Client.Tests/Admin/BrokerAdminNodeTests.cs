@@ -161,6 +161,26 @@ public sealed class BrokerAdminNodeTests(RemoteNode remote) : IClassFixture<Remo
     }
 
     [Fact]
+    public async Task Standard_and_earlier_method_names_give_the_same_results()
+    {
+        var node = new NodeId(remote.Node.NodeId);
+        AccessRule[] acls = [new(ResourceKind.Topic, "named", IsPrefix: false, "User:alice", "*", AccessOperation.Read, IsAllowed: true)];
+        await Outcome(Admin.CreateTopicAsync(new NewTopic("named", 1)));
+
+        await Outcome(Admin.CreateAclsAsync(acls));
+        Assert.Equal(acls, await Outcome(Admin.ListAccessAsync()));
+        Assert.Equal(1, await Outcome(Admin.RemoveAccessAsync(acls)));
+        await Outcome(Admin.AddAccessAsync(acls));
+        Assert.Equal(acls, await Outcome(Admin.ListAclsAsync()));
+        Assert.Equal(1, await Outcome(Admin.DeleteAclsAsync(acls)));
+
+        Assert.Empty(await Outcome(Admin.ListReassignmentsAsync()));
+        Assert.Empty(await Outcome(Admin.ListMovesAsync()));
+        Assert.Contains((await Outcome(Admin.DescribeMetricsAsync(node)))!.Topics, topic => topic.Name == "named");
+        Assert.Contains((await Outcome(Admin.DescribeFiguresAsync(node)))!.Topics, topic => topic.Name == "named");
+    }
+
+    [Fact]
     public async Task A_contact_point_where_nobody_is_is_passed_over()
     {
         using var system = Applications.Remote("", "127.0.0.1:1", remote.Node.Bootstrap);

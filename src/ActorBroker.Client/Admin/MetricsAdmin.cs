@@ -1,0 +1,48 @@
+using ActorBroker.Client.Wire;
+using ActorBroker.Kafka.Messages;
+using ActorBroker.Messages;
+
+namespace ActorBroker.Client;
+
+/// <summary>Node metrics for <see cref="BrokerAdmin"/>.</summary>
+public static class MetricsAdmin
+{
+    /// <summary>Returns a node's current metrics without activating partitions. Requires Describe on the cluster, and covers the topics and
+    /// groups that the client may describe.</summary>
+    /// <returns>Null if the broker does not support this ActorBroker extension.</returns>
+    public static Task<NodeFigures?> DescribeMetricsAsync(this BrokerAdmin admin, NodeId node, TimeSpan? timeout = null, CancellationToken ct = default)
+    {
+        var failure = $"Could not get the metrics of node {node}";
+        return admin.Brokers.TryAsync(failure, async end =>
+        {
+            await admin.Brokers.MetadataAsync([], end).ConfigureAwait(false);
+            var broker = await admin.Brokers.ToNodeAsync(node, end).ConfigureAwait(false);
+            var response = await admin.Brokers.AskAsync<DescribeClusterResponse>(broker, new DescribeClusterRequest { IncludeFigures = true }, end).ConfigureAwait(false);
+            Refusal.ThrowIf(response.ErrorCode, failure, response.ErrorMessage);
+            return response.Figures is { } metrics ? MetricsOf(metrics) : null;
+        }, timeout, ct);
+    }
+
+    private static NodeFigures MetricsOf(DescribeClusterResponse.FiguresData metrics) => new(
+        metrics.DiskBytes < 0 ? null : new DiskFigures(metrics.DiskBytes, metrics.DiskFreeBytes, metrics.IsDiskFull),
+        metrics.Connections,
+        [.. metrics.Topics.Select(topic => new TopicFigures(topic.Name, topic.RecordsIn, topic.BytesIn, topic.RecordsOut, topic.BytesOut, ReplicasOf(topic)))],
+        [.. metrics.Positions.Select(each =>
+            new PositionFigures(each.GroupId, new TopicPartition(each.Topic, each.PartitionIndex), each.CommittedOffset))])
+    {
+        ObjectStoreProblem = metrics.ObjectStoreProblem,
+        ClockProblem = metrics.ClockProblem,
+    };
+
+    private static ReplicaFigures[] ReplicasOf(DescribeClusterResponse.TopicData topic) =>
+        [.. topic.Replicas.Select(ReplicaOf)];
+
+    private static ReplicaFigures ReplicaOf(DescribeClusterResponse.ReplicaData replica) =>
+        new(replica.PartitionIndex, replica.IsLeader, replica.IsFenced, replica.HighWatermark, replica.Bytes, replica.Waiting)
+        {
+            RemoteBytes = replica.RemoteBytes,
+            UploadPendingBytes = replica.UploadPendingBytes,
+            UploadLag = TimeSpan.FromMilliseconds(Math.Clamp(replica.UploadLagMs, 0, long.MaxValue / TimeSpan.TicksPerSecond)),
+            LostObject = replica.LostObject,
+        };
+}

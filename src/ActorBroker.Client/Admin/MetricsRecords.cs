@@ -1,0 +1,46 @@
+using ActorBroker.Messages;
+
+namespace ActorBroker.Client;
+
+/// <summary>A snapshot of one node's metrics.</summary>
+/// <param name="Disk">The disk of the data directory; null if it cannot be measured.</param>
+/// <param name="Connections">Open connections, from clients and other nodes.</param>
+/// <param name="Topics">The topics that have replicas on this node.</param>
+/// <param name="Positions">Committed offsets of the groups that it coordinates.</param>
+public sealed record NodeFigures(
+    DiskFigures? Disk, int Connections, IReadOnlyList<TopicFigures> Topics, IReadOnlyList<PositionFigures> Positions)
+{
+    /// <summary>Why the node's uploads or snapshots fail; null while they succeed.</summary>
+    public string? ObjectStoreProblem { get; init; }
+
+    /// <summary>Why the node doubts its clock, such as skew or a jump; null while it trusts it.</summary>
+    public string? ClockProblem { get; init; }
+}
+
+/// <param name="IsFull">Whether free space is so low that produce requests are rejected.</param>
+public sealed record DiskFigures(long Bytes, long FreeBytes, bool IsFull);
+
+/// <summary>A topic's traffic counters on one node, since that node started.</summary>
+public sealed record TopicFigures(string Name, long RecordsIn, long BytesIn, long RecordsOut, long BytesOut, IReadOnlyList<ReplicaFigures> Replicas);
+
+/// <param name="IsFenced">Whether the replica failed after a storage error.</param>
+/// <param name="HighWatermark">The high watermark as this replica knows it; −1 if unknown.</param>
+/// <param name="Bytes">The size of its segments.</param>
+/// <param name="Waiting">Delayed and retry records that are not due yet.</param>
+public readonly record struct ReplicaFigures(int Partition, bool IsLeader, bool IsFenced, long HighWatermark, long Bytes, long Waiting = 0)
+{
+    /// <summary>The partition's size in the object store. Valid on its leader.</summary>
+    public long RemoteBytes { get; init; }
+
+    /// <summary>Bytes of a tiered partition that are not uploaded yet; 0 on a follower.</summary>
+    public long UploadPendingBytes { get; init; }
+
+    /// <summary>How long the oldest upload that is due has waited; zero on a follower.</summary>
+    public TimeSpan UploadLag { get; init; }
+
+    /// <summary>Describes a missing or damaged object that a reader has hit; null if there is none, and on a follower.</summary>
+    public string? LostObject { get; init; }
+}
+
+/// <param name="Offset">The committed offset: that of the next record to read.</param>
+public readonly record struct PositionFigures(string GroupId, TopicPartition Partition, long Offset);
