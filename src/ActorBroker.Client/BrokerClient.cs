@@ -29,7 +29,7 @@ public sealed class BrokerClient : IExtension
             FirstContactTimeout = Settings.FirstContactTimeout,
             FirstContact = Cluster.FirstContact,
             Backoff = Settings.MetadataBackoff,
-            Network = Cluster.Network,
+            Network = Cluster.Connections.Network,
             Clock = Cluster.Clock,
         });
         system.RegisterOnTermination(Admin.Dispose);

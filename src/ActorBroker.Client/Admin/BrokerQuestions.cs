@@ -17,6 +17,7 @@ internal sealed class BrokerQuestions : IDisposable
     private readonly ConcurrentDictionary<BrokerAddress, Lazy<Task<KafkaConnection>>> _connections = [];
     private readonly ConcurrentDictionary<BrokerAddress, long> _lostAt = [];    // when each address last lost a response
     private readonly CancellationTokenSource _closed = new();
+    private readonly ConnectionFactory _factory;
     private readonly FirstContact _firstContact;
     private ImmutableDictionary<int, BrokerAddress> _nodes = ImmutableDictionary<int, BrokerAddress>.Empty;
     private BrokerAddress? _last;    // the last broker to respond, whose metadata includes the changes made there
@@ -27,6 +28,8 @@ internal sealed class BrokerQuestions : IDisposable
     {
         Options = options;
         FreshTopics = new FreshTopics(options.Clock);
+        _factory = new ConnectionFactory(
+            options.Network ?? SocketNetwork.Instance, options.Clock, options.ClientId, options.Security, options.ConnectTimeout);
         _firstContact = options.FirstContact ?? new FirstContact(options.FirstContactTimeout);
         Func<string, BrokerAddress?> parse = options.Network is AkkaContactNetwork ? BrokerAddress.ParseContactPoint : BrokerAddress.Parse;
         _contacts = [.. options.ContactPoints.Select(point => parse(point)
@@ -53,10 +56,11 @@ internal sealed class BrokerQuestions : IDisposable
         using var end = CancellationTokenSource.CreateLinkedTokenSource(time.Token, _closed.Token, ct);
         BrokerException? last = null;
         var begun = Options.Clock.GetTimestamp();
+        var retries = new RetrySchedule(Options.Backoff, _firstContact);
         var askedBefore = Volatile.Read(ref _asked);
         try
         {
-            for (var pause = TimeSpan.Zero; ;)
+            while (true)
             {
                 end.Token.ThrowIfCancellationRequested();
                 try
@@ -68,12 +72,7 @@ internal sealed class BrokerQuestions : IDisposable
                     last = refused;
                 }
 
-                pause = Options.Backoff.After(pause);
-                if (last is BrokerUnavailableException && _firstContact.IsGivenUp(Options.Clock.GetElapsedTime(begun) + pause))
-                {
-                    throw last;
-                }
-
+                var pause = retries.Next(Options.Clock.GetElapsedTime(begun), last is BrokerUnavailableException) ?? throw last;
                 await Task.Delay(pause, Options.Clock, end.Token).ConfigureAwait(false);
             }
         }
@@ -148,11 +147,7 @@ internal sealed class BrokerQuestions : IDisposable
 
     private async Task<MetadataResponse> MetadataOfAsync(KafkaConnection broker, string[]? topics, bool mayCreate, CancellationToken end)
     {
-        var response = await AskAsync<MetadataResponse>(broker, new MetadataRequest
-        {
-            Topics = topics?.Select(name => new MetadataRequest.MetadataRequestTopic { Name = name }).ToList(),
-            AllowAutoTopicCreation = mayCreate,
-        }, end).ConfigureAwait(false);
+        var response = await AskAsync<MetadataResponse>(broker, ClusterAnswers.RequestFor(topics, mayCreate), end).ConfigureAwait(false);
         Volatile.Write(ref _nodes, response.Brokers.ToImmutableDictionary(node => node.NodeId, node => new BrokerAddress(node.Host, node.Port)));
         return response;
     }
@@ -295,11 +290,9 @@ internal sealed class BrokerQuestions : IDisposable
 
     private async Task<KafkaConnection> OpenAsync(BrokerAddress address)
     {
-        using var patience = new CancellationTokenSource(Options.ConnectTimeout, Options.Clock);
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, _closed.Token);
         try
         {
-            var connection = await KafkaConnection.OpenAsync(Options.Network ?? SocketNetwork.Instance, address, Options.ClientId, Options.Security, end.Token).ConfigureAwait(false);
+            var connection = await _factory.OpenAsync(address, _closed.Token).ConfigureAwait(false);
             _firstContact.Make();
             return connection;
         }

@@ -20,7 +20,8 @@ internal sealed class ClusterAccess
     private ClusterAccess(ActorSystem system, ClientSettings settings)
     {
         var setup = ClientSetup.Of(system).WithAkkaContactPoints(system);
-        (Settings, Clock, Network) = (settings, setup.Clock, setup.Network);
+        Settings = settings;
+        Connections = new ConnectionFactory(setup.Network, setup.Clock, settings.ClientId, settings.Security, settings.ConnectTimeout);
         Contacts = new ContactList(settings.ContactPoints);
         FirstContact = new FirstContact(settings.FirstContactTimeout);
         if (setup.WayTo is { } wayTo)
@@ -29,16 +30,16 @@ internal sealed class ClusterAccess
             return;
         }
 
-        var contacts = Contacts;
-        var brokers = system.ActorOf(Props.Create(() => new BrokersActor(setup, settings, contacts)), $"{ActorName}-brokers");
+        var (connections, contacts, timeout) = (Connections, Contacts, settings.RequestTimeout);
+        var brokers = system.ActorOf(Props.Create(() => new BrokersActor(connections, contacts, timeout)), $"{ActorName}-brokers");
         _wayTo = address => new WayToBroker(brokers, address);
     }
 
     public ClientSettings Settings { get; }
 
-    public TimeProvider Clock { get; }
+    public ConnectionFactory Connections { get; }
 
-    public IBrokerNetwork Network { get; }
+    public TimeProvider Clock => Connections.Clock;
 
     public ContactList Contacts { get; }
 

@@ -15,6 +15,7 @@ internal sealed class RequestActor : ReceiveActor, IWithTimers
     private readonly ClusterAccess _cluster;
     private readonly RequestPlan _plan;
     private readonly AttemptLog _log = new();
+    private readonly RetrySchedule _retries;
     private readonly string? _group;
     private ImmutableArray<string> _round = [];
     private int _inRound;
@@ -26,7 +27,6 @@ internal sealed class RequestActor : ReceiveActor, IWithTimers
     private string _address = "";
     private IActorRef? _watched;
     private bool _isAttemptOpen;
-    private TimeSpan _pause;
     private bool _isOver;
     private bool _hasFollowed;
 
@@ -34,6 +34,7 @@ internal sealed class RequestActor : ReceiveActor, IWithTimers
     {
         _cluster = cluster;
         _plan = plan;
+        _retries = new RetrySchedule(cluster.Settings.MetadataBackoff, cluster.FirstContact);
         _group = RequestRules.GroupOf(plan.Request);
         Receive<RequestRefused>(OnRefused);
         Receive<ISessionReply>(OnReply);
@@ -284,20 +285,19 @@ internal sealed class RequestActor : ReceiveActor, IWithTimers
     private void Pause(bool isNobodyThere)
     {
         _hasFollowed = false;
-        _pause = _cluster.Settings.MetadataBackoff.After(_pause);
+        var isMisconfigured = isNobodyThere && !_cluster.FirstContact.WasMade && _log.IsHopeless;
+        if (isMisconfigured || _retries.Next(Now - _begunAt, isNobodyThere) is not { } pause)
+        {
+            FailUnavailable();
+            return;
+        }
+
         if (isNobodyThere)
         {
-            var contact = _cluster.FirstContact;
-            if (contact.IsGivenUp(Now - _begunAt + _pause) || (!contact.WasMade && _log.IsHopeless))
-            {
-                FailUnavailable();
-                return;
-            }
-
             Context.Parent.Tell(new NobodyAnswers(_log.Trouble, Now - _heardAt, IsOver: false));
         }
 
-        Timers.StartSingleTimer(nameof(AttemptTick), new AttemptTick(), _pause);
+        Timers.StartSingleTimer(nameof(AttemptTick), new AttemptTick(), pause);
     }
 
     private void OnDeadline()

@@ -22,7 +22,6 @@ internal sealed class ShareEngineActor<TKey, TValue> : ReceiveActor, IWithTimers
     private readonly Prefetch _prefetch;
     private readonly TaskCompletionSource _ended;
     private readonly TaskCompletionSource _leave = new();
-    private readonly ClientSetup _setup = ClientSetup.Of(Context.System);
     private readonly SettledLocks _settled = new(Context.Self);
     private readonly AcquiredReader<TKey, TValue> _reader;
     private readonly string _member;
@@ -44,7 +43,8 @@ internal sealed class ShareEngineActor<TKey, TValue> : ReceiveActor, IWithTimers
         BrokerClient client, ShareConsumerOptions<TKey, TValue> options, Channel<ShareRecord<TKey, TValue>> records,
         Prefetch prefetch, TaskCompletionSource end)
     {
-        (_client, _options, _records, _ended, _member) = (client, options, records, end, _setup.NewId().ToString());
+        (_client, _options, _records, _ended) = (client, options, records, end);
+        _member = ClientSetup.Of(Context.System).NewId().ToString();
         _prefetch = prefetch;
         _reader = new AcquiredReader<TKey, TValue>(options, records.Writer, Context.GetLogger());
         Receive<SettledLocks>(_ => { });
@@ -189,7 +189,7 @@ internal sealed class ShareEngineActor<TKey, TValue> : ReceiveActor, IWithTimers
     /// <summary>Owns the connection, so that one which opens after the actor has stopped is closed too.</summary>
     private async Task ConnectAsync(ShareLink link, string address, IActorRef self)
     {
-        using var connection = await BrokersActor.ConnectAsync(_setup, address, _client.Settings).ConfigureAwait(false);
+        using var connection = await _client.Cluster.Connections.OpenAsync(address).ConfigureAwait(false);
         self.Tell(new LinkChanged(link, connection), ActorRefs.NoSender);
         await Task.WhenAny(connection.Ended, _ended.Task).ConfigureAwait(false);
     }

@@ -8,13 +8,12 @@ internal sealed class BrokerActor : ReceiveActor
 {
     private readonly string _address;
     private readonly KafkaConnection _connection;
-    private readonly ClientSetup _setup;
-    private readonly ClientSettings _settings;
+    private readonly ConnectionFactory _connections;
     private readonly ContactList _contacts;
 
-    public BrokerActor(string address, KafkaConnection connection, ClientSetup setup, ClientSettings settings, ContactList contacts)
+    public BrokerActor(string address, KafkaConnection connection, ConnectionFactory connections, ContactList contacts)
     {
-        (_address, _connection, _setup, _settings, _contacts) = (address, connection, setup, settings, contacts);
+        (_address, _connection, _connections, _contacts) = (address, connection, connections, contacts);
         Receive<ISessionRequest>(request => AnswerAsync(request).PipeTo(Sender, Self, reply => reply, failure => failure switch
         {
             ConnectionLostException lost => new OutOfReach(address, lost.Message, lost.IsHopeless),
@@ -49,8 +48,8 @@ internal sealed class BrokerActor : ReceiveActor
             return await AskAsync(_connection, request).ConfigureAwait(false);
         }
 
-        var clientId = (request as JoinGroup)?.ClientId ?? _settings.ClientId;    // the broker takes a member's client ID from its connection
-        using var connection = await BrokersActor.ConnectAsync(_setup, _address, _settings with { ClientId = clientId }).ConfigureAwait(false);
+        var clientId = (request as JoinGroup)?.ClientId ?? _connections.ClientId;    // the broker takes a member's client ID from its connection
+        using var connection = await (_connections with { ClientId = clientId }).OpenAsync(_address).ConfigureAwait(false);
         return await AskAsync(connection, request).ConfigureAwait(false);
     }
 

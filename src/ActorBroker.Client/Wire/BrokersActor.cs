@@ -9,16 +9,16 @@ internal sealed class BrokersActor : ReceiveActor
     /// <summary>Messages that may wait for one connection.</summary>
     private const int WaitingMax = 10_000;
 
-    private readonly ClientSetup _setup;
-    private readonly ClientSettings _settings;
+    private readonly ConnectionFactory _connections;
     private readonly ContactList _contacts;
+    private readonly TimeSpan _requestTimeout;
     private readonly Dictionary<string, Way> _ways = new(StringComparer.Ordinal);
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private int _sessions;
 
-    public BrokersActor(ClientSetup setup, ClientSettings settings, ContactList contacts)
+    public BrokersActor(ConnectionFactory connections, ContactList contacts, TimeSpan requestTimeout)
     {
-        (_setup, _settings, _contacts) = (setup, settings, contacts);
+        (_connections, _contacts, _requestTimeout) = (connections, contacts, requestTimeout);
         Receive<ForBroker>(OnMessage);
         Receive<Connected>(OnConnected);
         Receive<NotConnected>(OnNotConnected);
@@ -51,7 +51,7 @@ internal sealed class BrokersActor : ReceiveActor
         if (!_ways.TryGetValue(message.Address, out var way))
         {
             way = _ways[message.Address] = new Way();
-            Connect(message.Address).PipeTo(
+            _connections.OpenAsync(message.Address).PipeTo(
                 Self, Self, connection => new Connected(message.Address, connection), failure => new NotConnected(message.Address, (ConnectionLostException)failure));
         }
 
@@ -71,9 +71,9 @@ internal sealed class BrokersActor : ReceiveActor
 
     private void OnConnected(Connected connected)
     {
-        var (address, setup, settings, contacts, connection) = (connected.Address, _setup, _settings, _contacts, connected.Connection);
+        var (address, connections, contacts, connection) = (connected.Address, _connections, _contacts, connected.Connection);
         var way = _ways[address];
-        way.Broker = Context.ActorOf(Props.Create(() => new BrokerActor(address, connection, setup, settings, contacts)));
+        way.Broker = Context.ActorOf(Props.Create(() => new BrokerActor(address, connection, connections, contacts)));
         foreach (var message in way.Waiting)
         {
             way.Broker.Tell(message.Message, message.Sender);
@@ -93,7 +93,7 @@ internal sealed class BrokersActor : ReceiveActor
         }
     }
 
-    private void ConnectSession(ForBroker message) => Connect(message.Address).PipeTo(
+    private void ConnectSession(ForBroker message) => _connections.OpenAsync(message.Address).PipeTo(
         Self,
         Self,
         connection => new SessionConnected(message, connection),
@@ -115,27 +115,16 @@ internal sealed class BrokersActor : ReceiveActor
         // Capture only locals: Props.Create compiles any other argument expression on every call.
         if (connected.Request.Message is OpenProducer producer)
         {
-            var timeout = _settings.RequestTimeout;
+            var timeout = _requestTimeout;
             Context.ActorOf(Props.Create(() => new ProducerSessionActor(client, connection, producer, timeout)), $"producer-{++_sessions}");
         }
         else
         {
-            var (setup, settings, address) = (_setup, _settings, connected.Request.Address);
-            Func<Task<KafkaConnection>> connect = () => ConnectAsync(setup, address, settings);
-            var silenceMax = settings.ConnectTimeout;
+            var (connections, address) = (_connections, connected.Request.Address);
+            Func<Task<KafkaConnection>> connect = () => connections.OpenAsync(address);
+            var silenceMax = connections.ConnectTimeout;
             Context.ActorOf(Props.Create(() => new ConsumerSessionActor(client, connection, connect, silenceMax)), $"consumer-{++_sessions}");
         }
-    }
-
-    private Task<KafkaConnection> Connect(string address) => ConnectAsync(_setup, address, _settings);
-
-    /// <exception cref="ConnectionLostException">The connection could not be opened.</exception>
-    public static async Task<KafkaConnection> ConnectAsync(ClientSetup setup, string address, ClientSettings settings)
-    {
-        using var patience = new CancellationTokenSource(settings.ConnectTimeout, setup.Clock);
-        var broker = BrokerAddress.ParseContactPoint(address)!;
-        return await KafkaConnection.OpenAsync(setup.Network, broker, settings.ClientId, settings.Security, patience.Token)
-            .ConfigureAwait(false);
     }
 
     private sealed class Way

@@ -7,13 +7,16 @@ namespace ActorBroker.Client.Wire;
 /// <summary>Translates <see cref="DescribeCluster"/> to a Metadata request, and its response back.</summary>
 internal static class ClusterAnswers
 {
+    /// <param name="topics">Null for all topics.</param>
+    public static MetadataRequest RequestFor(IEnumerable<string>? topics, bool mayCreate) => new()
+    {
+        Topics = topics?.Select(name => new MetadataRequest.MetadataRequestTopic { Name = name }).ToList(),
+        AllowAutoTopicCreation = mayCreate,
+    };
+
     public static async Task<ISessionReply> Describe(KafkaConnection broker, DescribeCluster request)
     {
-        var response = await broker.AskAsync<MetadataResponse>(new MetadataRequest
-        {
-            Topics = request.Topics?.Select(name => new MetadataRequest.MetadataRequestTopic { Name = name }).ToList(),
-            AllowAutoTopicCreation = request.CreateMissing,
-        }).ConfigureAwait(false);
+        var response = await broker.AskAsync<MetadataResponse>(RequestFor(request.Topics, request.CreateMissing)).ConfigureAwait(false);
         return new ClusterDescribed(
             response.ClusterId ?? "",
             new NodeId(response.ControllerId),
