@@ -11,11 +11,11 @@ public readonly record struct ControlEntry(long Offset, int Epoch);
 /// before it.
 /// </summary>
 /// <param name="StartOffset">The entries before this offset were dropped when the log start passed them.</param>
-/// <param name="Dropped">Their number.</param>
-/// <param name="Entries">The others, in log order.</param>
+/// <param name="Dropped">The number of dropped entries.</param>
+/// <param name="Entries">The remaining entries, in log order.</param>
 public sealed record ControlEntries(long StartOffset, long Dropped, ImmutableArray<ControlEntry> Entries)
 {
-    /// <summary>Every index is an offset.</summary>
+    /// <summary>No control entries: every index equals its offset.</summary>
     public static ControlEntries None { get; } = new(0, 0, []);
 
     public bool Equals(ControlEntries? other) =>

@@ -2,8 +2,8 @@ using System.Collections.Immutable;
 
 namespace ActorBroker.Raft;
 
-/// <summary>How a leader is found: a wait of random length, the question whether a vote could be won, the vote.</summary>
-/// <remarks>Source: Raft §5.2, §5.4.1; dissertation §4.2.3 (who hears a leader does not vote) and §9.6 (pre-vote).</remarks>
+/// <summary>Leader election: a randomized election timeout, then a pre-vote, then the vote.</summary>
+/// <remarks>Source: Raft §5.2, §5.4.1; dissertation §4.2.3 (leader stickiness) and §9.6 (pre-vote).</remarks>
 internal sealed class Election
 {
     private readonly RaftState _state;
@@ -18,13 +18,11 @@ internal sealed class Election
     public Election(RaftState state)
     {
         _state = state;
-        // A replica cannot know what it heard before it was restarted, so it assumes to have heard a leader just now: a leader's lease
-        // counts on that. Only who has been the sole voter ever since the group was created knows better: a sole voter that was left
-        // over may have a leader that is about to leave.
+        // A restarted replica does not know when it last had contact with a leader, so it assumes that this was just now. The leader's lease depends on that. Only a replica that has been the sole voter since the group was created can skip the timeout. One that became the sole voter by a membership change may still have a leader that is about to leave.
         StartWaiting();
         if (state.Epoch == 0)
         {
-            _sinceLeader = state.Options.ElectionTicksMin;    // it is new, so it never heard anyone
+            _sinceLeader = state.Options.ElectionTicksMin;    // a new replica has never had a leader
         }
 
         if (state.Memberships.HadNoVoterBut(state.Self) && (state.Vote is null || state.Vote == state.Self))
@@ -35,14 +33,14 @@ internal sealed class Election
 
     private bool HearsLeader => _state.Role == RaftRole.Leader || _sinceLeader < _state.Options.ElectionTicksMin;
 
-    /// <summary>The leader of this epoch is alive.</summary>
+    /// <summary>Records contact with the current leader and resets the election timeout.</summary>
     public void HeardLeader()
     {
         _sinceLeader = 0;
         StartWaiting();
     }
 
-    /// <summary>This replica gave up leading: nothing binds it to itself.</summary>
+    /// <summary>This replica has stepped down, so leader stickiness no longer withholds its vote.</summary>
     public void SteppedDown()
     {
         _sinceLeader = _state.Options.ElectionTicksMin;
@@ -57,11 +55,11 @@ internal sealed class Election
         return mayStand && _waited >= _timeout && StandNow();
     }
 
-    /// <summary>Does not wait any longer.</summary>
+    /// <summary>Starts a pre-vote without waiting for the election timeout.</summary>
     /// <returns>Whether this replica is elected.</returns>
     public bool StandNow() => _state.MayStand && _state.StartingOver is null && AskAround();
 
-    /// <summary>Stands at once, as the leader asked.</summary>
+    /// <summary>Starts an election at once and without a pre-vote, as requested by <see cref="TimeoutNow"/>.</summary>
     /// <returns>Whether this replica is elected.</returns>
     public bool StandForTransfer() => Stand(isTransfer: true);
 
@@ -70,7 +68,7 @@ internal sealed class Election
         Check.That(request.ForEpoch == (request.IsPreVote ? request.Epoch + 1 : request.Epoch));
         if (_state.Leader == request.From && (_state.IsQuiet ? request.ForEpoch : request.Epoch) > _state.Epoch)
         {
-            // The leader has stepped down. A quiesced replica waits for no heartbeat, and would not notice that otherwise.
+            // The leader has stepped down. A quiesced replica expects no heartbeats, so it would not notice otherwise.
             _state.IsQuiet = false;
             _sinceLeader = _state.Options.ElectionTicksMin;
         }
@@ -83,7 +81,7 @@ internal sealed class Election
 
         if (HearsLeader && !request.IsTransfer)
         {
-            // Not even the epoch is taken over: one that was cut off and comes back must not unseat a leader that works.
+            // Do not even adopt the epoch: a replica that returns from a network partition must not depose a working leader.
             Answer(request, isGranted: false);
             return;
         }
@@ -125,7 +123,7 @@ internal sealed class Election
         return Count();
     }
 
-    /// <summary>Goes on in a later epoch that a message told of.</summary>
+    /// <summary>Adopts a later epoch, and steps down if this replica was the leader.</summary>
     public void FollowEpoch(int epoch)
     {
         var hasLed = _state.Role == RaftRole.Leader;
@@ -181,9 +179,8 @@ internal sealed class Election
         }
     }
 
-    /// <summary>Goes one step on when the votes suffice: from the question to the vote, from the vote to the office.</summary>
-    /// <remarks>A majority that has all it ever acknowledged has, together, all that is committed. Without one, the most complete log of all voters is
-    /// the best there is.</remarks>
+    /// <summary>Advances if the votes suffice: from pre-candidate to candidate, or from candidate to leader.</summary>
+    /// <remarks>A majority of voters that still have all entries they acknowledged holds every committed entry. Without such a majority, all voters must grant their votes, which elects the most up-to-date surviving log.</remarks>
     private bool Count()
     {
         var voters = _state.Memberships.Current.Voters;
@@ -208,7 +205,7 @@ internal sealed class Election
         return true;
     }
 
-    /// <summary>True for one of two rivals: the one with the more complete log, or else with the lower node id.</summary>
+    /// <summary>True for exactly one of two rival candidates: the one with the more up-to-date log, or else the lower node ID.</summary>
     private bool Outranks(VoteRequest rival) =>
         (_state.Log.LastEpoch, _state.Log.End, rival.From.Node).CompareTo((rival.LastEpoch, rival.EndOffset, _state.Self.Node)) > 0;
 

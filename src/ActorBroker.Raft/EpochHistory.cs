@@ -2,21 +2,17 @@ using System.Collections.Immutable;
 
 namespace ActorBroker.Raft;
 
-/// <summary>The first record that an epoch wrote into a log.</summary>
+/// <summary>The offset of an epoch's first record in a log.</summary>
 public readonly record struct EpochStart(int Epoch, long StartOffset);
 
-/// <summary>Where the records of an epoch end; exclusive.</summary>
+/// <summary>The exclusive end offset of an epoch's records.</summary>
 public readonly record struct EpochEnd(int Epoch, long EndOffset);
 
-/// <summary>
-/// Which epoch wrote which part of a log. Two logs that both have records of an epoch are the same up to the end of that epoch in the
-/// shorter one, so their histories show where they diverge.
-/// </summary>
-/// <remarks>Source: Kafka's leader epochs (KIP-101, KIP-595), Raft §5.3. Both numbers rise strictly from entry to entry. The first entry may
-/// begin before the log does: the epoch of the record just before the log's start is always known.</remarks>
+/// <summary>Maps the ranges of a log to the epochs (Raft's terms) that wrote them. Two logs that both have records of an epoch are identical up to the earlier of that epoch's two ends, so their histories show where they diverge.</summary>
+/// <remarks>Source: Kafka's leader epochs (KIP-101, KIP-595), Raft §5.3. Epochs and offsets both increase strictly from entry to entry. The first entry may start before the log does, because the epoch of the record just before the log start is always known.</remarks>
 public sealed class EpochHistory
 {
-    /// <summary>The epoch of a record that is not there.</summary>
+    /// <summary>The epoch of a record that does not exist or is unknown.</summary>
     public const int None = -1;
 
     private readonly List<EpochStart> _entries;
@@ -48,9 +44,8 @@ public sealed class EpochHistory
     /// <summary>Epoch of the record just before an offset; <see cref="None"/> before offset 0.</summary>
     public int EpochBefore(long offset) => EpochAt(offset - 1);
 
-    /// <summary>The latest epoch not above <paramref name="epoch"/> among the records before <paramref name="end"/>, and where it ends among
-    /// them.</summary>
-    /// <returns><see cref="None"/> when none of those records is known to be of such an epoch.</returns>
+    /// <summary>Among the records before <paramref name="end"/>, finds the latest epoch up to <paramref name="epoch"/> and its end offset.</summary>
+    /// <returns>The epoch <see cref="None"/> if none of those records is known to have such an epoch.</returns>
     public EpochEnd EndOf(int epoch, long end)
     {
         var index = IndexAt(end - 1);
@@ -63,7 +58,7 @@ public sealed class EpochHistory
         return new EpochEnd(index < 0 ? None : _entries[index].Epoch, limit);
     }
 
-    /// <summary>Takes note of records of an epoch that begin at an offset, which is the log's end.</summary>
+    /// <summary>Registers records of an epoch that are appended at the log end offset.</summary>
     public void Append(int epoch, long startOffset)
     {
         Check.That(epoch >= LastEpoch);
@@ -74,7 +69,7 @@ public sealed class EpochHistory
         }
     }
 
-    /// <summary>Forgets epochs that begin at or after <paramref name="end"/>.</summary>
+    /// <summary>Removes the epochs that start at or after <paramref name="end"/>.</summary>
     public void TruncateTo(long end)
     {
         while (_entries.Count > 0 && _entries[^1].StartOffset >= end)
@@ -83,7 +78,7 @@ public sealed class EpochHistory
         }
     }
 
-    /// <summary>Forgets epochs that ended before the record in front of <paramref name="start"/>.</summary>
+    /// <summary>Removes the epochs that ended before the record that precedes <paramref name="start"/>.</summary>
     public void DropBefore(long start)
     {
         var covering = IndexAt(start - 1);
@@ -93,7 +88,7 @@ public sealed class EpochHistory
         }
     }
 
-    /// <summary>Becomes the history of another log.</summary>
+    /// <summary>Replaces all entries with the history of another log.</summary>
     public void Replace(IEnumerable<EpochStart> entries)
     {
         var others = new EpochHistory(entries);
@@ -101,7 +96,7 @@ public sealed class EpochHistory
         _entries.AddRange(others._entries);
     }
 
-    /// <summary>The entries that say something about records before <paramref name="end"/>.</summary>
+    /// <summary>The entries that cover records before <paramref name="end"/>.</summary>
     public ImmutableArray<EpochStart> Before(long end) => [.. _entries.TakeWhile(entry => entry.StartOffset < end)];
 
     private int IndexAt(long offset)

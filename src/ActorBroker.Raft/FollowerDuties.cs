@@ -1,7 +1,7 @@
 namespace ActorBroker.Raft;
 
-/// <summary>What a follower or learner does with its leader's requests: takes records, cuts off what the leader has not, begins anew.</summary>
-/// <remarks>Source: Raft §5.3, with epoch histories in place of single steps back (KIP-595).</remarks>
+/// <summary>Handles the leader's requests on a follower or learner: appends entries, truncates a conflicting suffix, or resets the log.</summary>
+/// <remarks>Source: Raft §5.3. Epoch histories replace backtracking by single entries (KIP-595).</remarks>
 internal sealed class FollowerDuties(RaftState state, Election election)
 {
     private InstallRequest? _install;
@@ -9,7 +9,7 @@ internal sealed class FollowerDuties(RaftState state, Election election)
     private long _leaderStart;
     private long _acknowledged;
 
-    /// <summary>Takes records or a heartbeat of this epoch.</summary>
+    /// <summary>Handles entries or a heartbeat of the current epoch (AppendEntries in the paper).</summary>
     public void OnAppend(AppendRequest request)
     {
         Check.That(request.FromOffset >= 0 && request.EndOffset >= request.FromOffset);
@@ -53,7 +53,7 @@ internal sealed class FollowerDuties(RaftState state, Election election)
         }
     }
 
-    /// <summary>The leader does not have what this log needs next.</summary>
+    /// <summary>Handles the leader's request to reset the log, sent when it has deleted the entries that this replica needs next.</summary>
     public void OnInstall(InstallRequest request)
     {
         Check.That(request.StartOffset > 0 && request.Epochs.Length > 0);
@@ -72,7 +72,7 @@ internal sealed class FollowerDuties(RaftState state, Election election)
 
         if (start <= state.Log.Commit || (start <= state.Log.End && AgreesBefore(start, request.Epochs[^1].Epoch)))
         {
-            // Nothing is missing here. What is behind the start may count in a commit, so it must stay.
+            // This log has every entry before the start. Later entries may have been counted toward a commit, so they must be kept.
             state.MatchedTo(start);
             state.CommitTo(start);
             AnswerMatched(start);
@@ -89,7 +89,7 @@ internal sealed class FollowerDuties(RaftState state, Election election)
         Answer(AppendOutcome.StartingOver, start, start);
     }
 
-    /// <summary>The log has begun anew.</summary>
+    /// <summary>Completes a log reset.</summary>
     public void OnStartedOver(long startOffset)
     {
         Check.That(_install is not null && state.StartingOver?.FirstRecord == startOffset);
@@ -110,7 +110,7 @@ internal sealed class FollowerDuties(RaftState state, Election election)
         state.GiveUpStartOver();
     }
 
-    /// <summary>More is durable: the leader may count it.</summary>
+    /// <summary>Acknowledges newly durable entries to the leader.</summary>
     public void OnDurable()
     {
         if (state.Leader is not null && _install is null && Acknowledgeable > _acknowledged)
@@ -119,7 +119,7 @@ internal sealed class FollowerDuties(RaftState state, Election election)
         }
     }
 
-    /// <summary>Tells the sender that its epoch is over.</summary>
+    /// <summary>Rejects a request from a stale epoch, so that its sender learns the current one.</summary>
     public void RefuseOld(RaftMessage message)
     {
         switch (message)
@@ -131,12 +131,11 @@ internal sealed class FollowerDuties(RaftState state, Election election)
                 Refuse(install, install.StartOffset);
                 break;
             default:
-                break;    // an answer, or a hand-over, that nobody waits for any more
+                break;    // a stale response or TimeoutNow needs no reply
         }
     }
 
-    /// <summary>This replica has all that its leader has, and the caller would tell if that were lost. A tail that the leader never had may stay until there are
-    /// new records.</summary>
+    /// <summary>Whether this replica has committed the leader's whole log, and can rely on the caller to report the loss of the leader. An uncommitted suffix that the leader never had may remain until new entries arrive.</summary>
     private bool CanRest(AppendRequest request) =>
         request.Commit == request.EndOffset && state.Log.Commit == request.EndOffset && !state.Power.MayLackTail && !state.IsLost(request.From);
 
@@ -157,7 +156,7 @@ internal sealed class FollowerDuties(RaftState state, Election election)
         }
 
         state.Rest(request.From);
-        state.IsQuiet &= sentAt < _heardSentAt;    // one that was overtaken by the last one does not end quiet
+        state.IsQuiet &= sentAt < _heardSentAt;    // a request that the final heartbeat overtook does not end quiescence
         _heardSentAt = Math.Max(_heardSentAt, sentAt);
         election.HeardLeader();
         state.FollowLoss(lossEpoch);
@@ -167,7 +166,7 @@ internal sealed class FollowerDuties(RaftState state, Election election)
     private bool AgreesBefore(long offset, int epoch) =>
         state.Log.Epochs.EpochBefore(offset) == epoch;
 
-    /// <summary>Appends what is not here yet, after cutting off what the leader has otherwise.</summary>
+    /// <summary>Truncates any conflicting suffix, then appends the entries that this log lacks.</summary>
     private bool TakeEntries(AppendRequest request)
     {
         var from = EndOfSame(request);
@@ -214,7 +213,7 @@ internal sealed class FollowerDuties(RaftState state, Election election)
         return true;
     }
 
-    /// <summary>Up to where this log has what the request brings. A request that was overtaken must not cut off what came after it.</summary>
+    /// <summary>The index up to which this log already has the request's entries. A reordered request must not truncate later entries.</summary>
     private long EndOfSame(AppendRequest request)
     {
         var known = Math.Min(Math.Max(request.FromOffset, state.Log.Commit), request.EndOffset);
@@ -227,8 +226,7 @@ internal sealed class FollowerDuties(RaftState state, Election election)
         return Math.Min(same.EndOffset, request.EndOffset);
     }
 
-    /// <summary>Whether following this leader would change what is committed here. The leader of a later epoch has all that is committed, so
-    /// then someone broke a promise.</summary>
+    /// <summary>Describes how the request conflicts with committed entries, or returns null. By leader completeness, the leader has every committed entry, so a conflict is a safety violation.</summary>
     private string? FindBrokenCommit(AppendRequest request)
     {
         var (log, from) = (state.Log, request.FromOffset);
@@ -274,7 +272,7 @@ internal sealed class FollowerDuties(RaftState state, Election election)
         Answer(AppendOutcome.Matched, requestOffset, _acknowledged);
     }
 
-    /// <summary>The latest point where the logs may agree, as far as this side can tell: what is committed here is the same there.</summary>
+    /// <summary>Responds with the highest index up to which the logs may match. It is at least the commit index, because the leader has every committed entry.</summary>
     private void AnswerDiverged(AppendRequest request)
     {
         var log = state.Log;
@@ -291,7 +289,7 @@ internal sealed class FollowerDuties(RaftState state, Election election)
         state.Send(new AppendResponse(state.Self, state.Leader.Value, state.Epoch, outcome, requestOffset, endOffset, hint, _heardSentAt, state.Power.Cuts, state.IsQuiet));
     }
 
-    /// <summary>Without the request's tick: it was counted in an earlier life of the sender, who may lead again by now.</summary>
+    /// <summary>Does not echo the request's tick: it may be from before a restart of the sender, which may be the leader again by now.</summary>
     private void Refuse(RaftMessage message, long requestOffset) =>
         state.Send(new AppendResponse(state.Self, message.From, state.Epoch, AppendOutcome.OldEpoch, requestOffset, 0, EpochHistory.None, SentAt: -1, state.Power.Cuts));
 }

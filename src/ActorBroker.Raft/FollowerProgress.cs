@@ -1,6 +1,6 @@
 namespace ActorBroker.Raft;
 
-/// <summary>What a leader knows of one follower or learner, and how much it has sent ahead.</summary>
+/// <summary>The leader's replication state for one follower or learner, including its appends in flight.</summary>
 internal sealed class FollowerProgress(ReplicaId id, long next, long now)
 {
     private readonly Queue<(long EndOffset, int Bytes)> _inFlight = new();
@@ -13,28 +13,28 @@ internal sealed class FollowerProgress(ReplicaId id, long next, long now)
 
     public ProgressState State { get; private set; } = ProgressState.Probe;
 
-    /// <summary>Durable there, and the same, before here.</summary>
+    /// <summary>The follower's log is durable and matches the leader's before this index (matchIndex in the paper, but exclusive).</summary>
     public long MatchEnd { get; private set; }
 
-    /// <summary>What it gets next.</summary>
+    /// <summary>The index of the next entry to send (nextIndex in the paper).</summary>
     public long Next { get; private set; } = next;
 
-    /// <summary>The leader's tick when it was heard last.</summary>
+    /// <summary>The leader's tick when the follower's last response arrived.</summary>
     public long HeardAt { get; private set; } = now;
 
-    /// <summary>The leader's tick when the latest request was sent that it answered.</summary>
+    /// <summary>The leader's tick when it sent the latest request that the follower has responded to.</summary>
     public long AnsweredAt { get; private set; } = -1;
 
-    /// <summary>Its last power cut, when it has all again that it may have acknowledged before; else 0.</summary>
+    /// <summary>The follower's power-loss count, once it has recovered all entries that it may have acknowledged before; otherwise 0.</summary>
     public int RegainedAfter => MatchEnd >= _acknowledgedMax ? _powerCuts : 0;
 
-    /// <summary>It does not wait for another heartbeat, by its last answer.</summary>
+    /// <summary>Whether the follower reported in its last response that it is quiesced.</summary>
     public bool IsQuiet { get; set; }
 
-    /// <summary>The caller reads for it.</summary>
+    /// <summary>Whether the caller is reading entries for this follower.</summary>
     public bool IsReading => _readId >= 0;
 
-    /// <summary>Where the present read begins.</summary>
+    /// <summary>The index at which the current read starts.</summary>
     public long ReadFrom { get; private set; }
 
     public void Heard(long now, long sentAt)
@@ -43,11 +43,11 @@ internal sealed class FollowerProgress(ReplicaId id, long next, long now)
         (HeardAt, AnsweredAt) = (now, Math.Max(AnsweredAt, sentAt));
     }
 
-    /// <summary>Takes note of a power cut: what was acknowledged before it may be gone.</summary>
-    /// <param name="powerCuts">As an answer tells.</param>
-    /// <param name="end">Of the leader's log. The follower cannot have acknowledged more in this epoch, and the leader has what was committed earlier.</param>
-    /// <returns>False when the answer is from before a power cut that is known.</returns>
-    public bool StandsBy(int powerCuts, long end)
+    /// <summary>Resets the progress if the follower reports a new power loss, because entries that it acknowledged earlier may be lost.</summary>
+    /// <param name="powerCuts">The power-loss count in a response.</param>
+    /// <param name="end">The leader's log end. The follower cannot have acknowledged more in this epoch, and the leader has all entries committed in earlier epochs.</param>
+    /// <returns>False if the response predates a known power loss and must be ignored.</returns>
+    public bool ObservePowerCuts(int powerCuts, long end)
     {
         if (powerCuts > _powerCuts)
         {
@@ -74,8 +74,7 @@ internal sealed class FollowerProgress(ReplicaId id, long next, long now)
         Check.That(_bytesInFlight >= 0);
     }
 
-    /// <param name="readId">Told again by <see cref="EndRead"/>. An offset would not do: what was read for an earlier leadership may be
-    /// other records by now.</param>
+    /// <param name="readId">Identifies the read until <see cref="EndRead"/>. An offset would be ambiguous: a read from an earlier leadership may return records that have since been replaced.</param>
     public void BeginRead(long readId)
     {
         Check.That(State == ProgressState.Replicate);

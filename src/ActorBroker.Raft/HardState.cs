@@ -3,10 +3,10 @@ using System.Collections.Immutable;
 namespace ActorBroker.Raft;
 
 /// <summary>The state that a replica must persist besides its log. It is small and rarely changes.</summary>
-/// <param name="Epoch">The latest epoch it took part in.</param>
+/// <param name="Epoch">The latest epoch that the replica has seen (currentTerm in the paper).</param>
 /// <param name="Vote">The candidate that it voted for in that epoch, or null.</param>
-/// <param name="CommitHint">Every entry before this index was committed and durable here. May be old.</param>
-/// <param name="Memberships">Rising by offset; the last whose entry is in the log is in force.</param>
+/// <param name="CommitHint">Every entry before this index was committed and durable on this replica. May be stale.</param>
+/// <param name="Memberships">In ascending order of index. The last one whose entry is in the log is in effect.</param>
 /// <param name="StartingOver">A pending log reset, with the membership that applies if the reset completed.</param>
 /// <param name="Power">Tracks possible data loss from power failures.</param>
 public sealed record HardState(
@@ -16,15 +16,13 @@ public sealed record HardState(
     public ControlEntries Controls { get; init; } = ControlEntries.None;
 
     /// <summary>The state of a replica that has just been created.</summary>
-    /// <param name="membership">The group as it is created; for a learner that joins later, any membership of the group that is known:
-    /// the leader tells the one in force.</param>
+    /// <param name="membership">The group's initial membership. A learner that joins later may pass any known membership of the group, because the leader sends it the current one.</param>
     public static HardState New(Membership membership) => new(0, null, 0, [MembershipAt.Initial(membership)]);
 
-    /// <summary>The state of each first replica of a group that is created with its first leader: as if all had voted for it. That one makes it
-    /// durable and calls <see cref="RaftCore.LeadOn"/>.</summary>
-    /// <param name="membership">The group as it is created.</param>
+    /// <summary>The state of each initial replica of a group with an appointed first leader, as if all had voted for that leader. The leader persists it and calls <see cref="RaftCore.LeadOn"/>.</summary>
+    /// <param name="membership">The group's initial membership.</param>
     /// <param name="epoch">The group's first epoch. At least 1, because epoch 0 never has a leader.</param>
-    /// <param name="leader">The same for all, one of the voters.</param>
+    /// <param name="leader">One of the voters, the same on all replicas.</param>
     public static HardState Appointed(Membership membership, int epoch, ReplicaId leader)
     {
         Check.That(epoch > 0 && membership.IsVoter(leader));
@@ -35,7 +33,7 @@ public sealed record HardState(
     /// The state of an initial replica with no history, which either never ran or lost its log and state; the two cases are
     /// indistinguishable. As after a power loss, its vote is not trusted until it catches up.
     /// </summary>
-    /// <param name="membership">The group as it was created, and as it still is.</param>
+    /// <param name="membership">The group's initial membership, which must still be in effect.</param>
     /// <param name="epoch">The latest epoch with an elected leader. At least 1, because the replica may have followed a leader.</param>
     /// <param name="cuts">A power-loss count higher than any that the replica can have reported.</param>
     public static HardState WithoutPast(Membership membership, int epoch, int cuts)
@@ -44,10 +42,10 @@ public sealed record HardState(
         return New(membership) with { Epoch = epoch, Power = new PowerLoss(cuts, MayLackTail: true, 0) };
     }
 
-    /// <summary>The state of a replica that has lost its log, and begins with an empty one: a power cut that took all of it.</summary>
+    /// <summary>The state of a replica that has lost its log and restarts with an empty one. This is treated as a power loss.</summary>
     public HardState WithoutLog() => this with { Power = Power with { Cuts = checked(Power.Cuts + 1), MayLackTail = true } };
 
-    /// <summary>It knows the group as it was before the first record, and needs no log to take part.</summary>
+    /// <summary>Whether the replica knows the group's initial membership, and can therefore participate without a log.</summary>
     public bool KnowsFirstMembers => Memberships[0].Offset < 0;
 
     /// <summary>
@@ -68,8 +66,8 @@ public sealed record HardState(
     public HardState AcceptLoss() => this with { Power = Power with { MayLackTail = false, Epoch = checked(Epoch + 1) } };
 }
 
-/// <summary>An index before which everything is committed and held elsewhere (in a snapshot, or no more at all).</summary>
-/// <param name="Membership">In force for the record before <paramref name="StartOffset"/>.</param>
+/// <summary>The index at which a log is reset. All earlier entries are committed, and are either in a snapshot or deleted.</summary>
+/// <param name="Membership">The membership in effect at the record before <paramref name="StartOffset"/>.</param>
 public sealed record StartOverPoint(long StartOffset, MembershipAt Membership)
 {
     /// <summary>The number of entries before that index that take no offset.</summary>

@@ -1,6 +1,6 @@
 namespace ActorBroker.Raft;
 
-/// <summary>What became of a proposal.</summary>
+/// <summary>The outcome of a proposal.</summary>
 public enum ProposeOutcome
 {
     Accepted,
@@ -10,11 +10,11 @@ public enum ProposeOutcome
     Transferring,
 }
 
-/// <summary>Answers a proposal.</summary>
-/// <param name="BaseOffset">Offset of its first record; committed once a <see cref="CommitMoved"/> passes its last, in this epoch.</param>
+/// <summary>The result of a proposal.</summary>
+/// <param name="BaseOffset">The offset of its first record. The proposal is committed once a <see cref="CommitMoved"/> in this epoch passes its last record.</param>
 public readonly record struct ProposeResult(ProposeOutcome Outcome, long BaseOffset, int Epoch);
 
-/// <summary>One leader's time in office, from election to the end of its epoch.</summary>
+/// <summary>The leader role, from election to stepping down: proposals, the commit rule, membership changes and the lease.</summary>
 /// <remarks>Source: Raft §5.4.2, §6.4 and dissertation §4.1, §6.2 (check-quorum).</remarks>
 internal sealed class Leadership
 {
@@ -39,7 +39,7 @@ internal sealed class Leadership
 
     public bool TakesProposals => !_transfer.IsUnderWay;
 
-    /// <summary>Takes office. Only a tail that is not known to be committed needs an entry of this epoch behind it.</summary>
+    /// <summary>Becomes leader after an election. A no-op is appended only if the log has entries that are not known to be committed.</summary>
     public void Begin()
     {
         Check.That(_state.Role == RaftRole.Candidate && _state.MayStand);
@@ -47,12 +47,12 @@ internal sealed class Leadership
         _replication.Heartbeat();
     }
 
-    /// <summary>Takes office in the epoch of the stored vote, without an election.</summary>
+    /// <summary>Becomes leader in the epoch of the stored vote, without an election.</summary>
     public void Resume()
     {
         var isAlone = _state.Memberships.Current.Voters.Length == 1;
         Check.That(_state.IsUntouched && _state.Vote == _state.Self && _state.IsVoter && _state.StartingOver is null && !_state.Power.MayLackTail);
-        Check.That(isAlone || _state.Log.LastEpoch < _state.Epoch);    // whoever has voters beside it has not led yet
+        Check.That(isAlone || _state.Log.LastEpoch < _state.Epoch);    // with other voters, it must not have led this epoch before
         TakeOffice(isFirstLife: !isAlone);
         if (!isAlone && _state.Log.End == 0)
         {
@@ -66,7 +66,7 @@ internal sealed class Leadership
         }
     }
 
-    /// <summary>Takes over from a discarded core of this process. Its ticks go on, so responses can still confirm leadership.</summary>
+    /// <summary>Takes over from a discarded core of this process. The tick count continues, so responses can still confirm leadership.</summary>
     public void ResumeAfter(long ticks)
     {
         Check.That(_state.IsUntouched && _state.Vote == _state.Self && _state.IsVoter);
@@ -85,7 +85,7 @@ internal sealed class Leadership
         _state.SetRole(RaftRole.Leader, _state.Self);
         if (_state.Memberships.HadNoVoterBut(_state.Self))
         {
-            // Nobody was or will be elected without this replica's vote, so nobody has a record that could replace one that is here.
+            // No leader was or will be elected without this replica's vote, so no other log has an entry that could overwrite one of these.
             _state.CommitTo(_state.Log.Durable);
         }
 
@@ -114,13 +114,13 @@ internal sealed class Leadership
         }
     }
 
-    /// <summary>The group is no longer quiet, or will not be soon.</summary>
+    /// <summary>Ends quiescence, or restarts the idle time that leads to it.</summary>
     public void Wake()
     {
         _quietness.Begin();
         if (_state.IsQuiet)
         {
-            // Nobody knows how long it was: answers to what was sent before count neither for the lease nor against this leader.
+            // No ticks were counted while quiesced. Responses to earlier requests must not extend the lease, and check-quorum starts from now.
             _awakeSince = ++_state.Now;
             _state.IsQuiet = false;
         }
@@ -166,7 +166,7 @@ internal sealed class Leadership
         AdvanceCommit();
         if (_state.Role != RaftRole.Leader)
         {
-            return;    // it has left
+            return;    // the leader's own removal was committed
         }
 
         if (!_state.IsQuiet)
@@ -179,19 +179,19 @@ internal sealed class Leadership
         }
     }
 
-    /// <summary>This replica's own log, or another's, is durable further on.</summary>
+    /// <summary>Advances the commit index to what a majority holds durably, provided that the last such entry is of the current epoch (§5.4.2).</summary>
     public void AdvanceCommit()
     {
         var end = ReachedByMajority();
-        var isOwn = _state.Log.Epochs.EpochBefore(end) == _state.Epoch;
-        if (end > _state.Log.Commit && isOwn)
+        var isCurrentEpoch = _state.Log.Epochs.EpochBefore(end) == _state.Epoch;
+        if (end > _state.Log.Commit && isCurrentEpoch)
         {
             _state.CommitTo(end);
         }
 
         if (!_state.IsVoter && _state.Memberships.InForce.Offset < _state.Log.Commit)
         {
-            // Removed, and that is committed. The others hear of it, and one of them need not wait for silence.
+            // The leader's removal is committed. Announce the commit, and let a voter campaign without waiting for an election timeout.
             _replication.Heartbeat();
             _transfer.LeaveToAnyone();
             StepDown();
@@ -214,7 +214,7 @@ internal sealed class Leadership
             return ChangeOutcome.ChangePending;
         }
 
-        // Else a change of an earlier leader, unknown here, could still make a majority that shares nobody with this one's.
+        // Commit an entry of this epoch first. Otherwise an earlier leader's change, unknown here, could still form a majority that is disjoint from this one's.
         if (_state.Log.Commit <= _epochStart)
         {
             if (_state.Log.End == _epochStart)
@@ -250,8 +250,7 @@ internal sealed class Leadership
         return _transfer.Start(target);
     }
 
-    /// <summary>For how many ticks no other leader can have been elected; 0 when that is not known, or when an earlier leader may have committed
-    /// more than is known here.</summary>
+    /// <summary>The number of ticks during which no other leader can be elected. 0 if that is unknown, or if an earlier leader may have committed more than this one knows.</summary>
     public long LeaseTicks()
     {
         if (_state.IsQuiet || _transfer.HasSentInEpoch || _state.Log.Commit < _epochStart)
@@ -263,11 +262,11 @@ internal sealed class Leadership
         return answered < _awakeSince ? 0 : Math.Max(0, answered + _state.Options.ElectionTicksMin - _state.Options.LeaseMarginTicks - _state.Now);
     }
 
-    /// <summary>A majority has answered what was sent after this tick. One that resumed its office cannot tell, see <see cref="Replication.Begin"/>, and says yes.</summary>
+    /// <summary>Whether a majority has responded to requests sent after this tick. Always true for a leader that resumed its epoch after a restart, which cannot tell; see <see cref="Replication.Begin"/>.</summary>
     public bool HasLedSince(long tick) =>
         !_replication.IsFirstLife || Quorum.Reached(OfVoters(static follower => follower.AnsweredAt, long.MaxValue)) > tick;
 
-    /// <summary>Everything before it is durable on so many voters.</summary>
+    /// <summary>The index before which all entries are durable on the given number of voters.</summary>
     public long EndHeldBy(int voters)
     {
         var ends = Ends();
@@ -305,7 +304,7 @@ internal sealed class Leadership
         }
     }
 
-    /// <summary>Near the end, and past the record by which it knows that it is a member.</summary>
+    /// <summary>Whether the learner is responsive, is near the log end, and has the membership entry that makes it a member.</summary>
     private bool IsCaughtUp(ReplicaId learner) =>
         _replication.Find(learner) is { State: ProgressState.Replicate } follower
         && _state.Now - follower.HeardAt < _state.Options.ElectionTicksMin
@@ -319,7 +318,7 @@ internal sealed class Leadership
     private Span<long> Ends() =>
         OfVoters(static follower => follower.MatchEnd, _state.Log.Durable);
 
-    /// <summary>One value for each voter, in a buffer that the next call uses again.</summary>
+    /// <summary>One value for each voter, in a buffer that the next call reuses.</summary>
     private Span<long> OfVoters(Func<FollowerProgress, long> value, long own)
     {
         var voters = _state.Memberships.Current.Voters;

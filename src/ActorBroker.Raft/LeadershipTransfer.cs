@@ -3,7 +3,7 @@ namespace ActorBroker.Raft;
 /// <summary>The result of a leadership transfer request.</summary>
 public enum TransferOutcome
 {
-    /// <summary>No proposals are taken until the target leads, or <see cref="TransferAborted"/> says that it did not work.</summary>
+    /// <summary>Proposals are rejected until the target leads or <see cref="TransferAborted"/> is emitted.</summary>
     Accepted,
     NotLeader,
 
@@ -14,8 +14,8 @@ public enum TransferOutcome
     Transferring,
 }
 
-/// <summary>How a leader hands over: takes no more proposals, waits until all is committed and the target has it, tells the target to stand.</summary>
-/// <remarks>Source: Raft dissertation §3.10. The target then knows that its whole log is committed, and needs no entry of its own.</remarks>
+/// <summary>Leadership transfer: the leader rejects proposals, waits until its whole log is committed and on the target, and sends <see cref="TimeoutNow"/>.</summary>
+/// <remarks>Source: Raft dissertation §3.10. The target then knows that its whole log is committed, so it needs no no-op.</remarks>
 internal sealed class LeadershipTransfer(RaftState state, Replication replication)
 {
     private ReplicaId? _target;
@@ -24,7 +24,7 @@ internal sealed class LeadershipTransfer(RaftState state, Replication replicatio
 
     public bool IsUnderWay => _target is not null;
 
-    /// <summary>In this epoch somebody was told to stand, and may do so at any time: whoever voted for this leader may vote again.</summary>
+    /// <summary>Whether a <see cref="TimeoutNow"/> was sent in this epoch. Its target may campaign at any time, and voters ignore leader stickiness for it, so the lease is void.</summary>
     public bool HasSentInEpoch { get; private set; }
 
     public void BeginEpoch() => (_target, HasSentInEpoch) = (null, false);
@@ -57,7 +57,7 @@ internal sealed class LeadershipTransfer(RaftState state, Replication replicatio
         }
     }
 
-    /// <summary>The target, or the commit, may have come to the log's end.</summary>
+    /// <summary>Sends <see cref="TimeoutNow"/> once both the target and the commit index have reached the log end.</summary>
     public void SendWhenReady()
     {
         if (_target is { } target && !_isSent && replication.Find(target) is { } follower
@@ -68,7 +68,7 @@ internal sealed class LeadershipTransfer(RaftState state, Replication replicatio
         }
     }
 
-    /// <summary>Asks the fittest voter to stand, without waiting for it: this replica leaves.</summary>
+    /// <summary>For a removed leader: sends <see cref="TimeoutNow"/> to the most up-to-date voter, without waiting for it to catch up.</summary>
     public void LeaveToAnyone()
     {
         var fittest = replication.Followers.Where(follower => state.Memberships.Current.IsVoter(follower.Id)).MaxBy(follower => follower.MatchEnd);

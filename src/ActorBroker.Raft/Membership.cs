@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace ActorBroker.Raft;
 
-/// <summary>Who belongs to a group: voters make majorities, learners only receive. Both sorted, disjoint; at least one voter.</summary>
+/// <summary>A group's members (the configuration, in the paper). Voters form majorities; learners only replicate. The lists are sorted and disjoint, with at least one voter.</summary>
 public sealed record Membership
 {
     public Membership(IEnumerable<ReplicaId> voters, IEnumerable<ReplicaId>? learners = null)
@@ -31,17 +31,19 @@ public sealed record Membership
     public override string ToString() => Learners.Length == 0 ? string.Join(',', Voters) : $"{string.Join(',', Voters)} +{string.Join(',', Learners)}";
 
     /// <summary>The membership after a change.</summary>
-    /// <returns>Null when the change does not fit this membership; <paramref name="refusal"/> says why.</returns>
+    /// <returns>Null if the change is invalid for this membership; <paramref name="refusal"/> gives the reason.</returns>
     public Membership? With(MembershipChange change, out ChangeOutcome refusal)
     {
         var replica = change.Replica;
         refusal = change.Kind switch
         {
             ChangeKind.AddLearner => Contains(replica) ? ChangeOutcome.AlreadyMember : ChangeOutcome.Accepted,
-            ChangeKind.Promote => IsVoter(replica) ? ChangeOutcome.AlreadyMember : IsLearner(replica) ? ChangeOutcome.Accepted : ChangeOutcome.UnknownReplica,
-            ChangeKind.Demote => !IsVoter(replica) ? ChangeOutcome.UnknownReplica : Voters.Length == 1 ? ChangeOutcome.LastVoter : ChangeOutcome.Accepted,
-            ChangeKind.Remove => !Contains(replica) ? ChangeOutcome.UnknownReplica
-                : IsVoter(replica) && Voters.Length == 1 ? ChangeOutcome.LastVoter : ChangeOutcome.Accepted,
+            ChangeKind.Promote when IsVoter(replica) => ChangeOutcome.AlreadyMember,
+            ChangeKind.Promote => IsLearner(replica) ? ChangeOutcome.Accepted : ChangeOutcome.UnknownReplica,
+            ChangeKind.Demote when !IsVoter(replica) => ChangeOutcome.UnknownReplica,
+            ChangeKind.Demote => Voters.Length == 1 ? ChangeOutcome.LastVoter : ChangeOutcome.Accepted,
+            ChangeKind.Remove when !Contains(replica) => ChangeOutcome.UnknownReplica,
+            ChangeKind.Remove => IsVoter(replica) && Voters.Length == 1 ? ChangeOutcome.LastVoter : ChangeOutcome.Accepted,
         };
         if (refusal != ChangeOutcome.Accepted)
         {
@@ -58,16 +60,16 @@ public sealed record Membership
     }
 }
 
-/// <summary>A membership and the entry that brought it.</summary>
-/// <param name="Offset">The entry's index; −1 for what the group was created with.</param>
-/// <param name="Epoch">The entry's epoch. Together with the index it tells this entry from every other.</param>
+/// <summary>A membership and the log entry that contains it.</summary>
+/// <param name="Offset">The entry's index; −1 for the initial membership.</param>
+/// <param name="Epoch">The entry's epoch. Index and epoch together identify an entry.</param>
 public sealed record MembershipAt(long Offset, int Epoch, Membership Membership)
 {
     /// <summary>The membership that a group is created with; the same for each of its first replicas.</summary>
     public static MembershipAt Initial(Membership membership) => new(-1, EpochHistory.None, membership);
 }
 
-/// <summary>One replica's place in the group changes. Voters change by one, so that two majorities always share a replica.</summary>
+/// <summary>A single-server membership change. At most one voter changes, so the old and new majorities always overlap.</summary>
 public readonly record struct MembershipChange(ChangeKind Kind, ReplicaId Replica);
 
 public enum ChangeKind
@@ -81,24 +83,24 @@ public enum ChangeKind
     /// <summary>A voter becomes a learner.</summary>
     Demote,
 
-    /// <summary>A voter or learner leaves. A leader may remove itself: it leads until that is committed.</summary>
+    /// <summary>Removes a voter or learner. A leader may remove itself, and then leads until the change is committed.</summary>
     Remove,
 }
 
-/// <summary>What became of a requested change.</summary>
+/// <summary>The outcome of a requested membership change.</summary>
 public enum ChangeOutcome
 {
-    /// <summary>The entry is appended and its membership is in force here. Done when it is committed.</summary>
+    /// <summary>The entry is appended, and its membership is in effect on the leader. The change is complete once the entry is committed.</summary>
     Accepted,
     NotLeader,
 
     /// <summary>A leadership transfer is in progress; retry on the next leader.</summary>
     Transferring,
 
-    /// <summary>The change before it is not committed yet: try again when it is.</summary>
+    /// <summary>The previous change is not committed yet; retry when it is.</summary>
     ChangePending,
 
-    /// <summary>The leader has committed nothing in its own epoch yet. It has appended an entry to do so: try again when that is committed.</summary>
+    /// <summary>The leader has not yet committed an entry of its own epoch. It has appended one; retry when that is committed.</summary>
     EpochNotCommitted,
     AlreadyMember,
     UnknownReplica,

@@ -2,14 +2,13 @@ using System.Collections.Immutable;
 
 namespace ActorBroker.Raft;
 
-/// <summary>The memberships that the log's entries brought, back to the one in force at the log's start. The last one is in force, committed
-/// or not (Raft dissertation §4.1).</summary>
+/// <summary>The memberships in the log, back to the one in effect at the log start. The last one is in effect whether or not it is committed (Raft dissertation §4.1).</summary>
 internal sealed class MembershipHistory
 {
     private readonly List<MembershipAt> _entries;
 
-    /// <param name="stored">What was made durable, with entries whose records the log has not or no more.</param>
-    /// <param name="log">The recovered log, which decides.</param>
+    /// <param name="stored">The persisted memberships. Their entries may have been truncated, or may never have reached the log.</param>
+    /// <param name="log">The recovered log, which determines the memberships that are kept.</param>
     public MembershipHistory(IEnumerable<MembershipAt> stored, RaftLog log)
     {
         _entries = [.. stored.Where(entry => entry.Offset < log.Start || (entry.Offset < log.End && log.Epochs.EpochAt(entry.Offset) == entry.Epoch))];
@@ -33,15 +32,15 @@ internal sealed class MembershipHistory
         _entries.Add(entry);
     }
 
-    /// <summary>Takes back what entries at or after <paramref name="end"/> brought.</summary>
-    /// <returns>Whether another membership is in force now.</returns>
+    /// <summary>Removes the memberships at or after <paramref name="end"/>.</summary>
+    /// <returns>Whether the membership in effect has changed.</returns>
     public bool TruncateTo(long end)
     {
         Check.That(_entries[0].Offset < end);
         return _entries.RemoveAll(entry => entry.Offset >= end) > 0;
     }
 
-    /// <summary>Forgets what was superseded before <paramref name="start"/>.</summary>
+    /// <summary>Removes the memberships that were superseded before <paramref name="start"/>.</summary>
     public void DropBefore(long start)
     {
         var inForceAtStart = _entries.FindLastIndex(entry => entry.Offset < start);
@@ -55,11 +54,11 @@ internal sealed class MembershipHistory
         _entries.Add(only);
     }
 
-    /// <summary>Whether nobody but this replica ever was a voter, as far back as the group's creation.</summary>
+    /// <summary>Whether the replica has been the only voter since the group was created.</summary>
     public bool HadNoVoterBut(ReplicaId replica) =>
         _entries[0].Offset < 0 && _entries.TrueForAll(entry => entry.Membership.Voters.Length == 1 && entry.Membership.IsVoter(replica));
 
-    /// <summary>Whether a replica is a voter by the last membership known to be committed, or by one after it.</summary>
+    /// <summary>Whether a replica is a voter in the last membership known to be committed, or in a later one.</summary>
     public bool MayBeVoter(ReplicaId replica, long commit)
     {
         for (var i = _entries.Count - 1; i >= 0; i--)
@@ -78,13 +77,13 @@ internal sealed class MembershipHistory
         return false;
     }
 
-    /// <summary>What the entries from an offset on, before another, brought.</summary>
+    /// <summary>The memberships whose entries are in [from, end).</summary>
     public ImmutableArray<MembershipAt> Between(long from, long end) => InForce.Offset < from ? [] : Find(from, end);
 
-    /// <summary>What was in force for the record before an offset.</summary>
+    /// <summary>The membership in effect at the entry before an index.</summary>
     public MembershipAt Before(long offset) => _entries.FindLast(entry => entry.Offset < offset) ?? _entries[0];
 
-    /// <summary>A method of its own, so that an append without memberships allocates no closure.</summary>
+    /// <summary>A separate method, so that an append without memberships allocates no closure.</summary>
     private ImmutableArray<MembershipAt> Find(long from, long end) =>
         [.. _entries.Where(entry => entry.Offset >= from && entry.Offset < end)];
 }

@@ -1,18 +1,18 @@
 namespace ActorBroker.Raft;
 
-/// <summary>When a leader lets its group go quiet: nobody sends, and nobody needs ticks, until something happens. The argument is in README.md.</summary>
+/// <summary>Decides when a leader quiesces its group. A quiesced group needs no messages or ticks. README.md has the safety argument.</summary>
 internal sealed class Quietness(RaftState state, Replication replication, LeadershipTransfer transfer)
 {
     private long _busyAt;
 
-    /// <summary>Something happens, or may happen soon.</summary>
+    /// <summary>Restarts the idle time, and cancels any attempt to quiesce.</summary>
     public void Begin()
     {
         _busyAt = state.Now;
         replication.GoOn();
     }
 
-    /// <summary>From a while without traffic on, heartbeats say that the next one may not come.</summary>
+    /// <summary>After enough idle ticks, marks heartbeats as final, which asks the followers to quiesce.</summary>
     public void Tick()
     {
         if (state.Options.QuietTicks == 0)
@@ -30,7 +30,7 @@ internal sealed class Quietness(RaftState state, Replication replication, Leader
         }
     }
 
-    /// <summary>Goes quiet once every member that can be reached has.</summary>
+    /// <summary>Quiesces the leader once every reachable follower has quiesced.</summary>
     public void EndWhenAllKnow()
     {
         if (!replication.IsEnding || !IsIdle())
@@ -49,7 +49,7 @@ internal sealed class Quietness(RaftState state, Replication replication, Leader
         state.IsQuiet = true;
     }
 
-    /// <summary>Everything is committed, and durable on every member that can be reached; a majority can.</summary>
+    /// <summary>Whether the whole log is committed and is durable on every reachable member, and a majority is reachable.</summary>
     public bool IsIdle()
     {
         var (log, membership) = (state.Log, state.Memberships.Current);

@@ -1,19 +1,18 @@
 namespace ActorBroker.Raft;
 
-/// <summary>Arithmetic of majorities.</summary>
+/// <summary>Majority arithmetic.</summary>
 public static class Quorum
 {
-    /// <summary>How many of so many voters are a majority.</summary>
+    /// <summary>The size of a majority of the given number of voters.</summary>
     public static int Of(int voters)
     {
         Check.That(voters > 0);
         return (voters / 2) + 1;
     }
 
-    /// <summary>The greatest value that a majority reaches. Of log ends: everything before it is on a majority (Raft §5.3).</summary>
+    /// <summary>The greatest value that a majority has reached. For log ends, a majority has every entry before it (Raft §5.3).</summary>
     /// <param name="values">One for each voter; sorted in place.</param>
-    /// <remarks>Of log ends it is not yet the commit: the leader commits it only when the record before it is of its own epoch
-    /// (§5.4.2).</remarks>
+    /// <remarks>This is not yet the commit index: the leader commits up to it only if the preceding entry is of its own epoch (§5.4.2).</remarks>
     public static long Reached(Span<long> values) => ReachedBy(values, Of(values.Length));
 
     /// <summary>The greatest value that <paramref name="count"/> of the values reach.</summary>

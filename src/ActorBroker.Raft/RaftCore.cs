@@ -1,14 +1,8 @@
 namespace ActorBroker.Raft;
 
-/// <summary>
-/// One replica's part in a replicated log: a state machine without clock, network, disk or thread. It takes events as input and lists, in
-/// <see cref="Effects"/>, the actions for the caller to perform.
-/// </summary>
+/// <summary>Raft for one replica, as a state machine without clock, network, disk or threads. It takes events as input, and queues the actions for the caller to execute in <see cref="Effects"/>. Raft's term is called the epoch, as in Kafka.</summary>
 /// <remarks>
-/// Owner: the replica's actor; not thread-safe. The contract, with its reasons, is in README.md. In short: before <see cref="Step"/>,
-/// <see cref="Tick"/>, <see cref="Propose"/>, <see cref="Change"/>, <see cref="Stand"/>, <see cref="LeadOn"/>, <see cref="AwaitLeader"/> or <see cref="TransferLeadership"/>
-/// all effects are carried out, in order; what a <see cref="PersistHardState"/> says is durable before the next effect is begun. The reports (<see cref="Durable"/>,
-/// <see cref="EntriesRead"/>, <see cref="StartedOver"/>, <see cref="StartOverFailed"/>, <see cref="LogStartMoved"/>) may come at any time, also while effects are carried out.
+/// Owned by the replica's actor; not thread-safe. README.md has the full contract and its reasons. In short, execute all effects in order before calling <see cref="Step"/>, <see cref="Tick"/>, <see cref="Propose"/>, <see cref="Change"/>, <see cref="Stand"/>, <see cref="LeadOn"/>, <see cref="AwaitLeader"/> or <see cref="TransferLeadership"/>. A <see cref="PersistHardState"/> must be durable before the next effect starts. The reports (<see cref="Durable"/>, <see cref="EntriesRead"/>, <see cref="StartedOver"/>, <see cref="StartOverFailed"/>, <see cref="LogStartMoved"/>) may be made at any time, even while effects are being executed.
 /// </remarks>
 public sealed class RaftCore
 {
@@ -16,10 +10,10 @@ public sealed class RaftCore
     private readonly Election _election;
     private readonly FollowerDuties _duties;
 
-    /// <param name="self">Which of the group's replicas this is.</param>
-    /// <param name="stored">What the last <see cref="PersistHardState"/> said; of a new replica, <see cref="HardState.New"/>.</param>
-    /// <param name="log">The log as it was recovered.</param>
-    /// <param name="random">Seeded by the caller; no two replicas of a group with the same seed.</param>
+    /// <param name="self">This replica's ID.</param>
+    /// <param name="stored">The state from the last <see cref="PersistHardState"/>, or <see cref="HardState.New"/> for a new replica.</param>
+    /// <param name="log">The recovered log.</param>
+    /// <param name="random">Randomizes election timeouts. The replicas of a group must have different seeds.</param>
     public RaftCore(ReplicaId self, RaftOptions options, HardState stored, LogState log, Random random)
     {
         _state = new RaftState(self, options, stored, log, random);
@@ -39,10 +33,10 @@ public sealed class RaftCore
     /// <summary>The leader, or null if unknown.</summary>
     public ReplicaId? Leader => _state.Leader;
 
-    /// <summary>The membership in force, committed or not.</summary>
+    /// <summary>The membership in effect, whether or not it is committed.</summary>
     public MembershipAt Membership => _state.Memberships.InForce;
 
-    /// <summary>Whether the entry that brought <see cref="Membership"/> is known to be committed.</summary>
+    /// <summary>Whether the entry of <see cref="Membership"/> is known to be committed.</summary>
     public bool IsMembershipCommitted => Membership.Offset < _state.Log.Commit;
 
     /// <summary>
@@ -67,7 +61,7 @@ public sealed class RaftCore
 
     public long LogStart => OffsetAt(_state.Log.Start);
 
-    /// <summary>Everything before it is committed.</summary>
+    /// <summary>The offset before which all records are committed.</summary>
     public long Commit => OffsetAt(_state.Log.Commit);
 
     public long LogEnd => OffsetAt(_state.Log.End);
@@ -80,11 +74,10 @@ public sealed class RaftCore
     /// </summary>
     public bool IsQuiet => _state.IsQuiet;
 
-    /// <summary>What <see cref="PersistHardState"/> would say now. Stored at an orderly end, it spares the next leader a record of its own: the
-    /// commit in it is up to date.</summary>
+    /// <summary>The current hard state. Its commit hint is up to date, so storing it at a clean shutdown saves the next leader a no-op.</summary>
     public HardState HardState => _state.HardState;
 
-    /// <summary>Made when this replica leads for the first time: most of a node's never do.</summary>
+    /// <summary>Created when this replica first becomes leader, which most replicas on a node never do.</summary>
     private Leadership Leadership => field ??= new Leadership(_state, _election);
 
     /// <summary>Processes a message. Messages addressed to another replica or from a stale epoch are harmless.</summary>
@@ -102,10 +95,10 @@ public sealed class RaftCore
             _election.OnRequest(request);
             if (Role == RaftRole.Leader && _state.Memberships.Current.Contains(request.From))
             {
-                Leadership.Wake();    // a member does not know that it has a leader
+                Leadership.Wake();    // a member is unaware of its leader
             }
         }
-        else if (message.Epoch < Epoch && message is not VoteResponse { IsPreVote: true })    // who is behind may still be willing to vote
+        else if (message.Epoch < Epoch && message is not VoteResponse { IsPreVote: true })    // a voter in an earlier epoch can still grant a pre-vote
         {
             _duties.RefuseOld(message);
         }
@@ -122,7 +115,7 @@ public sealed class RaftCore
         _state.FlushHardState();
     }
 
-    /// <summary>Time passes. Called at a steady rate, the same for all replicas of the group; no need to while this one <see cref="IsQuiet"/>.</summary>
+    /// <summary>Advances time. Call it at a steady rate, the same on all replicas of the group. Not needed while <see cref="IsQuiet"/>.</summary>
     public void Tick()
     {
         Check.That(Effects.IsEmpty);
@@ -144,8 +137,7 @@ public sealed class RaftCore
         _state.FlushHardState();
     }
 
-    /// <summary>Gives records their offsets and sends them on their way. The bytes stay with the caller, who appends them when
-    /// <see cref="AppendProposed"/> says so.</summary>
+    /// <summary>Assigns offsets to records and starts replicating them. The caller keeps the bytes, and appends them on <see cref="AppendProposed"/>.</summary>
     public ProposeResult Propose(int recordCount)
     {
         Check.That(Effects.IsEmpty);
@@ -174,7 +166,7 @@ public sealed class RaftCore
     /// </remarks>
     public void PeerLost(int node) => SetPeer(node, isLost: true);
 
-    /// <summary>A node that was lost can be reached again.</summary>
+    /// <summary>Reports that a lost node is reachable again.</summary>
     public void PeerBack(int node) => SetPeer(node, isLost: false);
 
     /// <summary>Ends quiescence. A leader contacts all followers; any other replica restarts its election timeout.</summary>
@@ -202,7 +194,7 @@ public sealed class RaftCore
     /// <summary>Whether the entry at a Raft index is committed.</summary>
     public bool HasCommitted(long index) => index < _state.Log.Commit;
 
-    /// <summary>Changes the group by one replica.</summary>
+    /// <summary>Proposes a single-server membership change.</summary>
     public ChangeOutcome Change(MembershipChange change)
     {
         Check.That(Effects.IsEmpty);
@@ -231,15 +223,8 @@ public sealed class RaftCore
         _state.FlushHardState();
     }
 
-    /// <summary>
-    /// Leads in the epoch of the stored <see cref="HardState"/>, without an election. To be called at once after the core is made, or not
-    /// at all; the stored vote is this replica's own.
-    /// </summary>
-    /// <remarks>
-    /// Safe in two cases, where no other replica can lead this epoch and none of its records is missing here: the leader that a new group
-    /// was created with (<see cref="HardState.Appointed"/>), at its very first start and never again; and a sole voter that led when it was
-    /// closed in an orderly way, all durable, and finds its log as it left it.
-    /// </remarks>
+    /// <summary>Becomes leader in the epoch of the stored <see cref="HardState"/>, without an election. Call it only right after construction, and only if the stored vote is for this replica.</summary>
+    /// <remarks>Safe only if no other replica can lead this epoch and this log has all of the epoch's records. That holds in two cases: for the appointed leader of a new group (<see cref="HardState.Appointed"/>), on its very first start only; and for a sole voter that was leader at a clean shutdown, with everything durable, and whose log is unchanged since.</remarks>
     public void LeadOn()
     {
         Check.That(Effects.IsEmpty);
@@ -247,11 +232,7 @@ public sealed class RaftCore
         _state.FlushHardState();
     }
 
-    /// <summary>
-    /// Waits for the leader that a new group was created with, as long as it takes and without ticks where groups may quiesce. To be called
-    /// at once after the core is made, or not at all, by the followers created with <see cref="HardState.Appointed"/> at their very first
-    /// start.
-    /// </summary>
+    /// <summary>Follows the appointed leader of a new group. If quiescence is enabled, the replica waits for it indefinitely and needs no ticks. Call it only right after construction, on the very first start of a follower created with <see cref="HardState.Appointed"/>.</summary>
     public void AwaitLeader()
     {
         Check.That(Effects.IsEmpty);
@@ -275,7 +256,7 @@ public sealed class RaftCore
         _state.FlushHardState();
     }
 
-    /// <summary>Continues as the follower that a discarded core was. Call it right after construction.</summary>
+    /// <summary>Restores the follower role of a discarded core. Call it right after construction.</summary>
     /// <param name="leader">The leader of the stored epoch, or null if unknown.</param>
     /// <param name="isQuiet">That core was quiesced, and the leader's node has not been lost since.</param>
     /// <param name="hearsLeader">False to vote without waiting for an election timeout, which voids the leader's lease.</param>
@@ -328,7 +309,7 @@ public sealed class RaftCore
         return Role == RaftRole.Leader ? Leadership.Transfer(target) : TransferOutcome.NotLeader;
     }
 
-    /// <summary>Report: what is in the log now before <paramref name="end"/> survives a crash.</summary>
+    /// <summary>Report: the records now in the log before <paramref name="end"/> will survive a crash.</summary>
     public void Durable(long end)
     {
         if (Role == RaftRole.Stopped || end <= DurableEnd)
@@ -349,17 +330,14 @@ public sealed class RaftCore
         _state.FlushHardState();
     }
 
-    /// <summary>Report: answers <see cref="ReadEntries"/>, once.</summary>
-    /// <param name="readId">As asked.</param>
-    /// <param name="end">What was read ends here, at most at the asked maximum; where it was to begin, when nothing could be read.</param>
-    /// <returns>
-    /// True when a <see cref="SendEntries"/> with this id is among the effects now, which takes the bytes along. False when they are no
-    /// longer needed.
-    /// </returns>
+    /// <summary>Report: completes a <see cref="ReadEntries"/>. Call it once for each read.</summary>
+    /// <param name="readId">The ID from the effect.</param>
+    /// <param name="end">The end offset of the records read, at most the requested maximum. Pass the start offset if nothing could be read.</param>
+    /// <returns>True if a <see cref="SendEntries"/> with this ID was queued, which needs the bytes. False if they are no longer needed.</returns>
     public bool EntriesRead(long readId, long end, int bytes) =>
         Role == RaftRole.Leader && Leadership.Replication.OnEntriesRead(readId, end, bytes);
 
-    /// <summary>Report: the log was reset at this offset, durably, as <see cref="StartOver"/> asked.</summary>
+    /// <summary>Report: the log was durably reset to this offset, as requested by <see cref="StartOver"/>.</summary>
     public void StartedOver(long startOffset)
     {
         if (Role != RaftRole.Stopped)
@@ -369,7 +347,7 @@ public sealed class RaftCore
         }
     }
 
-    /// <summary>Report: what <see cref="StartOver"/> asked could not be done, and the old log is as it was. The leader will ask again.</summary>
+    /// <summary>Report: the reset requested by <see cref="StartOver"/> failed, and the old log is unchanged. The leader will retry.</summary>
     public void StartOverFailed(long startOffset)
     {
         if (Role != RaftRole.Stopped)
@@ -379,8 +357,7 @@ public sealed class RaftCore
         }
     }
 
-    /// <summary>Report: records before this offset are gone (retention, deletion, a snapshot that stands for them). Not beyond the commit.
-    /// The caller's recovery still knows the epoch of the record before it.</summary>
+    /// <summary>Report: the records before this offset were removed by retention, deletion or a snapshot. The offset must not exceed the commit offset, and the caller must still be able to recover the epoch of the preceding record.</summary>
     public void LogStartMoved(long start)
     {
         if (Role == RaftRole.Stopped || start <= LogStart)
@@ -393,14 +370,11 @@ public sealed class RaftCore
         if (Role == RaftRole.Leader)
         {
             Leadership.Replication.OnStartMoved();
-            Leadership.Wake();    // the others may delete, too
+            Leadership.Wake();    // so that the followers learn the new log start
         }
     }
 
-    /// <summary>
-    /// For how many ticks from now this leader may serve reads of what is committed without contacting a quorum; 0 when it may not. Holds
-    /// while no replica's clock drifts by more than the margin of the options.
-    /// </summary>
+    /// <summary>The remaining leader lease: the number of ticks for which this leader may serve reads of committed records without contacting a quorum, or 0. Valid while clock drift stays within <see cref="RaftOptions.LeaseMarginTicks"/>.</summary>
     public long LeaseTicks => Role == RaftRole.Leader ? Leadership.LeaseTicks() : 0;
 
     /// <summary>Leader: a mark for <see cref="HasLedSince"/>. Ends quiescence so that followers respond.</summary>
@@ -423,7 +397,7 @@ public sealed class RaftCore
     /// <summary>
     /// Leader: the offset below which records are durable on the given number of voters, for writes that need more than a majority.
     /// </summary>
-    /// <returns>0 when this replica does not lead, or there are not so many voters.</returns>
+    /// <returns>0 if this replica is not the leader, or the group has fewer voters.</returns>
     public long EndHeldBy(int voters) => Role == RaftRole.Leader ? OffsetAt(Leadership.EndHeldBy(voters)) : 0;
 
     /// <summary>
@@ -465,7 +439,7 @@ public sealed class RaftCore
                 OnTimeoutNow(now);
                 break;
             default:
-                break;    // an answer that came too late
+                break;    // a stale response
         }
     }
 

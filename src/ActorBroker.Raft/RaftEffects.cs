@@ -3,34 +3,32 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace ActorBroker.Raft;
 
-/// <summary>Something the caller has to do for the core. Carried out one by one, in order.</summary>
+/// <summary>An action that the caller must execute for the core. Effects are executed one at a time, in order.</summary>
 public abstract record RaftEffect;
 
-/// <summary>Make this durable before the next effect is begun.</summary>
+/// <summary>Make this state durable before the next effect starts.</summary>
 public sealed record PersistHardState(HardState State) : RaftEffect;
 
-/// <summary>Send a message that has no records with it.</summary>
+/// <summary>Send a message that carries no records.</summary>
 public sealed record Send(RaftMessage Message) : RaftEffect;
 
-/// <summary>Send a message together with the bytes that a <see cref="ReadEntries"/> brought.</summary>
+/// <summary>Send a message together with the bytes read for a <see cref="ReadEntries"/>.</summary>
 public sealed record SendEntries(AppendRequest Message, long ReadId) : RaftEffect;
 
 /// <summary>Read records for a follower, whole batches only, at least one, and call <see cref="RaftCore.EntriesRead"/>, now or later.</summary>
-/// <param name="ReadId">Different for every read since the core was made.</param>
-/// <param name="EndMax">Do not read beyond: another epoch begins there, or the log ends.</param>
+/// <param name="ReadId">Unique among the reads of this core.</param>
+/// <param name="EndMax">The limit of the read: the start of the next epoch, or the log end.</param>
 public sealed record ReadEntries(long ReadId, ReplicaId To, long FromOffset, long EndMax, int BytesMax) : RaftEffect;
 
-/// <summary>Append the records just proposed, stamped with these offsets and this epoch; call <see cref="RaftCore.Durable"/> once they are.</summary>
+/// <summary>Append the records just proposed, with these offsets and this epoch. Call <see cref="RaftCore.Durable"/> once they are durable.</summary>
 public sealed record AppendProposed(long BaseOffset, long EndOffset, int Epoch) : RaftEffect;
 
-/// <summary>Append one record of the group's own, which users never see; call <see cref="RaftCore.Durable"/> once it is.</summary>
-/// <param name="Membership">What the record brings; null for one that only marks the leader's epoch. One that brings a membership is on the disk, with all
-/// before it, when it is reported as durable, also where other records are reported earlier.</param>
+/// <summary>Append a control record, which clients never see. Call <see cref="RaftCore.Durable"/> once it is durable.</summary>
+/// <param name="Membership">The new membership, or null for a no-op. A membership record and all records before it must be flushed before it is reported as durable, even if other records are reported unflushed.</param>
 public sealed record AppendControl(long Offset, int Epoch, Membership? Membership) : RaftEffect;
 
-/// <summary>Append what came with the message just stepped, from this offset on (what is before it is here already); call
-/// <see cref="RaftCore.Durable"/> once it is.</summary>
-/// <param name="BringsMembership">As with <see cref="AppendControl"/>, on the disk when it is reported as durable.</param>
+/// <summary>Append the records of the message just passed to <see cref="RaftCore.Step"/>, from this offset on; the log already has the earlier ones. Call <see cref="RaftCore.Durable"/> once they are durable.</summary>
+/// <param name="BringsMembership">The entries include a membership, so flush before reporting them, as for <see cref="AppendControl"/>.</param>
 public sealed record AppendReceived(long FromOffset, long EndOffset, int Epoch, bool BringsMembership = false) : RaftEffect;
 
 /// <summary>
@@ -39,35 +37,28 @@ public sealed record AppendReceived(long FromOffset, long EndOffset, int Epoch, 
 /// </summary>
 public sealed record FlushLog : RaftEffect;
 
-/// <summary>Cut the log's end off, durably before the next effect is begun: it was never committed. A flush that began earlier must no longer
-/// be reported by <see cref="RaftCore.Durable"/>.</summary>
+/// <summary>Truncate an uncommitted suffix of the log, durably, before the next effect starts. A flush that began earlier must not be reported to <see cref="RaftCore.Durable"/>.</summary>
 public sealed record TruncateLog(long EndOffset) : RaftEffect;
 
-/// <summary>
-/// Discard the whole log and restart it at an offset: fetch what stands for the records before it (a snapshot; nothing when they were
-/// deleted), then replace the log, then call <see cref="RaftCore.StartedOver"/>, or <see cref="RaftCore.StartOverFailed"/>. After a crash
-/// the log is the old one or the new one, never a part. Flushes that began before are not reported any more.
-/// </summary>
-/// <param name="Leader">Whom to fetch from.</param>
+/// <summary>Reset the log to an offset. Fetch the snapshot of the earlier records (none if they were deleted), replace the log, and call <see cref="RaftCore.StartedOver"/> or <see cref="RaftCore.StartOverFailed"/>. The replacement must be atomic: a crash leaves either the old log or the new one. A flush that began earlier must not be reported.</summary>
+/// <param name="Leader">The replica to fetch the snapshot from.</param>
 /// <param name="Epochs">The new log's epoch history.</param>
 public sealed record StartOver(ReplicaId Leader, long StartOffset, ImmutableArray<EpochStart> Epochs) : RaftEffect;
 
-/// <summary>Everything before this offset is committed, for ever; but see <see cref="CommitForgotten"/>.</summary>
+/// <summary>All records before this offset are committed. Only <see cref="CommitForgotten"/> can revoke that.</summary>
 public sealed record CommitMoved(long Commit) : RaftEffect;
 
-/// <summary>A majority of voters lost power, so committed records may be gone. What was announced as committed
-/// counts only before this offset, the log's start, until <see cref="CommitMoved"/> goes on from there; a <see cref="TruncateLog"/> may cut off the rest.</summary>
+/// <summary>A majority of voters lost power, so committed records may be lost. Earlier commits hold only before this offset, the log start, until <see cref="CommitMoved"/> advances again. A <see cref="TruncateLog"/> may remove the later records.</summary>
 public sealed record CommitForgotten(long Commit) : RaftEffect;
 
-/// <summary>The leader's log begins here now: what is before it may be deleted here, too. It is committed here.</summary>
+/// <summary>The leader's log start has advanced. The earlier records are committed on this replica, which may delete them too.</summary>
 public sealed record LeaderStartMoved(long StartOffset) : RaftEffect;
 
-/// <summary>Another role, epoch or leader. Proposals that wait for their commit have failed, or their fate is unknown, once the replica
-/// no longer leads in their epoch.</summary>
+/// <summary>The role, epoch or leader has changed. Once the replica no longer leads the epoch of an uncommitted proposal, that proposal has failed or its outcome is unknown.</summary>
 /// <param name="Leader">The leader, or null if unknown.</param>
 public sealed record RoleChanged(RaftRole Role, int Epoch, ReplicaId? Leader) : RaftEffect;
 
-/// <summary>Another membership is in force here, committed or not.</summary>
+/// <summary>A different membership is now in effect on this replica, whether or not it is committed.</summary>
 public sealed record MembershipChanged(MembershipAt InForce) : RaftEffect;
 
 /// <summary>The leadership transfer timed out; the leader accepts proposals again.</summary>
@@ -79,7 +70,7 @@ public sealed record TransferAborted(ReplicaId Target) : RaftEffect;
 /// </summary>
 public sealed record SafetyViolated(string What) : RaftEffect;
 
-/// <summary>The effects that wait to be carried out, first in first out. Owned by the core; emptied by its caller.</summary>
+/// <summary>The queue of pending effects. The core fills it, and the caller empties it.</summary>
 public sealed class RaftEffects
 {
     private readonly Queue<RaftEffect> _waiting = new();

@@ -2,12 +2,11 @@ using System.Collections.Immutable;
 
 namespace ActorBroker.Raft;
 
-/// <summary>The caller's log as it was recovered; all of it durable.</summary>
-/// <param name="Start">The first record that is there.</param>
-/// <param name="End">What the next record gets.</param>
-/// <param name="Epochs">Covers every record from <paramref name="Start"/> on, and the one before it, when there is one.</param>
-/// <param name="MayLackTail">The power was cut since this replica last ran, and its log was not closed in an orderly way: records may be gone that were
-/// reported as durable. Said at every start until a <see cref="PersistHardState"/> has been carried out.</param>
+/// <summary>The caller's recovered log, all of which is durable.</summary>
+/// <param name="Start">The log start offset.</param>
+/// <param name="End">The log end offset, which the next record gets.</param>
+/// <param name="Epochs">Covers every record from <paramref name="Start"/> on, and the preceding record, if any.</param>
+/// <param name="MayLackTail">The machine lost power without a clean shutdown of this log, so records that were reported as durable may be lost. Set it at every start until a <see cref="PersistHardState"/> has completed.</param>
 public sealed record LogState(long Start, long End, ImmutableArray<EpochStart> Epochs, bool MayLackTail = false)
 {
     public static LogState Empty { get; } = new(0, 0, []);
@@ -32,10 +31,10 @@ internal sealed class RaftLog
 
     public long Start { get; private set; }
 
-    /// <summary>Committed before here.</summary>
+    /// <summary>The entries before this index are committed.</summary>
     public long Commit { get; private set; }
 
-    /// <summary>Survives a crash before here.</summary>
+    /// <summary>The entries before this index survive a crash.</summary>
     public long Durable { get; private set; }
 
     public long End { get; private set; }
@@ -48,8 +47,7 @@ internal sealed class RaftLog
 
     public long OffsetAt(long index) => Controls.OffsetAt(index);
 
-    /// <summary>Marks an entry that was just appended as taking no offset. It is durable as soon as the entries before it are,
-    /// because no effect can pass the hard state that holds it.</summary>
+    /// <summary>Marks an entry that was just appended as taking no offset. It is durable as soon as the entries before it are, because no later effect runs until the hard state that contains it is persisted.</summary>
     public void MarkControl(long index)
     {
         Check.That(Durable <= index && index < End);
@@ -82,7 +80,7 @@ internal sealed class RaftLog
         Verify();
     }
 
-    /// <summary>What was committed may be gone elsewhere, so that it does not bind this log any more.</summary>
+    /// <summary>Resets the commit index after committed entries may have been lost elsewhere, so that this log may be truncated.</summary>
     public void ForgetCommit() => Commit = Start;
 
     public void TruncateTo(long end)

@@ -4,41 +4,39 @@ namespace ActorBroker.Raft;
 
 /// <summary>A message between replicas. It may be lost, duplicated, delayed or reordered, but must not be altered.</summary>
 /// <remarks>Log positions in messages are Raft indexes. They equal offsets only in a log without <see cref="ControlEntries"/>.</remarks>
-/// <param name="Epoch">The epoch the sender is in.</param>
+/// <param name="Epoch">The sender's current epoch (term, in the paper).</param>
 public abstract record RaftMessage(ReplicaId From, ReplicaId To, int Epoch);
 
-/// <summary>A candidate asks for a vote, or (pre-vote) whether it would get one. Answered by <see cref="VoteResponse"/>, or not at all
-/// while the receiver hears its leader.</summary>
-/// <param name="ForEpoch">The epoch it wants to lead: its own, or the next one for a pre-vote.</param>
-/// <param name="LastEpoch">Epoch of its last record.</param>
-/// <param name="EndOffset">End of its log.</param>
+/// <summary>RequestVote in the paper: a candidate requests a vote or a pre-vote. The reply is a <see cref="VoteResponse"/>, which denies the vote while the receiver is in contact with its leader.</summary>
+/// <param name="ForEpoch">The epoch that the candidate wants to lead: its current one, or the next one for a pre-vote.</param>
+/// <param name="LastEpoch">The epoch of the candidate's last entry.</param>
+/// <param name="EndOffset">The candidate's log end.</param>
 /// <param name="IsTransfer">The election is part of a leadership transfer, so a live leader is no reason to refuse the vote.</param>
 public sealed record VoteRequest(
     ReplicaId From, ReplicaId To, int Epoch, int ForEpoch, int LastEpoch, long EndOffset, bool IsPreVote, bool IsTransfer)
     : RaftMessage(From, To, Epoch);
 
-/// <summary>Answers <see cref="VoteRequest"/>.</summary>
-/// <param name="MayLackTail">The voter has lost power and may have had a more complete log, so that its yes counts only when all say yes.</param>
+/// <summary>The response to a <see cref="VoteRequest"/>.</summary>
+/// <param name="MayLackTail">The voter lost power and may have had a more up-to-date log, so its vote counts only if all voters grant theirs.</param>
 /// <param name="LossEpoch">The sender's <see cref="PowerLoss.Epoch"/>.</param>
 public sealed record VoteResponse(
     ReplicaId From, ReplicaId To, int Epoch, int ForEpoch, bool IsPreVote, bool IsGranted, bool MayLackTail = false, int LossEpoch = 0)
     : RaftMessage(From, To, Epoch);
 
-/// <summary>The leader's records for a follower; without records a heartbeat, and the question whether the logs agree up to
-/// <paramref name="FromOffset"/>. Answered by <see cref="AppendResponse"/>, once what it brought is durable.</summary>
-/// <param name="FromOffset">Where the records begin, and the leader believes the follower's log to end.</param>
+/// <summary>AppendEntries in the paper. Without entries it is a heartbeat, which also checks that the logs match before <paramref name="FromOffset"/>. The follower sends an <see cref="AppendResponse"/> once the entries are durable.</summary>
+/// <param name="FromOffset">The index of the first entry, where the leader expects the follower's log to end.</param>
 /// <param name="PrevEpoch">Epoch of the leader's record before <paramref name="FromOffset"/>.</param>
-/// <param name="EndOffset">Where the entries end. The caller carries the bytes of the records among them.</param>
-/// <param name="EntriesEpoch">The one epoch of all these records.</param>
-/// <param name="Memberships">Which of the records bring a membership, and which one.</param>
-/// <param name="Commit">Committed as far as the leader knows.</param>
-/// <param name="LogStart">Where the leader's log begins: the follower may delete what is before it.</param>
-/// <param name="SentAt">The leader's tick; comes back in the answer.</param>
+/// <param name="EndOffset">The exclusive end of the entries. The caller transports the bytes of the records among them.</param>
+/// <param name="EntriesEpoch">The epoch of the entries, which is the same for all.</param>
+/// <param name="Memberships">The membership changes among the entries.</param>
+/// <param name="Commit">The leader's commit index, exclusive.</param>
+/// <param name="LogStart">The leader's log start. The follower may delete earlier entries.</param>
+/// <param name="SentAt">The leader's tick, which the response echoes.</param>
 /// <param name="RegainedAfter">
 /// The receiver's power-loss count, once it has recovered all records that it may have acknowledged before; otherwise 0.
 /// </param>
 /// <param name="LossEpoch">The leader's <see cref="PowerLoss.Epoch"/>.</param>
-/// <param name="IsLast">No heartbeat may follow this one: the group quiesces.</param>
+/// <param name="IsLast">This may be the final heartbeat, because the group is quiescing.</param>
 public sealed record AppendRequest(
     ReplicaId From, ReplicaId To, int Epoch, long FromOffset, int PrevEpoch, long EndOffset, int EntriesEpoch,
     ImmutableArray<MembershipAt> Memberships, long Commit, long LogStart, long SentAt, int RegainedAfter = 0, int LossEpoch = 0,
@@ -66,11 +64,9 @@ public sealed record AppendRequest(
     public bool MayOvertake { get; init; }
 }
 
-/// <summary>
-/// The leader no longer has what the follower needs next, and tells it to reset its log. Answered by <see cref="AppendResponse"/>.
-/// </summary>
-/// <param name="StartOffset">Where to begin: the leader's log start. Everything before it is committed.</param>
-/// <param name="Epochs">The epochs of records before <paramref name="StartOffset"/>, as far back as known, at least of the last one.</param>
+/// <summary>The counterpart of InstallSnapshot in the paper: the leader has deleted the entries that the follower needs next, so the follower must reset its log. The reply is an <see cref="AppendResponse"/>.</summary>
+/// <param name="StartOffset">The leader's log start, where the new log begins. All earlier entries are committed.</param>
+/// <param name="Epochs">The known epoch history before <paramref name="StartOffset"/>. It covers at least the last entry.</param>
 /// <param name="LossEpoch">The leader's <see cref="PowerLoss.Epoch"/>.</param>
 public sealed record InstallRequest(
     ReplicaId From, ReplicaId To, int Epoch, long StartOffset, ImmutableArray<EpochStart> Epochs, MembershipAt Membership, long SentAt, int LossEpoch = 0)
@@ -80,14 +76,13 @@ public sealed record InstallRequest(
     public long ControlsBefore { get; init; }
 }
 
-/// <summary>Answers <see cref="AppendRequest"/> and <see cref="InstallRequest"/>.</summary>
-/// <param name="RequestOffset">Offset of the request it answers: from where, or where to start.</param>
-/// <param name="EndOffset">Matched: durable here and the same as the leader's log before this. Diverged: the logs cannot agree beyond
-/// this.</param>
-/// <param name="HintEpoch">Diverged: epoch of the record before <paramref name="EndOffset"/>.</param>
-/// <param name="SentAt">Of the latest request heard in this epoch; −1 to a request of an earlier one.</param>
-/// <param name="PowerCuts">The sender's <see cref="PowerLoss.Cuts"/>: an answer from before the last one does not hold any more.</param>
-/// <param name="IsQuiet">The sender does not wait for another heartbeat.</param>
+/// <summary>The response to an <see cref="AppendRequest"/> or <see cref="InstallRequest"/>.</summary>
+/// <param name="RequestOffset">The request's <see cref="AppendRequest.FromOffset"/> or <see cref="InstallRequest.StartOffset"/>.</param>
+/// <param name="EndOffset">If matched, the follower's log is durable and matches the leader's before this index. If diverged, the logs cannot match beyond it.</param>
+/// <param name="HintEpoch">If diverged, the epoch of the entry before <paramref name="EndOffset"/>.</param>
+/// <param name="SentAt">The tick of the latest request received in this epoch; −1 in response to a request from a stale epoch.</param>
+/// <param name="PowerCuts">The sender's <see cref="PowerLoss.Cuts"/>. A response from before its latest power loss is invalid.</param>
+/// <param name="IsQuiet">The sender is quiesced and expects no more heartbeats.</param>
 public sealed record AppendResponse(
     ReplicaId From, ReplicaId To, int Epoch, AppendOutcome Outcome, long RequestOffset, long EndOffset, int HintEpoch, long SentAt, int PowerCuts = 0,
     bool IsQuiet = false)
@@ -95,16 +90,16 @@ public sealed record AppendResponse(
 
 public enum AppendOutcome
 {
-    /// <summary>The logs agree up to the request's offset.</summary>
+    /// <summary>The logs match up to the request's offset.</summary>
     Matched,
 
-    /// <summary>The logs do not agree there, or this one is too short.</summary>
+    /// <summary>The logs conflict at the request's offset, or the follower's log is too short.</summary>
     Diverged,
 
     /// <summary>The follower is alive but is resetting its log and accepts no records yet.</summary>
     StartingOver,
 
-    /// <summary>The request is of an epoch that is over.</summary>
+    /// <summary>The request is from a stale epoch.</summary>
     OldEpoch,
 }
 

@@ -1,6 +1,6 @@
 namespace ActorBroker.Raft;
 
-/// <summary>Times in ticks and limits of one replica. All replicas of a group use the same ticks.</summary>
+/// <summary>A replica's timeouts, in ticks, and its limits. A tick must have the same length on all replicas of a group.</summary>
 public sealed record RaftOptions
 {
     /// <summary>
@@ -9,11 +9,10 @@ public sealed record RaftOptions
     /// </summary>
     public int ElectionTicksMin { get; init; } = 10;
 
-    /// <summary>Exclusive. Each wait for a leader is drawn between the two, so that elections rarely tie.</summary>
+    /// <summary>The exclusive maximum election timeout. Each timeout is chosen at random from this range, so that split votes are rare.</summary>
     public int ElectionTicksMax { get; init; } = 20;
 
-    /// <summary>Of two candidates in one epoch, one stands again after <see cref="HeartbeatTicks"/> instead of a whole election timeout.
-    /// The pre-vote keeps it from unseating the other, should that one have won.</summary>
+    /// <summary>After a split vote, one of two candidates campaigns again after <see cref="HeartbeatTicks"/> instead of a whole election timeout. If the other has won, the pre-vote keeps it from being deposed.</summary>
     public bool RetriesSplitVotes { get; init; }
 
     /// <summary>The leader's heartbeat interval.</summary>
@@ -25,32 +24,31 @@ public sealed record RaftOptions
     /// </summary>
     public int QuietTicks { get; init; }
 
-    /// <summary>How far the clocks of two replicas may drift apart within <see cref="ElectionTicksMin"/>; the leader's lease is shorter
-    /// by that.</summary>
+    /// <summary>The maximum clock drift between two replicas within <see cref="ElectionTicksMin"/>. The leader's lease is shortened by this margin.</summary>
     public int LeaseMarginTicks { get; init; } = 2;
 
-    /// <summary>Appends on the way to one follower that it has not acknowledged as durable.</summary>
+    /// <summary>The maximum number of appends to one follower that it has not yet acknowledged as durable.</summary>
     public int AppendsInFlightMax { get; init; } = 64;
 
-    /// <summary>Bytes of those appends. One append may go beyond it.</summary>
+    /// <summary>The maximum total size of those appends. The last append may exceed it.</summary>
     public long BytesInFlightMax { get; init; } = 8 * ByteSizes.MiB;
 
-    /// <summary>What the caller is asked to read for one append.</summary>
+    /// <summary>The maximum number of bytes that the caller reads for one append.</summary>
     public int AppendBytesMax { get; init; } = ByteSizes.MiB;
 
-    /// <summary>A learner this many records behind the leader's end, or fewer, counts as caught up and may become a voter.</summary>
+    /// <summary>A learner at most this many records behind the leader's log end is caught up, and may be promoted to voter.</summary>
     public long CatchUpRecordsMax { get; init; } = 10_000;
 
-    /// <exception cref="ArgumentException">Times or limits that do not fit each other.</exception>
+    /// <exception cref="ArgumentException">The timeouts or limits are invalid or inconsistent.</exception>
     public void Verify()
     {
-        Require(HeartbeatTicks >= 1, "heartbeats are at least one tick apart");
-        Require(ElectionTicksMin > 2 * HeartbeatTicks, "an election timeout outlasts the loss of a heartbeat");
-        Require(ElectionTicksMax > ElectionTicksMin, "election timeouts need room to differ");
-        Require(QuietTicks >= 0, "the time without traffic is 0 or more");
-        Require(LeaseMarginTicks >= 0 && LeaseMarginTicks < ElectionTicksMin, "the lease's margin is shorter than the election timeout");
-        Require(AppendsInFlightMax >= 1 && BytesInFlightMax >= 1 && AppendBytesMax >= 1, "limits are at least 1");
-        Require(CatchUpRecordsMax >= 0, "a learner cannot be ahead");
+        Require(HeartbeatTicks >= 1, "heartbeats must be at least one tick apart");
+        Require(ElectionTicksMin > 2 * HeartbeatTicks, "the election timeout must outlast the loss of a heartbeat");
+        Require(ElectionTicksMax > ElectionTicksMin, "the maximum election timeout must exceed the minimum");
+        Require(QuietTicks >= 0, "the idle time before quiescing must not be negative");
+        Require(LeaseMarginTicks >= 0 && LeaseMarginTicks < ElectionTicksMin, "the lease margin must be at least 0 and below the election timeout");
+        Require(AppendsInFlightMax >= 1 && BytesInFlightMax >= 1 && AppendBytesMax >= 1, "the append limits must be at least 1");
+        Require(CatchUpRecordsMax >= 0, "the lag allowed for a learner must not be negative");
     }
 
     private static void Require(bool holds, string rule)

@@ -1,9 +1,9 @@
 namespace ActorBroker.Raft;
 
-/// <summary>What a replica does at the moment. README, "Roles", has the picture.</summary>
+/// <summary>A replica's current role. README.md has a diagram under "Roles".</summary>
 public enum RaftRole
 {
-    /// <summary>Follows a leader, and has no vote as far as it knows.</summary>
+    /// <summary>Follows a leader, and is not a voter in the latest membership that it knows.</summary>
     Learner,
 
     /// <summary>A voter that follows a leader, or waits for one.</summary>
@@ -12,12 +12,12 @@ public enum RaftRole
     /// <summary>Runs a pre-vote to check whether it could win an election. This changes no replica's state.</summary>
     PreCandidate,
 
-    /// <summary>Stands for election in an epoch of its own.</summary>
+    /// <summary>Has incremented its epoch and requests votes.</summary>
     Candidate,
 
-    /// <summary>The only one that takes proposals in its epoch.</summary>
+    /// <summary>The only replica that accepts proposals in its epoch.</summary>
     Leader,
 
-    /// <summary>Found a proof that the group's safety is broken. Does nothing any more.</summary>
+    /// <summary>Has detected a safety violation, and ignores all further input.</summary>
     Stopped,
 }

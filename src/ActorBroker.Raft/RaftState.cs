@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace ActorBroker.Raft;
 
-/// <summary>What the parts of a <see cref="RaftCore"/> share: the epoch, the role, the log's positions, and the way out.</summary>
+/// <summary>The state that the parts of a <see cref="RaftCore"/> share: epoch, role, log indexes and the effect queue.</summary>
 internal sealed class RaftState
 {
     private bool _mustPersist;
@@ -14,7 +14,7 @@ internal sealed class RaftState
         options.Verify();
         (Self, Options, Random) = (self, options, random);
         (Epoch, Vote) = (stored.Epoch, stored.Vote);
-        var point = stored.StartingOver?.FirstRecord <= log.Start ? stored.StartingOver : null;    // only if the restart was completed
+        var point = stored.StartingOver?.FirstRecord <= log.Start ? stored.StartingOver : null;    // only if the log reset completed
         var controls = point is null ? stored.Controls.Recover(log) : ControlEntries.At(point);
         Log = new RaftLog(log, controls, stored.CommitHint);
         Check.That(Epoch >= 0);
@@ -25,7 +25,7 @@ internal sealed class RaftState
         Matched = Log.Commit;
         Power = log.MayLackTail ? stored.Power with { Cuts = checked(stored.Power.Cuts + 1), MayLackTail = true } : stored.Power;
         Role = RestingRole;
-        // What the recovered log does not confirm must be forgotten for good, before its offset is used again.
+        // State that the recovered log does not confirm must be durably discarded before its index is reused.
         _mustPersist = stored.StartingOver is not null || Memberships.All.Length != stored.Memberships.Length || log.MayLackTail
             || controls != stored.Controls;
     }
@@ -55,37 +55,35 @@ internal sealed class RaftState
 
     public ReplicaId? Leader { get; private set; }
 
-    /// <summary>A follower's log is known to agree with its leader's before here. Never behind the commit.</summary>
+    /// <summary>A follower's log is known to match its leader's before this index. Never below the commit index.</summary>
     public long Matched { get; private set; }
 
     public StartOverPoint? StartingOver { get; private set; }
 
     public PowerLoss Power { get; private set; }
 
-    /// <summary>Time stands still here, and nothing is sent. Ends with the role, the leader or the epoch at the latest.</summary>
+    /// <summary>Whether the replica is quiesced: it counts no ticks and sends nothing. Any change of role, leader or epoch resets this.</summary>
     public bool IsQuiet { get; set; }
 
-    /// <summary>It has only been made: no time passed, and no message had an effect.</summary>
+    /// <summary>Whether the core is newly constructed: no tick has passed, and no message has had an effect.</summary>
     public bool IsUntouched => Now == 0 && _announcedEpoch < 0;
 
     public bool IsVoter => Memberships.Current.IsVoter(Self);
 
-    /// <summary>What must not be forgotten. The commit hint tells only what is durable: after a crash, other records than those committed may
-    /// stand behind it.</summary>
+    /// <summary>The state to persist. The commit hint is capped at the durable end, because after a crash the log may have entries other than the committed ones beyond it.</summary>
     public HardState HardState =>
         new(Epoch, Vote, Math.Min(Log.Commit, Log.Durable), Memberships.All, StartingOver, Power) { Controls = Log.Controls };
 
-    /// <summary>May be elected. Whoever was a voter until an entry that is not known to be committed stays eligible: it may be the only one that
-    /// has this entry, and then nobody else can be elected (Raft dissertation §4.2.2). Its own vote does not count.</summary>
+    /// <summary>Whether this replica may campaign. A former voter stays eligible until its removal or demotion is known to be committed: it may hold the only copy of that entry, and then no other replica can win (Raft dissertation §4.2.2). Its own vote does not count.</summary>
     public bool MayStand => IsVoter || Memberships.MayBeVoter(Self, Log.Commit);
 
-    /// <summary>The role of one that neither leads nor stands.</summary>
+    /// <summary>The role of a replica that neither leads nor campaigns.</summary>
     public RaftRole RestingRole => IsVoter ? RaftRole.Follower : RaftRole.Learner;
 
-    /// <summary>Whether the caller says that a replica's node cannot be reached.</summary>
+    /// <summary>Whether the caller has reported a replica's node as unreachable.</summary>
     public bool IsLost(ReplicaId replica) => _lostNodes.Contains(replica.Node);
 
-    /// <returns>Whether that is news.</returns>
+    /// <returns>Whether the state changed.</returns>
     public bool SetLost(int node, bool isLost)
     {
         if (_lostNodes.Contains(node) == isLost)
@@ -97,7 +95,7 @@ internal sealed class RaftState
         return true;
     }
 
-    /// <summary>Queues an effect, behind the hard state that must be durable before it.</summary>
+    /// <summary>Queues an effect, after any hard state change that must be durable first.</summary>
     public void Emit(RaftEffect effect)
     {
         FlushHardState();
@@ -124,8 +122,7 @@ internal sealed class RaftState
         Effects.Add(new PersistHardState(HardState));
     }
 
-    /// <summary>All is here again that this replica may have acknowledged before the power was cut. A vote that it may have forgotten can only have been for a
-    /// leader of this epoch, or for one who was not elected.</summary>
+    /// <summary>Records that this replica has recovered all entries that it may have acknowledged before the power loss. A vote that it may have forgotten was either for this epoch's leader or for a candidate that lost.</summary>
     public void RegainTail()
     {
         if (Power.MayLackTail)
@@ -136,7 +133,7 @@ internal sealed class RaftState
         }
     }
 
-    /// <summary>Committed records may be gone for good since the election of this epoch. If any are here, its leader decides what becomes of them.</summary>
+    /// <summary>Adopts an epoch at whose election committed entries may have been lost. If this replica still has them, the leader's log determines whether they are kept.</summary>
     public void FollowLoss(int epoch)
     {
         if (epoch <= Power.Epoch)
@@ -154,14 +151,14 @@ internal sealed class RaftState
         }
     }
 
-    /// <summary>This replica is elected although committed records may be gone. What it has is the most complete, and stays.</summary>
+    /// <summary>Records that this replica was elected although committed entries may be lost. Its log is the most up-to-date one, and is kept.</summary>
     public void LeadAfterLoss()
     {
         Power = Power with { Epoch = Epoch };
         _mustPersist = true;
     }
 
-    /// <summary>Goes on in a later epoch, as one that waits for its leader.</summary>
+    /// <summary>Adopts a later epoch, as a follower or learner with no known leader.</summary>
     public void FollowEpoch(int epoch)
     {
         Check.That(epoch > Epoch);
@@ -169,7 +166,7 @@ internal sealed class RaftState
         Rest(leader: null);
     }
 
-    /// <summary>Stands for election in the next epoch, with its own vote.</summary>
+    /// <summary>Increments the epoch and votes for itself.</summary>
     public void StandInNextEpoch()
     {
         Check.That(MayStand);
@@ -187,7 +184,7 @@ internal sealed class RaftState
         }
     }
 
-    /// <summary>Neither leads nor stands from now on.</summary>
+    /// <summary>Becomes a follower, or a learner if this replica is not a voter.</summary>
     public void Rest(ReplicaId? leader) => SetRole(RestingRole, leader);
 
     public void SetRole(RaftRole role, ReplicaId? leader)
@@ -224,14 +221,14 @@ internal sealed class RaftState
         }
     }
 
-    /// <summary>See <see cref="RaftLog.MarkControl"/>. If the entry brings a membership, that must be in force already.</summary>
+    /// <summary>See <see cref="RaftLog.MarkControl"/>. If the entry is a membership change, that must already be in effect.</summary>
     public void MarkControl(long index)
     {
         Log.MarkControl(index);
         _mustPersist = true;
     }
 
-    /// <summary>The membership that an entry brings is in force from now on, and is durable before the entry is.</summary>
+    /// <summary>Puts a membership into effect. It is persisted before its entry is appended.</summary>
     public void ChangeMembership(MembershipAt entry)
     {
         Memberships.Append(entry);
@@ -243,7 +240,7 @@ internal sealed class RaftState
         Check.That(Matched <= end);
         if (Log.OffsetAt(end) < Log.OffsetAt(Log.End))
         {
-            // The records go first. If a crash kept them without the control entries between them, their indexes would change.
+            // Truncate the records first. If a crash kept them without the control entries between them, their indexes would change.
             Emit(new TruncateLog(Log.OffsetAt(end)));
         }
 
@@ -282,7 +279,7 @@ internal sealed class RaftState
         Emit(new CommitMoved(point.FirstRecord));
     }
 
-    /// <summary>Stops for good: what happened cannot happen while all keep their promises.</summary>
+    /// <summary>Stops permanently, after observing something that is impossible while all replicas follow the protocol.</summary>
     public void Violated(string what)
     {
         SetRole(RaftRole.Stopped, null);

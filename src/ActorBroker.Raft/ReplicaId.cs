@@ -1,7 +1,7 @@
 namespace ActorBroker.Raft;
 
 /// <summary>One replica of one replicated log.</summary>
-/// <param name="Node">The node it is on.</param>
+/// <param name="Node">The ID of the node that hosts it.</param>
 /// <param name="Incarnation">
 /// Increases when the node restarts with an empty disk. Its earlier votes and records are lost, so it is a new replica: it joins as a
 /// learner, and the old one is removed.

@@ -1,6 +1,6 @@
 namespace ActorBroker.Raft;
 
-/// <summary>How a leader brings its log to the others: probes where the logs agree, sends ahead, falls back when something is lost.</summary>
+/// <summary>Log replication on the leader: probes for the point where the logs match, pipelines appends, and backtracks after a loss.</summary>
 /// <remarks>Source: Raft §5.3, dissertation §10.2 (pipelining).</remarks>
 internal sealed class Replication(RaftState state)
 {
@@ -10,17 +10,16 @@ internal sealed class Replication(RaftState state)
 
     public IReadOnlyList<FollowerProgress> Followers => _followers;
 
-    /// <summary>Each heartbeat may be the last one.</summary>
+    /// <summary>Whether the group is about to quiesce, so that heartbeats are marked as final.</summary>
     public bool IsEnding => _endingSince >= 0;
 
-    /// <summary>This replica has not led in this epoch before it was started.</summary>
+    /// <summary>False if this replica may already have led the current epoch before a restart.</summary>
     public bool IsFirstLife { get; private set; }
 
     public FollowerProgress? Find(ReplicaId id) => Find(id, static (follower, id) => follower.Id == id);
 
-    /// <summary>Begins with nothing known of anybody.</summary>
-    /// <param name="isFirstLife">False when this replica may have led in this epoch before it was restarted. Answers may bring ticks of that life
-    /// then, which would be a false lease, so that no answer gives one in this epoch.</param>
+    /// <summary>Resets the progress of all followers.</summary>
+    /// <param name="isFirstLife">False if this replica may have led this epoch before a restart. Responses could then echo ticks from before the restart and produce a false lease, so no response counts toward the lease in this epoch.</param>
     public void Begin(bool isFirstLife)
     {
         IsFirstLife = isFirstLife;
@@ -28,10 +27,10 @@ internal sealed class Replication(RaftState state)
         FollowMembership();
     }
 
-    /// <summary>Nobody has a record yet, so that all logs agree.</summary>
+    /// <summary>Skips probing in a new group, whose logs are all empty and therefore match.</summary>
     public void AllAreEmpty() => _followers.ForEach(static follower => follower.Replicate(0));
 
-    /// <summary>Takes in who is new in the membership and forgets who left.</summary>
+    /// <summary>Starts tracking new members, and stops tracking removed ones.</summary>
     public void FollowMembership()
     {
         var membership = state.Memberships.Current;
@@ -45,8 +44,7 @@ internal sealed class Replication(RaftState state)
         }
     }
 
-    /// <summary>Lets every follower hear from its leader; also the question whether something was lost on the way. That one comes behind the records that are on
-    /// their way, which may take long: so another one goes ahead of them.</summary>
+    /// <summary>Sends each follower a heartbeat, which also detects lost appends. It has to queue behind the records in flight, which can take long, so an extra heartbeat that may overtake them is sent first.</summary>
     public void Heartbeat()
     {
         foreach (var follower in _followers)
@@ -60,7 +58,7 @@ internal sealed class Replication(RaftState state)
         }
     }
 
-    /// <summary>Each heartbeat may be the last one from now on, if all answer that they do not wait for another.</summary>
+    /// <summary>Marks heartbeats as final from now on. They stop once all followers respond that they have quiesced.</summary>
     public void EndSoon()
     {
         if (!IsEnding)
@@ -72,7 +70,7 @@ internal sealed class Replication(RaftState state)
 
     public void GoOn() => _endingSince = -1;
 
-    /// <summary>Sends new records to everyone who has room for them.</summary>
+    /// <summary>Sends new entries to every follower that has room in its window.</summary>
     public void SendNew()
     {
         foreach (var follower in _followers)
@@ -88,7 +86,7 @@ internal sealed class Replication(RaftState state)
             return;    // removed meanwhile
         }
 
-        if (!follower.StandsBy(response.PowerCuts, state.Log.End))
+        if (!follower.ObservePowerCuts(response.PowerCuts, state.Log.End))
         {
             return;
         }
@@ -104,19 +102,19 @@ internal sealed class Replication(RaftState state)
                 OnDiverged(follower, response);
                 break;
             case AppendOutcome.StartingOver when follower.State == ProgressState.Replicate:
-                follower.Probe(follower.MatchEnd);    // until it takes records again
+                follower.Probe(follower.MatchEnd);    // until it accepts entries again
                 break;
             case AppendOutcome.StartingOver or AppendOutcome.OldEpoch:
-                break;    // heard; there is nothing to learn for the log
+                break;    // shows that the follower is alive, but says nothing about its log
         }
     }
 
-    /// <returns>Whether what was read is sent.</returns>
+    /// <returns>Whether the entries that were read will be sent.</returns>
     public bool OnEntriesRead(long readId, long endOffset, int bytes)
     {
         if (Find(readId, static (follower, readId) => follower.IsReadingAs(readId)) is not { } follower)
         {
-            return false;    // asked for in an earlier leadership, or before the follower fell back
+            return false;    // requested in an earlier leadership, or before the follower's progress was reset
         }
 
         var from = follower.ReadFrom;
@@ -125,7 +123,7 @@ internal sealed class Replication(RaftState state)
         follower.EndRead();
         if (from != follower.Next)
         {
-            ReadNext(follower);    // it turned out to have more than was known
+            ReadNext(follower);    // the follower has acknowledged more in the meantime
             return false;
         }
 
@@ -137,7 +135,7 @@ internal sealed class Replication(RaftState state)
 
         if (endOffset == state.Log.OffsetAt(from))
         {
-            return false;    // the caller could not read; the next heartbeat's answer starts another try
+            return false;    // the read failed; the next heartbeat response triggers a retry
         }
 
         var epoch = state.Log.Epochs.EpochAt(from);
@@ -150,7 +148,7 @@ internal sealed class Replication(RaftState state)
         return true;
     }
 
-    /// <summary>The log's start moved: who needs what is gone has to begin anew.</summary>
+    /// <summary>After the log start has advanced, makes the followers that need deleted entries reset their logs.</summary>
     public void OnStartMoved()
     {
         foreach (var follower in _followers)
@@ -180,7 +178,7 @@ internal sealed class Replication(RaftState state)
     {
         if (response.EndOffset > state.Log.End && state.Power.Epoch > 0)
         {
-            return;    // it has deleted records that power cuts took from the others; it can follow once this log is as long
+            return;    // the follower's log starts after records that the others lost to power failures; it can follow once this log is as long
         }
 
         Check.AtMost(response.EndOffset, state.Log.End);
@@ -211,7 +209,7 @@ internal sealed class Replication(RaftState state)
             return;
         }
 
-        // The follower says how far the logs can agree at most, this log's history says the same from its side.
+        // The follower's hint and this log's epoch history each give an upper bound for the point up to which the logs match.
         var mine = state.Log.Epochs.EndOf(response.HintEpoch, Math.Min(response.RequestOffset, state.Log.End));
         var agreed = Math.Max(Math.Min(mine.EndOffset, response.EndOffset), follower.MatchEnd);
         if (agreed < state.Log.Start)

@@ -70,7 +70,7 @@ public sealed class EpochHistoryTests
     public void A_history_out_of_order_is_refused() =>
         Assert.Throws<InvariantException>(() => new EpochHistory([new(1, 0), new(2, 0)]));
 
-    /// <summary>Each round trip of two histories passes an epoch, so logs that differ in many epochs agree soon.</summary>
+    /// <summary>Each round trip skips at least one epoch, so the search ends quickly.</summary>
     [Fact]
     public void Two_logs_find_where_they_part()
     {
@@ -86,7 +86,7 @@ public sealed class EpochHistoryTests
         }
     }
 
-    /// <summary>Records of a common beginning, then of odd epochs on one side and any on the other.</summary>
+    /// <summary>The epochs of a log: a prefix determined by the seed, followed by a random suffix.</summary>
     private static int[] Log(Random random, int common, int seed)
     {
         var same = new Random(seed);
@@ -103,7 +103,7 @@ public sealed class EpochHistoryTests
         return history;
     }
 
-    /// <summary>As if an epoch and an offset always meant the same record.</summary>
+    /// <summary>The end of the common prefix, assuming that an epoch and an offset identify a record.</summary>
     private static long EndOfSame(int[] left, int[] right)
     {
         var end = Math.Min(left.Length, right.Length);

@@ -13,7 +13,7 @@ internal static class OneCore
     public static RaftCore Core(ReplicaId self, HardState? stored = null, LogState? log = null, RaftOptions? options = null) =>
         new(self, options ?? new RaftOptions(), stored ?? HardState.New(Group), log ?? LogState.Empty, new Random(1));
 
-    /// <summary>Replica 1, elected, with nobody heard of yet.</summary>
+    /// <summary>Replica 1 as a newly elected leader that has no append responses yet.</summary>
     public static RaftCore Leader(RaftOptions options, LogState? log = null)
     {
         var epoch = log is null ? 0 : log.Epochs[^1].Epoch;
@@ -34,7 +34,7 @@ internal static class OneCore
     public static RaftEffect[] Acknowledge(RaftCore core, ReplicaId from, long end, long? requested = null) =>
         Step(core, new AppendResponse(from, One, core.Epoch, AppendOutcome.Matched, requested ?? end, end, EpochHistory.None, 0), keep: true);
 
-    /// <summary>Carries out all reads, and tells what was sent.</summary>
+    /// <summary>Completes all reads, and returns the appends that were sent.</summary>
     public static List<AppendRequest> ReadAll(RaftCore core)
     {
         var sent = new List<AppendRequest>();

@@ -2,7 +2,7 @@ using static ActorBroker.Raft.Tests.OneCore;
 
 namespace ActorBroker.Raft.Tests;
 
-/// <summary>Records count as durable before the disk has them, and the power is cut.</summary>
+/// <summary>Power failures while unflushed records count as durable.</summary>
 public sealed class PowerLossTests
 {
     private static readonly LogState AfterPowerCut = new(0, 3, [new(1, 0)], MayLackTail: true);
@@ -30,7 +30,7 @@ public sealed class PowerLossTests
     {
         var core = Core(Two, HardState.New(Group) with { Epoch = 1, Power = new PowerLoss(1, false, 0) }, AfterPowerCut);
 
-        Step(core, Heartbeat(epoch: 1) with { RegainedAfter = 1 });    // was on the way while the power was cut
+        Step(core, Heartbeat(epoch: 1) with { RegainedAfter = 1 });    // in flight during the power loss
 
         Assert.Equal(new PowerLoss(2, true, 0), core.HardState.Power);
     }
@@ -70,7 +70,7 @@ public sealed class PowerLossTests
         Assert.Equal((3, 0), (probe.FromOffset, probe.RegainedAfter));
         Assert.Equal(0, core.EndHeldBy(2));
 
-        Acknowledge(core, Two, 5);    // was on the way while the power was cut
+        Acknowledge(core, Two, 5);    // in flight during the power loss
         Assert.Equal(0, core.EndHeldBy(2));
 
         Drain(core);

@@ -2,7 +2,7 @@ using static ActorBroker.Raft.Tests.OneCore;
 
 namespace ActorBroker.Raft.Tests;
 
-/// <summary>A group without traffic costs neither messages nor ticks.</summary>
+/// <summary>Quiescence: an idle group needs neither messages nor ticks.</summary>
 public sealed class QuietGroupTests
 {
     private static readonly RaftOptions Options = new() { QuietTicks = 4 };
@@ -58,7 +58,7 @@ public sealed class QuietGroupTests
         var core = Quiet();
         Tick(core, 1000);
         core.PeerLost(3);
-        Step(core, Heartbeat(epoch: 1) with { SentAt = 5 });    // overtaken by the last one
+        Step(core, Heartbeat(epoch: 1) with { SentAt = 5 });    // overtaken by the final heartbeat
         Assert.False(Vote(core, Three, epoch: 2).IsGranted);
         Assert.True(core.IsQuiet);
 
@@ -66,7 +66,7 @@ public sealed class QuietGroupTests
         Assert.False(core.IsQuiet);
         Assert.Equal(RaftRole.Follower, core.Role);
         Tick(core, 9);
-        Assert.False(Vote(core, Three, epoch: 2).IsGranted);    // as if the leader had been heard just before
+        Assert.False(Vote(core, Three, epoch: 2).IsGranted);    // as if the leader's last heartbeat had arrived on activation
         Tick(core, 1);
         Assert.True(Vote(core, Three, epoch: 2).IsGranted);
 
@@ -88,7 +88,7 @@ public sealed class QuietGroupTests
         Assert.False(Sent<AppendResponse>(Step(behind, last with { FromOffset = 3, EndOffset = 3, PrevEpoch = 1, Commit = 2 })).IsQuiet);
         Assert.True(Sent<AppendResponse>(Step(behind, last with { FromOffset = 3, EndOffset = 3, PrevEpoch = 1, Commit = 3 })).IsQuiet);
 
-        var ahead = Core(Two, HardState.New(Group) with { Epoch = 1 }, new LogState(0, 4, [new(1, 0)]));    // by a record that its leader never had
+        var ahead = Core(Two, HardState.New(Group) with { Epoch = 1 }, new LogState(0, 4, [new(1, 0)]));    // has a record that its leader never had
         Assert.True(Sent<AppendResponse>(Step(ahead, last with { Epoch = 2, FromOffset = 3, EndOffset = 3, PrevEpoch = 1, Commit = 3 })).IsQuiet);
     }
 
@@ -125,7 +125,7 @@ public sealed class QuietGroupTests
         return core;
     }
 
-    /// <summary>Time passes, and some answer what they hear, as quiet as they are asked to be.</summary>
+    /// <summary>Ticks the leader. The given followers respond to its heartbeats, and quiesce on a final one.</summary>
     private static AppendResponse AnswerHeartbeats(RaftCore core, int ticks, params ReplicaId[] followers)
     {
         AppendResponse? answer = null;

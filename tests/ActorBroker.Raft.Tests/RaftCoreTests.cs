@@ -2,7 +2,7 @@ using static ActorBroker.Raft.Tests.OneCore;
 
 namespace ActorBroker.Raft.Tests;
 
-/// <summary>One core, and what it says to what it is told.</summary>
+/// <summary>The effects that a single core emits for given inputs.</summary>
 public sealed class RaftCoreTests
 {
     [Fact]
@@ -268,7 +268,7 @@ public sealed class RaftCoreTests
         core.Propose(2);
         var old = Assert.Single(Drain(core).OfType<ReadEntries>());
 
-        // another leader has other records at these offsets, and then this one leads again
+        // Another leader overwrites these offsets, and then this replica is elected again.
         Step(core, new AppendRequest(Two, One, 2, 0, EpochHistory.None, 2, 2, [], 2, 0, 0));
         core.Durable(2);
         Drain(core);
@@ -315,7 +315,7 @@ public sealed class RaftCoreTests
         Assert.Equal(2, core.EndHeldBy(3));
 
         Drain(core);
-        Acknowledge(core, Three, 1);    // came late
+        Acknowledge(core, Three, 1);    // a delayed response
         Assert.Equal(2, core.EndHeldBy(3));
         Assert.Equal([new(Two, ProgressState.Replicate, 2, 0), new(Three, ProgressState.Replicate, 2, 0)], core.Followers);
     }
@@ -358,7 +358,7 @@ public sealed class RaftCoreTests
         Assert.False(core.HasLedSince(core.MarkLeadership()));
     }
 
-    /// <summary>The question whether records have arrived waits behind them, and they may take longer than a follower waits for its leader.</summary>
+    /// <summary>The normal heartbeat queues behind the records in flight, which may take longer than the follower's election timeout.</summary>
     [Fact]
     public void A_follower_that_is_sent_records_hears_from_its_leader_ahead_of_them()
     {
@@ -407,10 +407,10 @@ public sealed class RaftCoreTests
         Assert.Throws<InvariantException>(Core(Two, appointed).LeadOn);
         Assert.Throws<InvariantException>(Core(One).LeadOn);
         Assert.Throws<InvariantException>(leader.LeadOn);
-        Assert.Throws<InvariantException>(Core(One, appointed, new LogState(0, 1, [new(4, 0)])).LeadOn);    // has led already, and may have lost a record
+        Assert.Throws<InvariantException>(Core(One, appointed, new LogState(0, 1, [new(4, 0)])).LeadOn);    // it has already led this epoch, and may have lost a record
     }
 
-    /// <summary>The answer may tell a tick of the life before.</summary>
+    /// <summary>A response may echo a tick from before the restart.</summary>
     [Fact]
     public void Answers_give_no_lease_to_a_leader_that_was_restarted_in_its_epoch()
     {

@@ -2,10 +2,10 @@ using static ActorBroker.Raft.Tests.OneCore;
 
 namespace ActorBroker.Raft.Tests;
 
-/// <summary>What the simulation found, told by hand: a seed's history changes with the simulation, these do not.</summary>
+/// <summary>Bugs that the simulation found, as explicit scenarios, because a seed's history changes with the simulation.</summary>
 public sealed class RaftRegressionTests
 {
-    /// <summary>The follower was taken for one that is being read for, for ever.</summary>
+    /// <summary>The bug: the leader considered the follower's read to be in progress forever.</summary>
     [Fact]
     public void A_read_for_a_follower_that_turned_out_to_have_more_is_followed_by_the_next_one()
     {
@@ -13,14 +13,14 @@ public sealed class RaftRegressionTests
         Acknowledge(core, Two, 0);
         core.Propose(3);
         var read = Assert.Single(Drain(core).OfType<ReadEntries>());
-        Step(core, new AppendResponse(Two, One, core.Epoch, AppendOutcome.Matched, 2, 2, EpochHistory.None, 0));    // had it all along
+        Step(core, new AppendResponse(Two, One, core.Epoch, AppendOutcome.Matched, 2, 2, EpochHistory.None, 0));    // it already had these records
 
         Assert.False(core.EntriesRead(read.ReadId, 3, 100));
 
         Assert.Equal(2, Assert.Single(Drain(core).OfType<ReadEntries>()).FromOffset);
     }
 
-    /// <summary>The others finished the move without it, and it took itself for one that the group had forgotten.</summary>
+    /// <summary>The bug: the others finished the reassignment without the learner, which then assumed that it had been removed.</summary>
     [Fact]
     public void A_learner_is_not_promoted_before_it_knows_that_it_is_one()
     {
@@ -30,7 +30,7 @@ public sealed class RaftRegressionTests
 
         Assert.Equal(ChangeOutcome.Accepted, ChangeAfter(Two, 3, ChangeKind.AddLearner));
         Assert.Equal(ChangeOutcome.NotCaughtUp, ChangeAfter(Two, 4, ChangeKind.Promote));
-        Step(core, new AppendResponse(four, One, core.Epoch, AppendOutcome.Diverged, 4, 0, EpochHistory.None, 0));    // it has nothing yet
+        Step(core, new AppendResponse(four, One, core.Epoch, AppendOutcome.Diverged, 4, 0, EpochHistory.None, 0));    // its log is still empty
         Assert.Equal(ChangeOutcome.NotCaughtUp, ChangeAfter(four, 3, ChangeKind.Promote));
         Assert.Equal(ChangeOutcome.Accepted, ChangeAfter(four, 4, ChangeKind.Promote));
 
@@ -56,7 +56,7 @@ public sealed class RaftRegressionTests
         Assert.Equal((AppendOutcome.Diverged, 4, 1), (answer.Outcome, answer.EndOffset, answer.HintEpoch));
     }
 
-    /// <summary>The sender had been restarted and led again: the old tick would have been a lease.</summary>
+    /// <summary>The bug: the sender had restarted and was leader again, so the old tick would have produced a lease.</summary>
     [Fact]
     public void The_refusal_of_an_old_epoch_brings_back_no_tick()
     {
@@ -67,7 +67,7 @@ public sealed class RaftRegressionTests
         Assert.Equal((AppendOutcome.OldEpoch, 5, -1), (answer.Outcome, answer.Epoch, answer.SentAt));
     }
 
-    /// <summary>Nobody was elected, since the willingness of a voter that was an epoch behind was thrown away as old.</summary>
+    /// <summary>The bug: no leader was elected, because the pre-vote of a voter one epoch behind was discarded as stale.</summary>
     [Fact]
     public void A_voter_of_an_earlier_epoch_may_say_yes_to_a_pre_vote()
     {
@@ -79,7 +79,7 @@ public sealed class RaftRegressionTests
         Assert.Equal((RaftRole.Candidate, 8), (core.Role, core.Epoch));
     }
 
-    /// <summary>It took over at its restart, from a leader that was about to leave and had a lease.</summary>
+    /// <summary>The bug: after a restart, it took over from a departing leader that still had a lease.</summary>
     [Fact]
     public void A_sole_voter_that_was_left_over_waits_like_any_other()
     {
@@ -94,7 +94,7 @@ public sealed class RaftRegressionTests
         Assert.Equal((RaftRole.Follower, RaftRole.Leader), (leftOver.Role, always.Role));
     }
 
-    /// <summary>The history no longer says what the answer was about.</summary>
+    /// <summary>The epoch history no longer covers the offsets in the response.</summary>
     [Fact]
     public void An_answer_about_records_that_were_deleted_meanwhile_lets_the_follower_start_over()
     {

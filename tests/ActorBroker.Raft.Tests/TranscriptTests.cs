@@ -4,8 +4,7 @@ using ActorBroker.Raft.Tests.Simulation;
 
 namespace ActorBroker.Raft.Tests;
 
-/// <summary>Scripts with what happens under each command. RAFT_TRANSCRIPTS=write in the environment writes them anew; the difference is read
-/// by a person.</summary>
+/// <summary>Scripts with the expected trace under each command. RAFT_TRANSCRIPTS=write regenerates the traces; review the diff afterwards.</summary>
 public sealed class TranscriptTests
 {
     private const string Rule = "----";

@@ -9,7 +9,7 @@ internal static class Mutations
     private static readonly Dictionary<string, (string Old, string New)[]> Edits = new()
     {
         ["Nothing"] = [],
-        ["CommitsOldEpochs"] = [(" && isOwn", "")],
+        ["CommitsOldEpochs"] = [(" && isCurrentEpoch", "")],
         ["VotesTwice"] = [("_state.Vote == request.From", "true"), ("Vote == candidate", "true")],
         ["VotesForShorterLogs"] = [("request.LastEpoch > _state.Log.LastEpoch", "true")],
         ["CountsUndurable"] = [("follower.MatchEnd, _state.Log.Durable", "follower.MatchEnd, _state.Log.End")],
@@ -25,7 +25,7 @@ internal static class Mutations
             ("Send(target, state.Log.Commit)", "Send(target, state.Log.End)"),
         ],
         ["VotesAfterPowerCut"] = [("if (!mayLackTail)", "if (true)")],
-        ["ForgetsPowerCuts"] = [("!follower.StandsBy(response.PowerCuts, state.Log.End)", "false")],
+        ["ForgetsPowerCuts"] = [("!follower.ObservePowerCuts(response.PowerCuts, state.Log.End)", "false")],
         ["IgnoresLostNodes"] = [("_state.SetLost(node, isLost)", "false")],
         ["KeepsTruncatedControls"] = [("_mustPersist |= Log.Controls != controls;", "")],
         ["CountsControlsBeforeRecords"] = [("if (Durable == index)", "Durable = index;")],

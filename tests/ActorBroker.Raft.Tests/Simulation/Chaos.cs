@@ -1,6 +1,6 @@
 namespace ActorBroker.Raft.Tests.Simulation;
 
-/// <summary>What happens to a group: proposals, crashes, partitions, hand-overs, changes of members, deleted log starts.</summary>
+/// <summary>Generates the workload and the faults: proposals, crashes, network partitions, leadership transfers, membership changes and log deletion.</summary>
 internal sealed class Chaos(ChaosWorld world)
 {
     private readonly int _proposalsEvery = world.Random.Next(3) == 0 ? world.Random.Next(300, 5000) : world.Random.Next(10, 300);
@@ -100,7 +100,7 @@ internal sealed class Chaos(ChaosWorld world)
             raising.RaiseEpoch(raising.Core.Epoch + Random.Next(4));
         }
 
-        // Whoever died between two effects comes back, too.
+        // Also restart the nodes that crashed between two effects.
         foreach (var dead in world.Nodes)
         {
             if (!dead.IsAlive && Random.Next(8) == 0) world.StartNode(dead);
@@ -118,7 +118,7 @@ internal sealed class Chaos(ChaosWorld world)
 
     private void StartLater(SimNode node, int momentsMax) => world.At(world.Now + Random.Next(1, momentsMax), () => world.StartNode(node));
 
-    /// <summary>One machine, several or all of them lose power, whether they run or not.</summary>
+    /// <summary>Cuts the power of one, several or all machines, whether or not their nodes are running.</summary>
     private void CutPower()
     {
         var (kind, one) = (world.More.Next(4), Any());
@@ -145,7 +145,7 @@ internal sealed class Chaos(ChaosWorld world)
         }
     }
 
-    /// <summary>One node keeps at most one of the others.</summary>
+    /// <summary>Partitions a node from all others but at most one.</summary>
     private void CutOff(SimNode node)
     {
         world.Network.Heal();
@@ -157,7 +157,7 @@ internal sealed class Chaos(ChaosWorld world)
         }
     }
 
-    /// <summary>Some pairs no longer hear each other, though all hear somebody.</summary>
+    /// <summary>Cuts random links, some in one direction only.</summary>
     private void CutLinks()
     {
         world.Network.Heal();
@@ -186,7 +186,7 @@ internal sealed class Chaos(ChaosWorld world)
         }
     }
 
-    /// <summary>Mostly one that fits.</summary>
+    /// <summary>Picks a membership change, usually a valid one.</summary>
     private MembershipChange PickChange(SimNode leader)
     {
         var membership = leader.Core.Membership.Membership;

@@ -1,9 +1,9 @@
 namespace ActorBroker.Raft.Tests.Simulation;
 
-/// <summary>A group of replicas in virtual time, all from one seed.</summary>
+/// <summary>A deterministic simulation of a Raft group in virtual time, driven by one seed.</summary>
 internal sealed class ChaosWorld : World
 {
-    /// <summary>Moments from one tick of a node to its next.</summary>
+    /// <summary>The length of a tick, in moments (the unit of virtual time).</summary>
     public const int Tick = 100;
 
     private readonly PriorityQueue<Action, (long At, long Number)> _events = new();
@@ -53,10 +53,10 @@ internal sealed class ChaosWorld : World
 
     public override Random Random { get; }
 
-    /// <summary>Chance for what a group is and suffers besides, so that a world without it keeps its history.</summary>
+    /// <summary>A second random source for optional features and faults, so that a run without them keeps its history.</summary>
     public Random More { get; }
 
-    /// <summary>Chance for who forgets everything.</summary>
+    /// <summary>The random source for replicas that lose their log and state.</summary>
     public Random Forgetting { get; }
 
     public override bool FlushesAtOnce { get; }
@@ -69,7 +69,7 @@ internal sealed class ChaosWorld : World
 
     public override bool FollowsLogStart => Random.Next(2) == 0;
 
-    /// <summary>All nodes tick alike, so that leases can be trusted. Otherwise some run, some crawl, and some stop for a while.</summary>
+    /// <summary>Whether all nodes tick at the same rate, as leases require. Otherwise clocks run fast, run slow or pause.</summary>
     public override bool HasSteadyClocks { get; }
 
     public override bool FailsToStartOver => !_isCalm && Random.Next(5) == 0;
@@ -122,7 +122,7 @@ internal sealed class ChaosWorld : World
         }
     }
 
-    /// <summary>A node loses its disk, and begins anew as another replica that nobody knows yet.</summary>
+    /// <summary>Replaces a node's disk. It restarts as a new incarnation, which is not yet a member.</summary>
     public void LoseDisk(SimNode node)
     {
         node.LoseDisk();
@@ -131,7 +131,7 @@ internal sealed class ChaosWorld : World
         StartNode(next);
     }
 
-    /// <summary>Lets chaos reign for a number of steps, then heals everything and sees that the group comes back.</summary>
+    /// <summary>Injects faults for a number of steps, then heals everything and checks that the group recovers.</summary>
     public void Run(int steps)
     {
         foreach (var node in Nodes)
@@ -167,29 +167,30 @@ internal sealed class ChaosWorld : World
         }
     }
 
-    /// <summary>A group without traffic costs no message, and nobody needs ticks.</summary>
+    /// <summary>Checks that the idle group quiesces and then sends no messages.</summary>
     private void GoQuiet()
     {
-        Pass(ticks: 40);    // the slowest messages from before are there then
+        Pass(ticks: 40);    // until even the slowest earlier messages have arrived
         RunUntil(
             () => Leader is { } leader && Nodes.All(node => !node.IsAlive || !leader.Core.Membership.Membership.Contains(node.Id) || node.Core.IsQuiet),
             ticks: 100,
-            "members do not go quiet");
+            "members do not quiesce");
         Count("Quiet");
         var sent = Counts.GetValueOrDefault(nameof(Raft.Send));
         Pass(ticks: 50);
-        var isAsked = Nodes.Any(node => node.IsAlive && node.Core.Role == RaftRole.PreCandidate);    // by one that left and does not know it
-        if (!isAsked && Counts.GetValueOrDefault(nameof(Raft.Send)) != sent) throw new PromiseBrokenException("a quiet group sends");
+        // A removed replica that is unaware of its removal keeps requesting pre-votes.
+        var isAsked = Nodes.Any(node => node.IsAlive && node.Core.Role == RaftRole.PreCandidate);
+        if (!isAsked && Counts.GetValueOrDefault(nameof(Raft.Send)) != sent) throw new PromiseBrokenException("a quiesced group sends");
     }
 
-    /// <summary>The others must notice, and elect another when they are enough.</summary>
+    /// <summary>Crashes the quiesced leader. The others must notice, and elect a new one if they have a majority.</summary>
     private void LoseQuietLeader()
     {
         var (leader, voters) = (Leader!, Leader!.Core.Membership.Membership.Voters);
         leader.Crash();
         if (voters.Count(voter => Find(voter) is { IsAlive: true, MayLackTail: false }) >= Quorum.Of(voters.Length))
         {
-            RunUntil(() => Leader is not null, ticks: 150, "nobody misses a quiet leader");
+            RunUntil(() => Leader is not null, ticks: 150, "no failover from a quiesced leader");
             Count("LostQuietLeader");
         }
 
@@ -198,14 +199,13 @@ internal sealed class ChaosWorld : World
 
     private SimNode? Leader => _nodes.Find(node => node.Leads && node.Core.Epoch == Checker.LastElectedEpoch);
 
-    /// <summary>Some node's majority died with its disks, or a disk that may have had more than those that lost power. That node may be the only one
-    /// that others would vote for.</summary>
+    /// <summary>Whether some node's membership can no longer elect a leader: a voter's disk is lost, and the voters with intact logs are no majority. That node may be the only one that the others would vote for.</summary>
     private bool IsStuck => _nodes.Exists(node => node.IsAlive
         && node.Core.Membership.Membership is var membership
         && membership.Voters.Any(voter => Find(voter)!.IsLost)
         && membership.Voters.Count(voter => Find(voter) is { IsLost: false, MayLackTail: false }) < Quorum.Of(membership.Voters.Length));
 
-    /// <summary>Liveness: a leader soon, then a new proposal and everything before it committed on every member.</summary>
+    /// <summary>Checks liveness: a leader is elected soon, and then every member commits a new proposal and all earlier entries.</summary>
     private void Recover()
     {
         SimNode? leader = null;
@@ -229,7 +229,7 @@ internal sealed class ChaosWorld : World
             return Checker.ProposalsCommitted > before && Nodes.All(node =>
                 node.IsLost || !leader.Core.Membership.Membership.Contains(node.Id)
                 || (node.Core.Commit == leader.Core.LogEnd && node.Core.Membership.Membership.Equals(leader.Core.Membership.Membership)));
-        }, ticks: 250 + (2 * Checker.LastElectedEpoch), "members do not agree");    // who is far behind gets one epoch with each append
+        }, ticks: 250 + (2 * Checker.LastElectedEpoch), "members do not agree");    // a lagging follower gets only one epoch per append
     }
 
     private void RunUntil(Func<bool> isDone, int ticks, string failure)
@@ -239,7 +239,7 @@ internal sealed class ChaosWorld : World
         {
             if (Now > deadline)
             {
-                throw new PromiseBrokenException($"liveness: {failure} after {ticks} ticks without trouble");
+                throw new PromiseBrokenException($"liveness: {failure} after {ticks} ticks without faults");
             }
 
             RunNext();
@@ -257,7 +257,7 @@ internal sealed class ChaosWorld : World
     private void RunNext()
     {
         var isThere = _events.TryDequeue(out var action, out var priority);
-        if (!isThere) throw new InvalidOperationException("Nothing happens any more.");
+        if (!isThere) throw new InvalidOperationException("The event queue is empty.");
         Now = priority.At;
         action!();
     }
@@ -265,7 +265,9 @@ internal sealed class ChaosWorld : World
     private void TickLater(SimNode node, int moments) => After(moments, node, ticking =>
     {
         ticking.Tick();
-        if (ticking.IsAlive) TickLater(ticking, HasSteadyClocks || _isCalm ? Tick : Random.Next(20) == 0 ? Random.Next(1, 4000) : Random.Next(Tick / 4, Tick * 2));
+        if (!ticking.IsAlive) return;
+        if (HasSteadyClocks || _isCalm) TickLater(ticking, Tick);
+        else TickLater(ticking, Random.Next(20) == 0 ? Random.Next(1, 4000) : Random.Next(Tick / 4, Tick * 2));
     });
 
     protected override void Note(string line)

@@ -1,7 +1,6 @@
 namespace ActorBroker.Raft.Tests.Simulation;
 
-/// <summary>Sees every node's log from outside and knows what must never happen. A step touches one node, so that node is checked against what
-/// was seen of all before it: the cost does not grow with the history.</summary>
+/// <summary>Checks Raft's safety properties against every node's log. A step changes one node, so only that node is compared with what was observed earlier, and the cost does not grow with the history.</summary>
 internal sealed class Checker
 {
     private readonly Dictionary<int, ReplicaId> _leaders = [];
@@ -9,19 +8,19 @@ internal sealed class Checker
     private readonly List<SimEntry> _committed = [];
     private int _lossEpoch;
 
-    /// <summary>Everything before it was committed by some leader; a producer may have been told.</summary>
+    /// <summary>Some leader has committed every record before this offset, and may have acknowledged it to a producer.</summary>
     public long CommittedEnd => _committed.Count;
 
     public int LastElectedEpoch { get; private set; }
 
-    /// <summary>A person has given up what is on the nodes that are down.</summary>
+    /// <summary>Whether an operator has accepted the loss of the records on the nodes that are down.</summary>
     public bool AcceptsLoss { get; set; }
 
     public ulong CommittedChainBefore(long offset) => offset == 0 ? 0 : _committed[(int)offset - 1].Chain;
 
     public long ProposalsCommitted => _committed.Count(entry => entry.Value > 0);
 
-    /// <summary>Takes what a node's log holds before an offset as committed long ago.</summary>
+    /// <summary>Treats the records of a node's log before an offset as already committed.</summary>
     public void Assume(SimNode node, long commit)
     {
         for (var offset = CommittedEnd; offset < commit; offset++)
@@ -30,7 +29,7 @@ internal sealed class Checker
         }
     }
 
-    /// <summary>Log matching: an epoch and an offset name one record, with one history before it.</summary>
+    /// <summary>Log matching: an epoch and an offset identify a record and all records before it.</summary>
     public void Appended(SimNode node, long offset)
     {
         var entry = node.Log[offset];
@@ -45,7 +44,7 @@ internal sealed class Checker
     }
 
     public static void Truncated(SimNode node, long end) =>
-        Require(end >= node.CommitSeen, node, $"cuts its log off at {end}, committed to {node.CommitSeen}");
+        Require(end >= node.CommitSeen, node, $"truncates its log at {end}, committed to {node.CommitSeen}");
 
     public void StartsOver(SimNode node, long start)
     {
@@ -54,14 +53,14 @@ internal sealed class Checker
         Require(!holdsSame, node, $"starts over at {start} and gives up records that may count in a commit");
     }
 
-    /// <summary>State machine safety, and that a leader commits only what a majority would still have after a crash of all.</summary>
+    /// <summary>Checks state machine safety, and that a leader commits only what a majority would still have if all nodes crashed.</summary>
     public void Committed(SimNode node, long commit, IReadOnlyCollection<SimNode> nodes)
     {
         Require(commit > node.CommitSeen, node, $"commit goes back from {node.CommitSeen} to {commit}");
         Require(commit <= node.Log.End, node, $"commit {commit} behind the log's end {node.Log.End}");
         if (node.Core.Epoch < _lossEpoch)
         {
-            node.CommitSeen = commit;    // was true, and it has not heard yet that some of it is gone
+            node.CommitSeen = commit;    // this commit was valid, and the node has not yet learned of the loss
             return;
         }
 
@@ -87,12 +86,12 @@ internal sealed class Checker
             Require(node.RoleSeen == RaftRole.Leader, node, $"commits {commit} first, without leading");
             var voters = node.Core.Membership.Membership.Voters;
             var holders = nodes.Count(other => voters.Contains(other.Id)
-                && (other.MayLackTail || (other.Log.DurableEnd >= commit && Holds(other, commit))));    // who lost power had it, or it would not count
+                && (other.MayLackTail || (other.Log.DurableEnd >= commit && Holds(other, commit))));    // a node that lost power had the records when it was counted
             Require(holders >= Quorum.Of(voters.Length), node, $"commits {commit}, durable on {holders} of voters {node.Core.Membership.Membership}");
         }
     }
 
-    /// <summary>The node may lead its epoch once more: it is restarted and goes on.</summary>
+    /// <summary>Allows the node to lead the same epoch again, because it resumes leading after a restart.</summary>
     public void LeadsOn(SimNode node)
     {
         if (_leaders.GetValueOrDefault(node.Core.Epoch) == node.Id)
@@ -122,7 +121,7 @@ internal sealed class Checker
             return;
         }
 
-        // Only power cuts may take what is committed, and only when they took it from every voter that had it.
+        // Committed records may be lost only to power failures, and only if every voter that had them lost them.
         var voters = node.Core.Membership.Membership.Voters;
         var holder = nodes.FirstOrDefault(other => !other.IsLost && voters.Contains(other.Id) && Holds(other, end + 1));
         Require(AcceptsLoss || (holder is null && nodes.Any(other => other.HasLostTail)), node,
@@ -134,7 +133,7 @@ internal sealed class Checker
     private bool Holds(SimNode node, long end) =>
         node.Log.End >= end && (node.Log.Start > end || node.Log.ChainBefore(end) == CommittedChainBefore(end));
 
-    /// <summary>The core's own picture of its log is right, and who has a lease leads alone.</summary>
+    /// <summary>Checks that the core's view of its log is correct, and that only the current leader has a lease.</summary>
     public void AfterStep(SimNode node, bool hasSteadyClocks)
     {
         var core = node.Core;

@@ -1,18 +1,17 @@
 namespace ActorBroker.Raft.Tests.Simulation;
 
-/// <summary>What nodes notice of each other, as groups that go quiet need it: a link breaks when either end is another process than before or does not hear
-/// the other, and both ends notice that, one perhaps long before the other.</summary>
+/// <summary>The node-level failure detection that quiescence requires. A link breaks when either end restarts or cannot reach the other. Both ends notice, though one may do so much later.</summary>
 internal sealed class Links(ChaosWorld world)
 {
     private readonly Dictionary<(int A, int B), Link> _links = [];
 
-    /// <summary>Which connection a replica knows of; 0: none.</summary>
+    /// <summary>The connection to a node that a replica is aware of; 0 for none.</summary>
     private readonly Dictionary<(ReplicaId At, int Node), int> _known = [];
     private int _connections;
 
     public void Begin() => LookLater();
 
-    /// <summary>A replica that has just been started is told who is lost.</summary>
+    /// <summary>Reports the lost peers to a replica that has just started.</summary>
     public void Introduce(SimNode at)
     {
         foreach (var node in Others(at))
@@ -22,9 +21,9 @@ internal sealed class Links(ChaosWorld world)
         }
     }
 
-    /// <summary>Nothing comes through a new connection before the loss of the old one has been noticed, and nothing through the old one after that.</summary>
-    /// <param name="connection">Through which it was sent.</param>
-    /// <returns>Whether it arrives at all.</returns>
+    /// <summary>Nothing is delivered from a new connection before the old one is reported lost, and nothing from the old one afterwards.</summary>
+    /// <param name="connection">The connection on which the message was sent.</param>
+    /// <returns>Whether the message is delivered.</returns>
     public bool Arrives(SimNode at, int from, int connection)
     {
         Notice(at, from);
@@ -54,7 +53,7 @@ internal sealed class Links(ChaosWorld world)
         if (now > 0) at.PeerBack(node);
     }
 
-    /// <summary>The present connection of two nodes, made anew where it has to be; 0: none.</summary>
+    /// <summary>The current connection between two nodes, re-established if necessary; 0 for none.</summary>
     public int Connection(int a, int b)
     {
         var key = (Math.Min(a, b), Math.Max(a, b));

@@ -1,6 +1,6 @@
 namespace ActorBroker.Raft.Tests.Simulation;
 
-/// <summary>Loses, doubles, delays and reorders messages, and is cut where chaos says so.</summary>
+/// <summary>Drops, duplicates, delays and reorders messages, and simulates network partitions.</summary>
 internal sealed class Network(ChaosWorld world)
 {
     private readonly HashSet<(int From, int To)> _cut = [];
@@ -15,7 +15,7 @@ internal sealed class Network(ChaosWorld world)
 
     public void Cut(int from, int to) => _cut.Add((from, to));
 
-    /// <summary>Whether two nodes do not both hear each other.</summary>
+    /// <summary>Whether the link between two nodes is cut in either direction.</summary>
     public bool IsCut(int a, int b) => _cut.Contains((a, b)) || _cut.Contains((b, a));
 
     public void Heal() => _cut.Clear();

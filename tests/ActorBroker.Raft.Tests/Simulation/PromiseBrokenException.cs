@@ -1,6 +1,6 @@
 namespace ActorBroker.Raft.Tests.Simulation;
 
-/// <summary>A promise of Raft was broken in a simulated world.</summary>
+/// <summary>A simulation violated one of Raft's guarantees.</summary>
 public sealed class PromiseBrokenException : Exception
 {
     public PromiseBrokenException(string message)

@@ -2,27 +2,27 @@ using System.Globalization;
 
 namespace ActorBroker.Raft.Tests.Simulation;
 
-/// <summary>A group that does what a script says, line by line, and tells what came of it.</summary>
+/// <summary>A Raft group that executes a script line by line, and traces the results.</summary>
 /// <remarks>
 /// <code>
-/// voters 1 2 3 + 4          the group, with learners behind the plus sign
-/// strangers 5               nodes that are not members yet
-/// log 2 1,1,2 commit 2      what a node has when it starts: the epochs of its records; "believes 2" for a commit that never was
+/// voters 1 2 3 + 4          the group, with learners after the plus sign
+/// outsiders 5               nodes that are not members yet
+/// log 2 1,1,2 commit 2      a node's initial log, as the epochs of its records; "believes 2" for a false commit
 /// appointed 1               the group is created with its first leader, epoch 1
-/// quiet 4                   the group goes quiet after four ticks without traffic
-/// elect 1                   all others wait until they no longer mind, then 1 stands
-/// stand 1                   without waiting
+/// quiet 4                   the group quiesces after four idle ticks
+/// elect 1                   the others tick until leader stickiness expires, then 1 campaigns
+/// stand 1                   node 1 campaigns at once
 /// tick 5, tick 5 1 2        time passes, for all or for some; messages are delivered after each tick
-/// propose 1 3               node 1 is asked to append three records
+/// propose 1 3               proposes three records on node 1
 /// transfer 1 2, change 1 Promote 4, delete 1 5
 /// crash 1, close 1, start 1
-/// powercut 1 3              node 1 dies, and of its log the disk had all before offset 3
-/// accept 1                  a person decides that the log of node 1, which is down, counts as it is
-/// lost 2 1, back 2 1        node 2 is told that node 1 is lost, or back
+/// powercut 1 3              node 1 loses power, and keeps its log before offset 3
+/// accept 1                  an operator accepts the log of node 1, which is down, as it is
+/// lost 2 1, back 2 1        reports to node 2 that node 1 is lost, or back
 /// cut 1 2, cut 1>2, isolate 1, heal
-/// manual, auto              in manual mode only votes are delivered by themselves
-/// deliver, deliver 1>3      all that waits, or one message
-/// lose                      all that waits is lost
+/// manual, auto              in manual mode only votes are delivered automatically
+/// deliver, deliver 1>3      delivers all messages in flight, or one
+/// lose                      drops all messages in flight
 /// show                      every node's state
 /// </code>
 /// </remarks>
@@ -44,7 +44,7 @@ internal sealed class ScriptWorld : World
         Nodes = _nodes;
     }
 
-    /// <summary>A promise was broken: the script ends.</summary>
+    /// <summary>Whether a guarantee was violated, which ends the script.</summary>
     public bool IsBroken { get; private set; }
 
     public override Random Random { get; } = new(0);
@@ -79,8 +79,8 @@ internal sealed class ScriptWorld : World
 
     public override void After(int moments, SimNode node, Action<SimNode> action) => _later.Add((node, node.Life, action));
 
-    /// <summary>Carries one line out.</summary>
-    /// <returns>What happened.</returns>
+    /// <summary>Executes one line.</summary>
+    /// <returns>The trace of its effects.</returns>
     public IReadOnlyList<string> Run(string line)
     {
         _lines.Clear();
@@ -108,7 +108,7 @@ internal sealed class ScriptWorld : World
                 _membership = new Membership(Ids(words[1..plus]), Ids(words[Math.Min(plus + 1, words.Length)..]));
                 _nodes.AddRange(_membership.Voters.Concat(_membership.Learners).Select(id => new SimNode(this, id, _membership)));
                 return;
-            case "strangers":
+            case "outsiders":
                 _nodes.AddRange(Ids(words[1..]).Select(id => new SimNode(this, id, _membership!)));
                 return;
             case "quiet":
@@ -219,7 +219,7 @@ internal sealed class ScriptWorld : World
             }
         }
 
-        throw new PromiseBrokenException("messages without end");
+        throw new PromiseBrokenException("the replicas never stop sending messages");
     }
 
     private void DeliverOne(string link)
@@ -290,7 +290,7 @@ internal sealed class ScriptWorld : World
 
     private static int Number(string text) => int.Parse(text, CultureInfo.InvariantCulture);
 
-    /// <summary>Every election timeout is the longest, so that a script decides who stands.</summary>
+    /// <summary>Always picks the longest election timeout, so that the script determines which replica campaigns.</summary>
     private sealed class LongestWait : Random
     {
         public override int Next(int minValue, int maxValue) => maxValue - 1;

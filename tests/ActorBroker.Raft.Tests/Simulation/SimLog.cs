@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace ActorBroker.Raft.Tests.Simulation;
 
 /// <summary>One record of a simulated log.</summary>
-/// <param name="Value">Different for every record that was ever made; negative for the group's own.</param>
+/// <param name="Value">Unique for each record; negative for control records.</param>
 /// <param name="Chain">Hash of all records up to this one: two logs with the same chain at an offset are the same up to it.</param>
 internal readonly record struct SimEntry(int Epoch, long Value, ulong Chain)
 {
@@ -11,8 +11,7 @@ internal readonly record struct SimEntry(int Epoch, long Value, ulong Chain)
         new(epoch, value, ((chain ^ (ulong)value) * 0x9E3779B97F4A7C15UL) + (((ulong)epoch * 0xC2B2AE3D27D4EB4FUL) ^ (chain >> 29)));
 }
 
-/// <summary>A log on a simulated disk: what is behind <see cref="DurableEnd"/> may be gone after a crash, what is behind <see cref="SafeEnd"/> after a
-/// power cut.</summary>
+/// <summary>A log on a simulated disk. A crash may lose the records after <see cref="DurableEnd"/>, and a power failure those after <see cref="SafeEnd"/>.</summary>
 internal sealed class SimLog
 {
     private readonly List<SimEntry> _entries = [];
@@ -27,7 +26,7 @@ internal sealed class SimLog
 
     public long SafeEnd { get; private set; }
 
-    /// <summary>Rises when a flush that is under way no longer tells about what is in the log.</summary>
+    /// <summary>Incremented by a truncation or reset, which invalidates the flushes in progress.</summary>
     public int Generation { get; private set; }
 
     public LogState Recovered => new(Start, End, _epochs.Before(End));

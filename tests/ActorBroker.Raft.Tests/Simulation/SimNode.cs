@@ -1,6 +1,6 @@
 namespace ActorBroker.Raft.Tests.Simulation;
 
-/// <summary>One replica with its disk: carries out what its core says, and can be killed between any two effects.</summary>
+/// <summary>One replica with its disk. It executes its core's effects, and can crash between any two of them.</summary>
 internal sealed class SimNode
 {
     private readonly World _world;
@@ -20,10 +20,10 @@ internal sealed class SimNode
         (_world, Id, _stored) = (world, id, HardState.New(membership));
     }
 
-    /// <summary>A replica of a group that is created with its first leader, who leads on at its very first start.</summary>
+    /// <summary>Initializes a replica of a group with an appointed leader, which leads without an election on its very first start.</summary>
     public void Appoint(HardState appointed) => (_stored, _leadsOn, _awaitsLeader) = (appointed, appointed.Vote == Id, appointed.Vote != Id);
 
-    /// <summary>A replica that has a past.</summary>
+    /// <summary>Initializes a replica with an existing state and log.</summary>
     public void Preset(HardState stored, IEnumerable<int> epochs)
     {
         _stored = stored;
@@ -43,26 +43,26 @@ internal sealed class SimNode
 
     public SimLog Log { get; } = new();
 
-    /// <summary>Rises with each start, so that what was under way in an earlier life is recognized.</summary>
+    /// <summary>Incremented at each start and stop, to recognize operations that began before a restart.</summary>
     public int Life { get; private set; }
 
     public bool IsAlive => _core is not null;
 
     public RaftCore Core => _core ?? throw new InvalidOperationException($"node {Id} is down");
 
-    /// <summary>The commit as announced in this life.</summary>
+    /// <summary>The commit offset announced since the last start.</summary>
     public long CommitSeen { get; set; }
 
-    /// <summary>The role as announced in this life; the core may be ahead of it while effects wait.</summary>
+    /// <summary>The role announced since the last start. The core may be ahead of it while effects are pending.</summary>
     public RaftRole RoleSeen { get; private set; }
 
-    /// <summary>Its disk is lost, and with it this replica.</summary>
+    /// <summary>Whether the disk is lost, which ends this replica permanently.</summary>
     public bool IsLost { get; private set; }
 
     /// <summary>Lost power, and has not caught up since.</summary>
     public bool MayLackTail => _mayLackTail || _stored.Power.MayLackTail;
 
-    /// <summary>A power cut once took records of it that counted as durable.</summary>
+    /// <summary>Whether this replica has ever lost records that it had reported as durable.</summary>
     public bool HasLostTail { get; private set; }
 
     public bool Leads => IsAlive && Core.Role == RaftRole.Leader;
@@ -89,7 +89,7 @@ internal sealed class SimNode
         }
     }
 
-    /// <summary>The process ends in an orderly way: everything is durable, and a sole voter that leads will lead on.</summary>
+    /// <summary>A clean shutdown: everything is flushed, and a leader that is the sole voter will resume leading.</summary>
     public void Close(bool storesState)
     {
         if (_core is not { } core)
@@ -112,7 +112,7 @@ internal sealed class SimNode
         Life++;
     }
 
-    /// <summary>The process ends; of what was not flushed, a part is gone.</summary>
+    /// <summary>Kills the process. A random suffix of the unflushed records is lost.</summary>
     public void Crash()
     {
         if (!IsAlive)
@@ -143,8 +143,8 @@ internal sealed class SimNode
         }
     }
 
-    /// <summary>The machine loses power, with the process or after it: what the disk did not have yet is gone.</summary>
-    /// <param name="end">What is before it was on the disk.</param>
+    /// <summary>Cuts the machine's power, whether or not the process is running. Records that had not reached the disk are lost.</summary>
+    /// <param name="end">The offset before which the records had reached the disk.</param>
     public void LosePower(long end)
     {
         Crash();
@@ -161,7 +161,7 @@ internal sealed class SimNode
         Log.SecureTo(end);
     }
 
-    /// <summary>Its log and its state are gone, and it comes back as the same replica of a group that has the members that it began with.</summary>
+    /// <summary>Erases the log and the hard state. The node returns as the same replica of a group that still has its initial members.</summary>
     public void ForgetAll(int moment)
     {
         Crash();
@@ -173,7 +173,7 @@ internal sealed class SimNode
         Log.StartOverAt(0, 0, []);
     }
 
-    /// <summary>A person decides, while the node is down, that its log counts as it is.</summary>
+    /// <summary>An operator accepts the log of this stopped node as it is.</summary>
     public void AcceptLoss()
     {
         (_stored, _mayLackTail) = (_stored.AcceptLoss(), false);
@@ -252,7 +252,7 @@ internal sealed class SimNode
         }
     });
 
-    /// <summary>One step: the core is told something, and everything it says is carried out.</summary>
+    /// <summary>One step: passes an input to the core, and executes all resulting effects.</summary>
     private void Act(Action<RaftCore> input)
     {
         if (_core is not { } core)
@@ -384,11 +384,11 @@ internal sealed class SimNode
         }
         else
         {
-            CommitSeen = moved.Commit;    // it began anew there
+            CommitSeen = moved.Commit;    // the log was reset to this offset
         }
     }
 
-    /// <summary>The bytes are those of now, whenever they arrive.</summary>
+    /// <summary>Reads the entries now, even if the result is delivered later.</summary>
     private void Read(RaftCore core, ReadEntries read)
     {
         var end = Math.Min(read.EndMax, read.FromOffset + _world.ReadMax);

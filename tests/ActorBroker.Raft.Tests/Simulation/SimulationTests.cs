@@ -4,11 +4,10 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.Raft.Tests.Simulation;
 
-/// <summary>Groups of 1 to 5 voters, learners and strangers on an unreliable network, with crashes, partitions, hand-overs and changes of
-/// members, checked after every step. A failure names its seed: put it into Seeds/regressions.txt.</summary>
+/// <summary>Simulates groups of 1 to 5 voters, with learners and non-members, under an unreliable network, crashes, partitions, leadership transfers and membership changes. The guarantees are checked after every step. A failure reports its seed; add it to Seeds/regressions.txt.</summary>
 public sealed class SimulationTests(ITestOutputHelper output)
 {
-    /// <summary>A longer run, longer worlds, or one seed: set these in the environment.</summary>
+    /// <summary>These environment variables select longer runs, more steps in total, or the first seed.</summary>
     private static readonly int StepsPerWorld = Setting("RAFT_SIMULATION_WORLD", 5_000);
     private static readonly int StepsWanted = Setting("RAFT_SIMULATION_STEPS", 3_000_000);
     private static readonly int FirstSeed = Setting("RAFT_SIMULATION_SEED", 1);
@@ -16,7 +15,7 @@ public sealed class SimulationTests(ITestOutputHelper output)
     public static TheoryData<int> Regressions => [.. File.ReadLines(SeedsPath())
         .Select(line => line.Split('#')[0].Trim()).Where(line => line.Length > 0).Select(int.Parse)];
 
-    /// <summary>What the steps must have brought about, or the simulation proves little.</summary>
+    /// <summary>The events that must occur for the simulation to be meaningful.</summary>
     private static readonly string[] Occasions =
     [
         nameof(TruncateLog), nameof(StartOver), nameof(LeaderStartMoved), nameof(InstallRequest), nameof(TimeoutNow), nameof(TransferAborted),

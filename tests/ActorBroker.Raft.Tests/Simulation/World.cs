@@ -3,18 +3,18 @@ using System.Runtime.InteropServices;
 
 namespace ActorBroker.Raft.Tests.Simulation;
 
-/// <summary>A lie told by the simulated disk, to see that the checker notices.</summary>
+/// <summary>A contract violation by the simulated disk, to show that the checker detects it.</summary>
 public enum HarnessFault
 {
     None,
 
-    /// <summary>Half of what must be persisted is not.</summary>
+    /// <summary>Half of the hard state writes are lost.</summary>
     PersistsNothing,
 
-    /// <summary>A crash forgets for whom the replica voted.</summary>
+    /// <summary>A crash erases the replica's vote.</summary>
     ForgetsVote,
 
-    /// <summary>A crash takes records that were reported as durable.</summary>
+    /// <summary>A crash loses records that were reported as durable.</summary>
     FlushesNothing,
 
     /// <summary>A crash forgets the control entries of the hard state.</summary>
@@ -27,11 +27,11 @@ public enum ControlStorage
     Log,
     HardState,
 
-    /// <summary>Each replica switches from the log to the hard state at a time of its own.</summary>
+    /// <summary>Each replica switches from the log to the hard state at a different time.</summary>
     Upgrading,
 }
 
-/// <summary>What surrounds the replicas of a group: network, time, and chance.</summary>
+/// <summary>The environment of a group's replicas: network, time and randomness.</summary>
 internal abstract class World
 {
     private long _lastValue;
@@ -48,19 +48,19 @@ internal abstract class World
 
     public long Steps { get; private set; }
 
-    /// <summary>How often what happened.</summary>
+    /// <summary>The number of occurrences of each kind of event.</summary>
     public Dictionary<string, long> Counts { get; } = [];
 
-    /// <summary>Chance, for the disk.</summary>
+    /// <summary>The random source for disk behaviour.</summary>
     public abstract Random Random { get; }
 
-    /// <summary>What is appended is durable before anything else happens.</summary>
+    /// <summary>Whether appends become durable synchronously.</summary>
     public abstract bool FlushesAtOnce { get; }
 
-    /// <summary>Records count as durable as soon as they are written, and only a power cut can take them before the disk has them.</summary>
+    /// <summary>Whether records count as durable as soon as they are written. Only a power failure can lose them before they reach the disk.</summary>
     public abstract bool AcknowledgesUnflushed { get; }
 
-    /// <summary>Records that a read for a follower returns at most.</summary>
+    /// <summary>The maximum number of records that a read for a follower returns.</summary>
     public abstract int ReadMax { get; }
 
     public abstract bool ReadsLater { get; }
@@ -68,13 +68,13 @@ internal abstract class World
     /// <summary>Whether a follower deletes what its leader deleted.</summary>
     public abstract bool FollowsLogStart { get; }
 
-    /// <summary>Whether what stands for the missing records cannot be had.</summary>
+    /// <summary>Whether fetching the snapshot for a log reset fails.</summary>
     public abstract bool FailsToStartOver { get; }
 
-    /// <summary>Nothing bad happens any more.</summary>
+    /// <summary>Whether fault injection has ended.</summary>
     public abstract bool IsCalm { get; }
 
-    /// <summary>Whether nodes' clocks keep step, as leases need it.</summary>
+    /// <summary>Whether all clocks run at the same rate, as leases require.</summary>
     public abstract bool HasSteadyClocks { get; }
 
     /// <summary>Whether a node dies between this effect and the next.</summary>
@@ -86,18 +86,18 @@ internal abstract class World
     /// <summary>See <see cref="RaftCore.StoresControlInHardState"/>.</summary>
     public virtual bool StoresControlInHardState(ReplicaId replica) => false;
 
-    /// <summary>Where a replica's election timeouts come from.</summary>
+    /// <summary>The random source for a replica's election timeouts.</summary>
     public abstract Random ChanceOf(ReplicaId replica);
 
     public abstract void Send(RaftMessage message, SimEntry[] entries);
 
-    /// <summary>Something under way inside a node, which its end ends.</summary>
+    /// <summary>Schedules an action on a node. It is cancelled if the node stops first.</summary>
     public abstract void After(int moments, SimNode node, Action<SimNode> action);
 
-    /// <summary>What some log no longer has at its start is on the disk wherever it still is: deletion comes long after a write.</summary>
+    /// <summary>The highest log start of any replica. Earlier records are on disk wherever they still exist, because deletion happens long after a write.</summary>
     public long DeletedEnd { get; private set; }
 
-    /// <summary>Whether no power cut can have taken what a node has before an offset, so that it may be deleted: that comes long after a write.</summary>
+    /// <summary>Whether a node may delete its records before an offset: they are committed, and no replica has lost them to a power failure.</summary>
     public bool IsSettled(SimNode at, long end) => end <= Checker.CommittedEnd && at.Log.ChainBefore(end) == Checker.CommittedChainBefore(end)
         && Nodes.All(node => !node.MayLackTail || node.Log.End >= end);
 
@@ -127,7 +127,7 @@ internal abstract class World
     protected abstract void Note(string line);
 }
 
-/// <summary>Makes no text while nobody traces.</summary>
+/// <summary>Skips formatting while tracing is off.</summary>
 [InterpolatedStringHandler]
 internal ref struct TraceHandler
 {
