@@ -3,9 +3,9 @@ using System.Text.Json.Serialization;
 
 namespace ActorBroker.Cluster;
 
-/// <summary>Whom a quota is for, in the protocol's words (KIP-546).</summary>
+/// <summary>The entity that a quota applies to (KIP-546).</summary>
 /// <param name="Type"><see cref="User"/>, <see cref="ClientId"/> or <see cref="Ip"/>.</param>
-/// <param name="Name">Who has logged in, what the client calls itself, or its address; null: each that has no quota of its own.</param>
+/// <param name="Name">The user name, client id or IP address; null for the default entity of the type.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record QuotaEntity(string Type, string? Name)
 {
@@ -26,10 +26,10 @@ public sealed record QuotaEntity(string Type, string? Name)
 
     internal static QuotaEntity Pair(string? user, string? clientId) => new(UserAndClientId, user) { ClientName = clientId };
 
-    /// <summary>As the protocol lists them.</summary>
+    /// <summary>The components as the protocol lists them.</summary>
     internal QuotaEntity[] Parts() => Type == UserAndClientId ? [new(User, Name), new(ClientId, ClientName)] : [this];
 
-    /// <summary>What is wrong with it, for people; null: nothing.</summary>
+    /// <summary>The validation error; null if valid.</summary>
     public string? FindProblem() => Type switch
     {
         UserAndClientId => Parts().Select(part => part.FindProblem()).FirstOrDefault(problem => problem is not null),
@@ -39,7 +39,7 @@ public sealed record QuotaEntity(string Type, string? Name)
         _ => null,
     };
 
-    /// <summary>The same client is always called the same.</summary>
+    /// <summary>Returns the entity with its IP address in canonical form.</summary>
     public QuotaEntity Normalized() => Type == Ip && IPAddress.TryParse(Name, out var address)
         ? this with { Name = (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).ToString() }
         : this;
@@ -47,20 +47,20 @@ public sealed record QuotaEntity(string Type, string? Name)
     public override string ToString() => string.Join(", ", Parts().Select(part => $"{part.Type} {part.Name ?? "(default)"}"));
 }
 
-/// <summary>What a quota limits. Each limit is above 0, and holds on each node by itself.</summary>
+/// <summary>The quota keys. Each limit is above 0 and is enforced per node.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class QuotaKey
 {
-    /// <summary>Bytes of requests a second.</summary>
+    /// <summary>Request bytes per second.</summary>
     public const string ProducerByteRate = "producer_byte_rate";
 
-    /// <summary>Bytes of records a second.</summary>
+    /// <summary>Fetched record bytes per second.</summary>
     public const string ConsumerByteRate = "consumer_byte_rate";
 
-    /// <summary>Time in which the node works on a client's requests: 100 is all of one core.</summary>
+    /// <summary>Processing time for a client's requests: 100 is one full core.</summary>
     public const string RequestPercentage = "request_percentage";
 
-    /// <summary>Connections a second, of an address.</summary>
+    /// <summary>New connections per second from one IP address.</summary>
     public const string ConnectionCreationRate = "connection_creation_rate";
 
     /// <summary>Partitions created or deleted a second (KIP-599).</summary>
@@ -69,7 +69,7 @@ public static class QuotaKey
     private static readonly string[] OfClients = [ProducerByteRate, ConsumerByteRate, RequestPercentage, ControllerMutationRate];
     private static readonly string[] OfAddresses = [ProducerByteRate, ConsumerByteRate, RequestPercentage, ConnectionCreationRate];
 
-    /// <summary>Why an entity cannot have this limit; null: it can.</summary>
+    /// <summary>Why the limit is invalid for the entity; null if it is valid.</summary>
     /// <param name="limit">Null: it is removed, which succeeds for any key, as in Kafka.</param>
     public static string? ProblemOf(QuotaEntity entity, string key, double? limit)
     {

@@ -4,8 +4,8 @@ using ActorBroker.Security.Access;
 
 namespace ActorBroker.Cluster;
 
-/// <summary>Immutable snapshot of the cluster's metadata. Everyone reads it; only the controller makes a new one.</summary>
-/// <param name="Version">Offset of the metadata log behind the last record that it holds; rises with each change.</param>
+/// <summary>Immutable snapshot of the cluster's metadata. Only the controller publishes new ones.</summary>
+/// <param name="Version">The metadata log offset after the last applied record.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClusterImage(
     long Version,
@@ -21,20 +21,20 @@ public sealed record ClusterImage(
         ImmutableDictionary<string, TopicImage>.Empty,
         ImmutableDictionary<Guid, TopicImage>.Empty);
 
-    /// <summary>Settings that people gave all topics at once: each holds where a topic was not given it.</summary>
+    /// <summary>Cluster-wide topic defaults. A topic's own settings override them.</summary>
     public ImmutableDictionary<string, string> TopicDefaults { get; init; } = ImmutableDictionary<string, string>.Empty;
 
-    /// <summary>Who may do how much, on each node: numbers by <see cref="QuotaKey"/>.</summary>
+    /// <summary>The per-node limits of each entity, by <see cref="QuotaKey"/>.</summary>
     public ImmutableDictionary<QuotaEntity, ImmutableDictionary<string, double>> Quotas { get; init; } =
         ImmutableDictionary<QuotaEntity, ImmutableDictionary<string, double>>.Empty;
 
-    /// <summary>Who can log in with a password, by name.</summary>
+    /// <summary>The SCRAM users by name.</summary>
     public ImmutableDictionary<string, UserImage> Users { get; init; } = ImmutableDictionary<string, UserImage>.Empty;
 
-    /// <summary>Who may do what.</summary>
+    /// <summary>The ACLs.</summary>
     public AccessBook Access { get; init; } = AccessBook.Empty;
 
-    /// <summary>The groups that have settings of their own.</summary>
+    /// <summary>The groups that override settings.</summary>
     internal ImmutableDictionary<string, GroupConfigured> GroupConfigs { get; init; } = ImmutableDictionary<string, GroupConfigured>.Empty;
 
     /// <summary>The version of the latest <see cref="ClusterUpgraded"/>; 0 until all nodes have version 9. It never decreases.</summary>
@@ -54,8 +54,7 @@ public sealed record ClusterImage(
     /// <summary>The nodes that clients can reach.</summary>
     public IEnumerable<NodeImage> OnlineNodes => Nodes.Values.Where(node => node.IsOnline).OrderBy(node => node.Id.Value);
 
-    /// <summary>How many replicas a new partition can have. Nodes that are away, and that nobody has emptied, are expected back; until then most replicas have to be
-    /// there.</summary>
+    /// <summary>The highest replication factor for a new partition. Offline nodes count unless drained or decommissioned, but a majority of the replicas must be online.</summary>
     public int PlaceableNodes
     {
         get
@@ -65,15 +64,15 @@ public sealed record ClusterImage(
         }
     }
 
-    /// <summary>The node that serves a partition now: its leader while that node is online, and with it most replicas; otherwise <see cref="NodeId.None"/>.</summary>
-    /// <remarks>While a replica moves only the group knows who has a vote, and the leader counts as one.</remarks>
+    /// <summary>The partition's leader if it and a majority of the replicas are online; otherwise <see cref="NodeId.None"/>.</summary>
+    /// <remarks>During a reassignment only the Raft group knows its voters, so an online leader is enough.</remarks>
     public NodeId LeaderOf(PartitionImage partition) =>
         IsOnline(partition.Leader) && !partition.IsLeaderless && (partition.Move is not null || IsMostOnline(partition.Replicas)) ? partition.Leader : NodeId.None;
 
-    /// <summary>Who shall lead a partition: the first of its replicas, but for those on nodes that people want to be empty.</summary>
+    /// <summary>The preferred leader: the first replica that is not on a drained node.</summary>
     public NodeId PreferredLeaderOf(PartitionImage partition) => partition.PreferredLeader(node => Nodes.GetValueOrDefault(node)?.IsDrained == true);
 
-    /// <summary>Whether a replica has all that its leader has, give or take what is on its way.</summary>
+    /// <summary>Whether the replica is online and in the ISR.</summary>
     public bool IsInSync(PartitionImage partition, NodeId replica) => IsOnline(replica) && partition.OutOfSync?.Contains(replica) != true;
 
     public bool IsOnline(NodeId node) => Nodes.TryGetValue(node, out var image) && image.IsOnline;
@@ -82,14 +81,14 @@ public sealed record ClusterImage(
 
     public TopicImage? Topic(Guid id) => TopicsById.GetValueOrDefault(id);
 
-    /// <summary>What a topic was given, itself or with all others; the broker's own ones share nothing. The rest has the node's defaults.</summary>
+    /// <summary>The topic's overrides on top of the cluster-wide defaults, which internal topics ignore. Other settings use the node's defaults.</summary>
     public ImmutableDictionary<string, string> ConfigsOf(TopicImage topic)
     {
         ArgumentNullException.ThrowIfNull(topic);
         return topic.IsInternal || TopicDefaults.IsEmpty ? topic.Configs : TopicDefaults.SetItems(topic.Configs);
     }
 
-    /// <summary>Null when there is no such topic, or no partition of that number in it.</summary>
+    /// <summary>Null if the topic or the partition does not exist.</summary>
     public PartitionImage? Partition(TopicPartition name) => Topic(name.Topic)?.Partition(name.Partition);
 
     private bool IsMostOnline(ImmutableArray<NodeId> replicas)
@@ -122,29 +121,29 @@ public sealed record ClusterImage(
     };
 }
 
-/// <summary>What is known of a node's state.</summary>
+/// <summary>A node's status in the metadata.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum NodeStatus
 {
     Online,
 
-    /// <summary>Serves clients and gets no new partitions. It ends, or hands over those that it has (<see cref="NodeImage.IsDrained"/>).</summary>
+    /// <summary>Serves clients but gets no new partitions: it is shutting down or being drained (<see cref="NodeImage.IsDrained"/>).</summary>
     Draining,
 
-    /// <summary>Ended, or not heard of. What only it holds cannot be reached until it is back.</summary>
+    /// <summary>Stopped or unreachable.</summary>
     Offline,
 }
 
 /// <summary>A node of the cluster.</summary>
-/// <param name="Host">Where Kafka clients reach it.</param>
-/// <param name="AkkaAddress">Where its actors are reached: <c>akka.tcp://system@host:port</c>.</param>
-/// <param name="Incarnation">Rises when the node begins anew with an empty data folder.</param>
-/// <param name="FolderId">Of the data folder that holds what the node has.</param>
-/// <param name="IsDrained">A person wants it to be empty, until it is told otherwise.</param>
-/// <param name="IsLeaving">It ends; it keeps what it has.</param>
-/// <param name="Listeners">Where clients reach it that come through listeners with a name; null: as all others.</param>
-/// <param name="Throttle">Null as <see cref="NodeThrottle.None"/>.</param>
-/// <param name="IsGivenUp">It is offline, and a person says that it does not come back: it is forgotten as soon as it holds nothing any more.</param>
+/// <param name="Host">The host advertised to Kafka clients.</param>
+/// <param name="AkkaAddress">The address of its actor system: <c>akka.tcp://system@host:port</c>.</param>
+/// <param name="Incarnation">Incremented when the node restarts with an empty data directory.</param>
+/// <param name="FolderId">The ID of its data directory.</param>
+/// <param name="IsDrained">An operator has drained it. This lasts until the drain is undone.</param>
+/// <param name="IsLeaving">It is shutting down and keeps its replicas.</param>
+/// <param name="Listeners">The advertised addresses of its named listeners; null if it has none.</param>
+/// <param name="Throttle">Null means <see cref="NodeThrottle.None"/>.</param>
+/// <param name="IsGivenUp">It is offline and decommissioned. It is removed once it holds no replicas.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NodeImage(
     NodeId Id,
@@ -166,25 +165,24 @@ public sealed record NodeImage(
     /// <summary>The <see cref="Replication.ProcessId"/> of its latest <see cref="NodeStarted"/>; 0 if there was none.</summary>
     internal int Process { get; init; }
 
-    /// <summary>It is away, or about to be, and nobody has said that it does not come back.</summary>
+    /// <summary>It is offline or shutting down, and is expected back: it is neither drained nor decommissioned.</summary>
     public bool IsAwaited => Status != NodeStatus.Online && !IsDrained && !IsGivenUp;
 }
 
 /// <summary>A topic.</summary>
-/// <param name="Configs">The settings that were given; the rest has the node's defaults.</param>
-/// <param name="FirstEpoch">The one that its partitions began in.</param>
+/// <param name="Configs">The overridden settings; the others use the defaults.</param>
+/// <param name="FirstEpoch">The initial leader epoch of its partitions.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TopicImage(
     Guid Id, string Name, bool IsInternal, ImmutableArray<PartitionImage> Partitions, ImmutableDictionary<string, string> Configs, int FirstEpoch = 1)
 {
-    /// <summary>Whether, for all that is known, a partition is in the epoch that it began in, led by who leads it according to the image, which nobody had to elect. Only then can
-    /// a replica that has nothing yet take part without being told more: one that comes later may lack what others have.</summary>
+    /// <summary>Whether the partition still has its initial epoch, leader and replicas. Only then can an empty replica join from the image alone; later it may lack records that the other replicas have.</summary>
     public bool IsAsCreated(PartitionImage partition)
     {
         ArgumentNullException.ThrowIfNull(partition);
         return partition.Epoch.Value == FirstEpoch && !partition.HasMoved;
     }
 
-    /// <summary>Null when there is no partition of that number.</summary>
+    /// <summary>Null if the partition does not exist.</summary>
     public PartitionImage? Partition(int number) => number >= 0 && number < Partitions.Length ? Partitions[number] : null;
 }

@@ -5,26 +5,26 @@ using Akka.Actor;
 namespace ActorBroker.Cluster;
 
 /// <summary>What the rest of the node sees of the cluster's metadata: the current image, and the actor that changes it.</summary>
-/// <remarks><see cref="Current"/> may be read from any thread; only the controller sets it, before it answers the command that made it.</remarks>
+/// <remarks><see cref="Current"/> may be read from any thread. Only the controller sets it, before it replies to the command that changed it.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IClusterMetadata
 {
     ClusterImage Current { get; }
 
-    /// <summary>The node that leads the metadata log, as far as this node knows; <see cref="NodeId.None"/> while nobody does.</summary>
+    /// <summary>The metadata leader as far as this node knows; <see cref="NodeId.None"/> if no leader is known.</summary>
     NodeId Leader { get; }
 
     /// <summary>Takes commands that change the metadata, from any node of the cluster.</summary>
     IActorRef Controller { get; }
 
-    /// <summary>What another node has told of its version, see <see cref="MetadataState.EventsVersion"/>; null: it has not been met.</summary>
+    /// <summary>The <see cref="MetadataState.EventsVersion"/> that another node has reported; null if it has not connected yet.</summary>
     int? VersionOf(NodeId node) => null;
 
     /// <summary>Whether <see cref="Controller"/> takes commands with a timeout, and retries them until then.</summary>
     internal bool RetriesCommands => false;
 }
 
-/// <summary>Where the controller puts its newest image.</summary>
+/// <summary>Holds the controller's latest image for readers on other threads.</summary>
 internal sealed class PublishedImage
 {
     private ClusterImage _current = ClusterImage.Empty;
@@ -32,7 +32,7 @@ internal sealed class PublishedImage
     private IActorRef? _substitute;
     private ImmutableDictionary<NodeId, int> _versions = ImmutableDictionary<NodeId, int>.Empty;
 
-    /// <summary>There is a new image. Told on the controller's thread: who listens does next to nothing there.</summary>
+    /// <summary>Raised on the controller's thread for each new image, so handlers must return quickly.</summary>
     public event Action? Published;
 
     public ClusterImage Current => Volatile.Read(ref _current);
@@ -43,21 +43,21 @@ internal sealed class PublishedImage
         set => Volatile.Write(ref _leader, value.Value);
     }
 
-    /// <summary>Answers commands instead of a controller that has stopped; null: it has not.</summary>
+    /// <summary>Handles commands while the controller is stopped; otherwise null.</summary>
     public IActorRef? Substitute
     {
         get => Volatile.Read(ref _substitute);
         set => Volatile.Write(ref _substitute, value);
     }
 
-    /// <summary>Of the other nodes that were met. Set by the controller alone.</summary>
+    /// <summary>The metadata versions of the nodes that have connected. Only the controller sets it.</summary>
     public ImmutableDictionary<NodeId, int> Versions
     {
         get => Volatile.Read(ref _versions);
         set => Volatile.Write(ref _versions, value);
     }
 
-    /// <summary>Called by the controller alone.</summary>
+    /// <summary>Only the controller calls this.</summary>
     public void Publish(ClusterImage image)
     {
         Check.That(image.Version >= Current.Version);

@@ -3,9 +3,8 @@ using ActorBroker.Messages.Configuration;
 
 namespace ActorBroker.Cluster;
 
-/// <summary>How many replicas new partitions get where nobody says it: broker.topics.default-replication-factor.</summary>
-/// <param name="Fixed">Null (<c>auto</c>): three where there are at least three nodes, one of which may be away, otherwise one. A second replica alone would not help: neither of
-/// two is a majority.</param>
+/// <summary>The replication factor of topics that specify none: broker.topics.default-replication-factor.</summary>
+/// <param name="Fixed">Null (<c>auto</c>): 3 with at least three nodes, one of which may be offline, otherwise 1. Two replicas would not help, because one of two is not a majority.</param>
 public readonly record struct DefaultReplicationFactor(int? Fixed)
 {
     private const string Setting = "default-replication-factor";
@@ -13,7 +12,7 @@ public readonly record struct DefaultReplicationFactor(int? Fixed)
     private const int AutoMax = 3;
 
     /// <param name="topics">broker.topics.</param>
-    /// <exception cref="SettingsException">The setting is neither.</exception>
+    /// <exception cref="SettingsException">The setting is neither a number nor <c>auto</c>.</exception>
     public static DefaultReplicationFactor Read(SettingsReader topics)
     {
         var text = topics.Text(Setting);
@@ -22,6 +21,6 @@ public readonly record struct DefaultReplicationFactor(int? Fixed)
             : throw topics.Wrong(Setting, $"is neither a whole number nor {Auto}");
     }
 
-    /// <summary>The number for a topic that is created now.</summary>
+    /// <summary>The replication factor of a topic created now.</summary>
     public int In(ClusterImage image) => Fixed ?? (image.PlaceableNodes >= AutoMax ? AutoMax : 1);
 }

@@ -3,8 +3,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Cluster;
 
-/// <summary>The metadata as clients of one listener see it: each node at its address of the same name, or at the one that all clients may use.</summary>
-/// <remarks>Any thread: who finds the image changed makes a new one.</remarks>
+/// <summary>The metadata for the clients of one listener: each node has that listener's address, or else its default address.</summary>
+/// <remarks>Thread-safe: a reader that finds a new image translates it.</remarks>
 internal sealed class ListenerMetadata(IClusterMetadata metadata, string listener) : IClusterMetadata
 {
     private Translation? _last;

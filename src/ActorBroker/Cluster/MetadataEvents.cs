@@ -9,43 +9,43 @@ namespace ActorBroker.Cluster;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IMetadataEvent : IStored;
 
-/// <summary>Event: the cluster was founded.</summary>
+/// <summary>Event: the cluster was bootstrapped.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClusterCreated(Guid ClusterId) : IMetadataEvent;
 
-/// <summary>Event: a node has its place in the cluster, and serves clients at these addresses.</summary>
-/// <param name="AkkaAddress">Where its actors are reached.</param>
-/// <param name="FolderId">Of its data folder.</param>
-/// <param name="Incarnation">Rises when the node begins anew with an empty folder.</param>
+/// <summary>Event: a node has registered with these addresses.</summary>
+/// <param name="AkkaAddress">The address of its actor system.</param>
+/// <param name="FolderId">The ID of its data directory.</param>
+/// <param name="Incarnation">Incremented when the node restarts with an empty data directory.</param>
 /// <param name="Listeners">Its other addresses for clients; null: none.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NodeRegistered(
     int Node, int Incarnation, Guid FolderId, string Host, int Port, string? Rack, string AkkaAddress, ListenerAddress[]? Listeners = null) : IMetadataEvent;
 
-/// <summary>Event: a node has come or gone, or is to be emptied.</summary>
+/// <summary>Event: a node's status has changed.</summary>
 /// <param name="IsAlive">It can be reached.</param>
-/// <param name="IsDrained">A person wants it to be empty.</param>
-/// <param name="IsLeaving">It is about to end.</param>
-/// <param name="IsGivenUp">It is gone, and a person says that it does not come back.</param>
+/// <param name="IsDrained">An operator has drained it.</param>
+/// <param name="IsLeaving">It is shutting down.</param>
+/// <param name="IsGivenUp">An operator has decommissioned it.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NodeStatusChanged(int Node, bool IsAlive, bool IsDrained, bool IsLeaving, bool IsGivenUp = false) : IMetadataEvent;
 
-/// <summary>Event: partitions move from and to a node at these rates at most; see <see cref="NodeThrottle"/>.</summary>
+/// <summary>Event: sets a node's reassignment throttle; see <see cref="NodeThrottle"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NodeThrottled(int Node, NodeThrottle Throttle) : IMetadataEvent;
 
-/// <summary>Event: a node that held nothing is forgotten, its number is free.</summary>
+/// <summary>Event: a node without replicas was removed, and its ID can be reused.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NodeRemoved(int Node) : IMetadataEvent;
 
-/// <summary>Event: a topic exists.</summary>
-/// <param name="Replicas">One list of node ids per partition, the preferred leader first: it leads from the beginning.</param>
-/// <param name="FirstEpoch">In which new partitions are led: above those of deleted topics, so that a client that has read one of the same name notices.</param>
+/// <summary>Event: a topic was created.</summary>
+/// <param name="Replicas">The node IDs of each partition. The first is the preferred and the initial leader.</param>
+/// <param name="FirstEpoch">The initial leader epoch. It exceeds those of deleted topics, so that clients notice a recreated topic.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TopicCreated(
     Guid TopicId, string Name, bool IsInternal, int[][] Replicas, Dictionary<string, string> Configs, int FirstEpoch = 1) : IMetadataEvent;
 
-/// <summary>Event: a topic is gone, with its data.</summary>
+/// <summary>Event: a topic and its data were deleted.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TopicDeleted(Guid TopicId, string Name) : IMetadataEvent;
 
@@ -54,12 +54,12 @@ public sealed record TopicDeleted(Guid TopicId, string Name) : IMetadataEvent;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PartitionsAdded(string Name, int[][] Replicas) : IMetadataEvent;
 
-/// <summary>Event: a topic's settings are these and no others.</summary>
-/// <param name="Name">Empty: these are what all topics have that were given nothing else (since <see cref="MetadataState.TopicDefaultsSince"/>).</param>
+/// <summary>Event: replaces a topic's setting overrides.</summary>
+/// <param name="Name">Empty for the cluster-wide topic defaults (since <see cref="MetadataState.TopicDefaultsSince"/>).</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TopicConfigured(string Name, Dictionary<string, string> Configs) : IMetadataEvent;
 
-/// <summary>Event: a node leads these partitions, in these epochs. What is older than what is known changes nothing.</summary>
+/// <summary>Event: a node leads these partitions in these epochs. Stale epochs are ignored.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LeadersElected(int Node, LedTopic[] Topics) : IMetadataEvent;
 
@@ -67,78 +67,77 @@ public sealed record LeadersElected(int Node, LedTopic[] Topics) : IMetadataEven
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LedTopic(Guid TopicId, int[] Partitions, int[] Epochs);
 
-/// <summary>Event: leaders have found other followers to lag than before.</summary>
+/// <summary>Event: the ISRs of these partitions have changed.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record InSyncChanged(LaggingReplicas[] Partitions) : IMetadataEvent;
 
 /// <summary>One partition in <see cref="InSyncChanged"/>.</summary>
-/// <param name="Epoch">Of the leader that says so; a later one's word stands against it.</param>
-/// <param name="Nodes">Empty: all are in sync.</param>
+/// <param name="Epoch">The epoch of the reporting leader. Reports from stale epochs are ignored.</param>
+/// <param name="Nodes">The replicas outside the ISR.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LaggingReplicas(Guid TopicId, int Partition, int Epoch, int[] Nodes);
 
-/// <summary>Event: replicas of partitions are to be on other nodes, or to be more, or fewer.</summary>
+/// <summary>Event: reassignments have started. Each moves, adds or removes one replica.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MovesStarted(StartedMove[] Moves) : IMetadataEvent;
 
 /// <summary>One of <see cref="MovesStarted"/>.</summary>
 /// <param name="From">−1: a replica is added.</param>
-/// <param name="To">−1: a replica is removed, and another is left.</param>
+/// <param name="To">−1: a replica is removed, never the last one.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StartedMove(Guid TopicId, int Partition, long Number, int From, int To);
 
-/// <summary>Event: the target has everything and is a replica from now on; the source is none any more.</summary>
-/// <param name="Epoch">Of the leader that says so.</param>
-/// <param name="Leader">That leader; −1: the target, which was a copy of the only replica. Of before moves changed groups: read, not written.</param>
+/// <summary>Event: the target has caught up and replaces the source as a replica.</summary>
+/// <param name="Epoch">The epoch of the reporting leader.</param>
+/// <param name="Leader">That leader. −1 is a legacy value that is only read: the target was copied from the only replica, and leads.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MoveFinished(Guid TopicId, int Partition, long Number, int Epoch, int Leader = -1) : IMetadataEvent;
 
-/// <summary>Event: the partition stays where it is.</summary>
-/// <param name="MustWithdraw">The group has to take away again what the move may have brought. False: of before moves changed groups; read, not written.</param>
+/// <summary>Event: a reassignment was cancelled.</summary>
+/// <param name="MustWithdraw">The Raft group must remove the replica that the reassignment may have added. False is a legacy value that is only read.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MoveCancelled(Guid TopicId, int Partition, long Number, bool MustWithdraw = false) : IMetadataEvent;
 
-/// <summary>Event: a person wants partitions on certain nodes, or does not mind any more.</summary>
+/// <summary>Event: sets or clears the manual placement of partitions.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PartitionsPlaced(PlacedPartition[] Partitions) : IMetadataEvent;
 
 /// <summary>One of <see cref="PartitionsPlaced"/>.</summary>
 /// <param name="Node">−1: wherever the balancer puts it.</param>
-/// <param name="Nodes">All of them, the preferred leader first; −1 for each: that many, wherever they are. Null: <paramref name="Node"/> alone.</param>
+/// <param name="Nodes">The replicas, preferred leader first. All −1: that many replicas on any nodes. Null: only <paramref name="Node"/>.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PlacedPartition(Guid TopicId, int Partition, int Node, int[]? Nodes = null);
 
-/// <summary>Event: people have given up replicas that do not come back, and that these partitions cannot elect a leader without. Each goes on with what one node has.</summary>
-/// <param name="Folders">Data folders of nodes that were given up together with most of those who kept the metadata: what they hold may contradict what has been done
-/// since. Null: none.</param>
+/// <summary>Event: an unclean leader election. Each partition drops its other replicas and continues from one node's log.</summary>
+/// <param name="Folders">The data directories of the nodes dropped by an unsafe recovery of the metadata quorum. Their contents may conflict with later changes. Null: none.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReplicasGivenUp(RemainingReplica[] Partitions, Guid[]? Folders = null) : IMetadataEvent;
 
 /// <summary>One partition in <see cref="ReplicasGivenUp"/>.</summary>
-/// <param name="Node">Leads it from now on, alone until others have it again. Where it has nothing, the partition begins anew.</param>
-/// <param name="Epoch">Above every one that somebody may have led in. If the partition is known to be led in it, or later, it is not given up.</param>
+/// <param name="Node">The new leader, and the only replica until others are rebuilt. If it has no data, the partition restarts empty.</param>
+/// <param name="Epoch">Above every epoch that may have had a leader. The entry is ignored if the partition has already reached it.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RemainingReplica(Guid TopicId, int Partition, int Node, int Epoch);
 
-/// <summary>Event: what a client may do is limited to this, and to nothing else.</summary>
+/// <summary>Event: replaces an entity's quotas.</summary>
 /// <param name="Limits">By <see cref="QuotaKey"/>; none: the entity has no quota any more.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record QuotaConfigured(QuotaEntity Entity, Dictionary<string, double> Limits) : IMetadataEvent;
 
-/// <summary>Event: a user logs in with these passwords, and with no others.</summary>
-/// <param name="Credentials">None: there is no such user any more.</param>
+/// <summary>Event: replaces a user's SCRAM credentials.</summary>
+/// <param name="Credentials">Empty: the user is deleted.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record UserConfigured(string Name, ScramCredential[] Credentials) : IMetadataEvent;
 
-/// <summary>Event: people and programs may do more, or less.</summary>
+/// <summary>Event: ACLs were added or removed.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AccessChanged(AccessRule[] Added, AccessRule[] Removed) : IMetadataEvent;
 
-/// <summary>Event: producer ids below <paramref name="End"/> may have been handed out.</summary>
+/// <summary>Event: producer ids below <paramref name="End"/> may have been allocated.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ProducerIdsReserved(long End) : IMetadataEvent;
 
-/// <summary>Everything that the events before an offset said.</summary>
+/// <summary>The metadata state in a snapshot.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StoredCluster(
     Guid ClusterId, long ProducerIdsEnd, long MoveNumbersEnd, StoredNode[] Nodes, StoredTopic[] Topics, int DeletedEpochsEnd = 1, Guid[]? GivenUpFolders = null,
@@ -178,10 +177,10 @@ public sealed record StoredNode(NodeRegistered Registration, NodeStatusChanged S
 /// <summary>A topic of a <see cref="StoredCluster"/>.</summary>
 /// <param name="Leaders">One node per partition.</param>
 /// <param name="Epochs">One per partition.</param>
-/// <param name="Placed">Where a person wants each partition, −1 for anywhere; null when all may be anywhere. Of before there were several replicas: read, not written.</param>
-/// <param name="Lagging">Of those partitions that have such replicas; null when none has.</param>
-/// <param name="PlacedOn">Where people want each partition, nowhere for anywhere; null when all may be anywhere.</param>
-/// <param name="Moved">Numbers of the partitions whose replicas are not those that they began with; null when there is none.</param>
+/// <param name="Placed">Legacy, only read: the manually assigned node of each partition, or −1. Null if no partition has one.</param>
+/// <param name="Lagging">The partitions with replicas outside the ISR; null if none.</param>
+/// <param name="PlacedOn">The manual placement of each partition, or empty. Null if no partition has one.</param>
+/// <param name="Moved">The partitions whose replica set has changed since creation; null if none.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StoredTopic(
     TopicCreated Topic, int[] Leaders, int[] Epochs, StartedMove[] Moves, int[]? Placed = null, LaggingReplicas[]? Lagging = null, int[][]? PlacedOn = null, int[]? Moved = null);

@@ -5,9 +5,9 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Cluster;
 
-/// <summary>The state that the metadata log's records before an offset gave; with it they need not be kept.</summary>
+/// <summary>The metadata state at an offset. It replaces the log's records before that offset.</summary>
 /// <param name="EndOffset">The first record that it does not hold.</param>
-/// <param name="Epochs">Which epochs wrote the records before it.</param>
+/// <param name="Epochs">The leader epochs of the records that it replaces.</param>
 /// <remarks><code>file  "ABMETAS1" | crc32c uint32 of what follows | endOffset int64 | epochCount int32, (epoch int32, start int64)… | state JSON</code>
 /// Little endian.</remarks>
 internal sealed record MetadataSnapshot(long EndOffset, ImmutableArray<Raft.EpochStart> Epochs, StoredCluster State)
@@ -17,7 +17,7 @@ internal sealed record MetadataSnapshot(long EndOffset, ImmutableArray<Raft.Epoc
     private const int EpochBytes = 12;
     private const int EpochsNamed = 20;
 
-    /// <summary>No log gets there.</summary>
+    /// <summary>A sanity limit that no real log reaches.</summary>
     private const long OffsetMax = long.MaxValue >> 1;
 
     private static readonly byte[] Magic = "ABMETAS1"u8.ToArray();

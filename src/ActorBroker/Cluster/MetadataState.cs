@@ -8,15 +8,14 @@ namespace ActorBroker.Cluster;
 /// <summary>The state machine of the metadata log: an image and what clients do not see. Immutable, no I/O, no clock.</summary>
 /// <remarks>Every node applies the same events in the same order. An event that does not fit the state (a leader of a topic that has been
 /// deleted meanwhile) changes nothing: it was true when it was proposed.</remarks>
-/// <param name="MoveNumbersEnd">Above every number that a move ever had; the first has number 1.</param>
-/// <param name="DeletedEpochsEnd">Above every epoch of a topic that is deleted: new ones begin here.</param>
+/// <param name="MoveNumbersEnd">The next reassignment number, starting at 1.</param>
+/// <param name="DeletedEpochsEnd">Above every epoch of a deleted topic. New topics start in this epoch.</param>
 internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, long MoveNumbersEnd, int DeletedEpochsEnd = 1)
 {
     /// <summary>See <see cref="ReplicasGivenUp.Folders"/>.</summary>
     public ImmutableHashSet<Guid> GivenUpFolders { get; init; } = [];
 
-    /// <summary>Which events this version of the broker knows; rises when there are others, which are written only when all nodes know them. The data folder's
-    /// format rises with it (Storage/DataFolder.cs): an older version could not read them.</summary>
+    /// <summary>The metadata version of this broker. New events increment it, and are written only when all nodes support them. The data directory's format is incremented with it (Storage/DataFolder.cs), because older versions cannot read them.</summary>
     public const int EventsVersion = 10;
 
     /// <summary>The first version that knows <see cref="ReplicasGivenUp"/>.</summary>
@@ -37,7 +36,7 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
     /// <summary>The first version that knows <see cref="UserConfigured"/> and <see cref="AccessChanged"/>.</summary>
     public const int AccessSince = 6;
 
-    /// <summary>The first version whose nodes keep and release records that wait.</summary>
+    /// <summary>The first version that supports delayed records.</summary>
     public const int DeliverySince = Topics.DeliverySettings.Since;
 
     /// <summary>The first version that reads the ACLs, quotas and topic setting values that Kafka accepts and 1.0.0 rejected.</summary>
@@ -97,7 +96,7 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
     };
 
     /// <summary>The state after the events of one record.</summary>
-    /// <param name="version">Offset behind the record.</param>
+    /// <param name="version">The offset after the record.</param>
     public MetadataState Apply(IEnumerable<IMetadataEvent> events, long version)
     {
         var state = events.Aggregate(this, (state, change) => state.Apply(change));
@@ -178,7 +177,7 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
         replica => (replica.TopicId, replica.Partition),
         (partition, replica) => partition.Replicas.Contains(new NodeId(replica.Node)) ? partition.WithEmptied(new NodeId(replica.Node)) : null);
 
-    /// <summary>One builder for all partitions of a topic, since there may be thousands. The target of a move may be elected before the move has ended.</summary>
+    /// <summary>Uses one builder per topic, which may have thousands of partitions. A reassignment's target may be elected before the reassignment ends.</summary>
     private MetadataState WithLeaders(int node, LedTopic led)
     {
         if (Image.Topic(led.TopicId) is not { } topic)
@@ -213,7 +212,7 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
         {
             if (topic.Partition(lagging.Partition) is not null && partitions[lagging.Partition] is var partition && lagging.Epoch >= partition.Epoch.Value)
             {
-                var isNextTerm = lagging.Epoch > partition.Epoch.Value;    // the leader of this one may lag in it
+                var isNextTerm = lagging.Epoch > partition.Epoch.Value;    // the current leader may be out of sync in the next term
                 partitions[lagging.Partition] =
                     partition.WithOutOfSync(node => lagging.Nodes.Contains(node.Value) && !(isNextTerm && node == partition.Leader));
             }
@@ -337,7 +336,7 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
         };
     }
 
-    /// <summary>Who leads a new partition, and in which epoch, need not be said by anybody.</summary>
+    /// <summary>A new partition needs no election: its first replica leads in the topic's first epoch.</summary>
     private static TopicImage Grown(TopicImage topic, int[][] replicas) => topic with
     {
         Partitions = topic.Partitions.AddRange(replicas.Select((nodes, i) => new PartitionImage(

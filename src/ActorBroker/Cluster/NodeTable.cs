@@ -2,7 +2,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Cluster;
 
-/// <summary>The nodes of an image as places 0 … n−1, ids rising, so that counting per node needs arrays only.</summary>
+/// <summary>Gives the nodes of an image the indexes 0 … n−1 in ID order, so that per-node counts fit in arrays.</summary>
 internal sealed class NodeTable
 {
     private readonly Dictionary<NodeId, int> _places;
@@ -17,15 +17,15 @@ internal sealed class NodeTable
 
     public NodeImage[] Nodes { get; }
 
-    /// <summary>Places of the nodes that may be given partitions: neither draining nor offline.</summary>
+    /// <summary>The indexes of the nodes that can take partitions: neither draining nor offline.</summary>
     public int[] Online { get; }
 
-    /// <summary>The node's place, or −1 when the image does not know the node.</summary>
+    /// <summary>The node's index, or −1 if the node is not in the image.</summary>
     public int PlaceOf(NodeId node) => _places.GetValueOrDefault(node, -1);
 
     public int[] Zeros() => new int[Nodes.Length];
 
-    /// <summary>Counts each node that holds the partition once its move, if any, is done.</summary>
+    /// <summary>Counts each node that holds the partition after its reassignment, if any.</summary>
     public void CountReplicas(PartitionImage partition, int[] counts)
     {
         foreach (var node in partition.Replicas)
@@ -37,7 +37,7 @@ internal sealed class NodeTable
         if (partition.Move is { To: var target }) CountOne(target, counts);
     }
 
-    /// <summary>Counts the node that should lead the partition once its move, if any, is done.</summary>
+    /// <summary>Counts the partition's preferred leader after its reassignment, if any.</summary>
     public void CountPreferredLeader(PartitionImage partition, int[] counts)
     {
         if (partition.Replicas.IsEmpty) return;

@@ -1,20 +1,20 @@
 namespace ActorBroker.Cluster;
 
-/// <summary>What of a node people can slow down while it runs.</summary>
+/// <summary>The rates that an operator can throttle on a running node.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum ThrottledRate
 {
-    /// <summary>What it gives to nodes that take partitions over.</summary>
+    /// <summary>Reassignment traffic that the node sends.</summary>
     Leader,
 
-    /// <summary>What it takes of partitions that come to it.</summary>
+    /// <summary>Reassignment traffic that the node receives.</summary>
     Follower,
 
-    /// <summary>What it moves between its own folders. It has one: nothing is.</summary>
+    /// <summary>Traffic between the node's log directories. It has no effect, because a node has only one.</summary>
     Folders,
 }
 
-/// <summary>How fast partitions may move, in bytes a second; null: as fast as the node's own settings allow.</summary>
+/// <summary>Reassignment rate limits in bytes per second; null: the node's settings apply.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NodeThrottle(long? Leader = null, long? Follower = null, long? Folders = null)
 {
@@ -39,6 +39,6 @@ public sealed record NodeThrottle(long? Leader = null, long? Follower = null, lo
     }
 }
 
-/// <summary>One rate is this from now on; null: not limited any more.</summary>
+/// <summary>Sets one rate limit; null removes it.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RateChange(ThrottledRate Rate, long? BytesPerSecond);

@@ -6,17 +6,15 @@ namespace ActorBroker.Cluster;
 
 /// <summary>A partition of a topic.</summary>
 /// <param name="Replicas">Nodes that hold it, the preferred leader first.</param>
-/// <param name="Leader">The node that leads it when it is up (see <see cref="ClusterImage.LeaderOf"/>). <see cref="NodeId.None"/>: its other replicas were given up, and the
-/// one that is left has not led yet.</param>
-/// <param name="Move">The move that is under way; null when there is none.</param>
-/// <param name="Placed">Where people want it, the preferred leader first. All of them <see cref="NodeId.None"/>: they want that many replicas, wherever these are,
-/// and have not got them yet. Null: the balancer decides.</param>
-/// <param name="OutOfSync">Followers that lag, as their leader says; null: none (see <see cref="ClusterImage.IsInSync"/>). All, its leader included: see <see cref="IsLeaderless"/>.</param>
+/// <param name="Leader">The last elected leader, online or not (see <see cref="ClusterImage.LeaderOf"/>). <see cref="NodeId.None"/> after an unclean election, until the remaining replica leads.</param>
+/// <param name="Move">The reassignment in progress, if any.</param>
+/// <param name="Placed">The manual placement, preferred leader first. All <see cref="NodeId.None"/>: a replica count that is not reached yet, on any nodes. Null: the balancer decides.</param>
+/// <param name="OutOfSync">The replicas outside the ISR; null if none (see <see cref="ClusterImage.IsInSync"/>). If it includes the leader, see <see cref="IsLeaderless"/>.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PartitionImage(
     int Number, ImmutableArray<NodeId> Replicas, NodeId Leader, LeaderEpoch Epoch, PartitionMove? Move = null, NodeId[]? Placed = null, NodeId[]? OutOfSync = null)
 {
-    /// <summary>Its replicas are others than those that it began with; their order may have changed all the same.</summary>
+    /// <summary>Its replica set has changed since creation. Reordering does not count.</summary>
     public bool HasMoved { get; init; }
 
     /// <summary>The replicas that have lost their records and have not caught up since, in the order of their losses. They are also in
@@ -30,16 +28,16 @@ public sealed record PartitionImage(
     /// until the replicas that have kept or regained their records elect a leader by themselves.</summary>
     internal bool MayHaveLostRecords => HasEmptiedMajority && Emptied.Contains(Leader);
 
-    /// <summary>Whether its replicas form a group, or are about to, or have until now.</summary>
+    /// <summary>Whether it has several replicas or a reassignment, and so needs a Raft group.</summary>
     public bool IsGroup => Replicas.Length > 1 || Move is not null;
 
-    /// <summary>Its other replicas were given up: whatever its group was, the one that is left leads alone.</summary>
+    /// <summary>An unclean election has dropped its other replicas. The remaining one leads alone, whatever its Raft membership was.</summary>
     public bool IsLeftAlone => Leader == NodeId.None && !IsGroup;
 
-    /// <summary>Its leader does not lead any more, and nobody else does, although their nodes may be there: most replicas are silent, or have lost what they had.</summary>
+    /// <summary>It has no leader, although its nodes may be online: a majority of the replicas is unresponsive or has lost its data.</summary>
     public bool IsLeaderless => OutOfSync?.Contains(Leader) == true;
 
-    /// <summary>Whether the node has it, or is getting it, or is still a member of the group that its replicas form.</summary>
+    /// <summary>Whether the node is a replica, or the source or target of the reassignment.</summary>
     public bool IsWith(NodeId node) => Replicas.Contains(node) || Move?.To == node || Move?.From == node;
 
     /// <summary>Whether exactly these replicas are out of sync. Offline nodes are ignored: their status says so already.</summary>
@@ -96,11 +94,10 @@ public sealed record PartitionImage(
         return Replicas[0];
     }
 
-    /// <summary>Whether most of those who have a vote in its group are there. Of a replica that comes or goes only the group knows whether it has one: then it must be so with it
-    /// and without it.</summary>
+    /// <summary>Whether a majority of the voters is available. Only the Raft group knows whether a joining or leaving replica votes, so the majority must hold both with and without it.</summary>
     internal bool HasMajority(Predicate<NodeId> isThere)
     {
-        // A node that gets its replica anew has lost the vote that counts until then.
+        // A replica that is being rebuilt still counts as a voter, but cannot vote.
         var isAnew = Move is not null && Replicas.Contains(Move.From) && (Move.To == Move.From || Move.IsWithdrawal);
         var moving = Move is null ? NodeId.None : Move.To != NodeId.None ? Move.To : Move.From;
         NodeId[] sure = [.. Replicas.Where(node => isAnew || node != moving)];
@@ -108,12 +105,12 @@ public sealed record PartitionImage(
         return there > sure.Length / 2 && (moving == NodeId.None || there + (isThere(moving) ? 1 : 0) > (sure.Length + 1) / 2);
     }
 
-    /// <summary>Whether it can begin: the last replica is not removed, and nobody gets what he has.</summary>
+    /// <summary>A reassignment must neither remove the last replica nor add a node that already has one.</summary>
     internal bool CanBegin(PartitionMove move) =>
         (move.From == NodeId.None ? move.To != NodeId.None : Replicas.Contains(move.From))
         && (move.To == NodeId.None || move.To == move.From ? Replicas.Length > 1 : !Replicas.Contains(move.To));
 
-    /// <summary>The partition after its move. That it is done is true whoever says it; who leads is not, if another was elected since.</summary>
+    /// <summary>The partition after its reassignment. A report from any epoch completes it, but only a newer epoch changes the leader.</summary>
     /// <param name="keepsIsr">See <see cref="WithLeader"/>.</param>
     internal PartitionImage With(MoveFinished finished, bool keepsIsr)
     {
@@ -142,13 +139,13 @@ public sealed record PartitionImage(
         return moved.Settled();
     }
 
-    /// <summary>The partition as it is, without its move. What a group was about to get it has to take away again.</summary>
+    /// <summary>The partition after a cancellation. The Raft group must still remove the replica that was being added.</summary>
     internal PartitionImage With(MoveCancelled cancelled) =>
         Move is null || !cancelled.MustWithdraw ? this with { Move = null }
-        : Move.To == NodeId.None ? this    // that always ends
+        : Move.To == NodeId.None ? this    // a removal cannot be cancelled
         : this with { Move = Move.Withdrawing(Move.To) };
 
-    /// <summary>The partition when its other replicas are given up. It gets as many again as it had, or was to have.</summary>
+    /// <summary>The partition after an unclean election. Its replica count is restored afterwards.</summary>
     internal PartitionImage LeftTo(NodeId node, LeaderEpoch epoch)
     {
         var wanted = Placed?.Length ?? Replicas.Length;
@@ -164,7 +161,7 @@ public sealed record PartitionImage(
         };
     }
 
-    /// <summary>Where it is as people want it: in the order that they have said; and those who only wanted a number of replicas want nothing any more.</summary>
+    /// <summary>Once the manual placement is reached, applies its order, or clears it if it was only a replica count.</summary>
     internal PartitionImage Settled() =>
         Placed is null || Placed.Length != Replicas.Length || Move is { To: var to, IsWithdrawal: false } && to == NodeId.None ? this
         : Placed[0] == NodeId.None ? this with { Placed = null }
@@ -172,15 +169,14 @@ public sealed record PartitionImage(
         : this;
 }
 
-/// <summary>A replica on its way from one node to another, or one more, or one less.</summary>
-/// <param name="Number">Unique in the cluster; rises.</param>
-/// <param name="From">The node that will not have it any more; <see cref="NodeId.None"/>: all keep it.</param>
-/// <param name="To">The node that will have it; <see cref="NodeId.None"/>: nobody more.</param>
+/// <summary>One reassignment step: moves, adds or removes a replica.</summary>
+/// <param name="Number">Unique in the cluster, and increasing.</param>
+/// <param name="From">The node that loses its replica; <see cref="NodeId.None"/> if a replica is only added.</param>
+/// <param name="To">The node that gains a replica; <see cref="NodeId.None"/> if a replica is only removed.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PartitionMove(long Number, NodeId From, NodeId To)
 {
-    /// <summary>It is what is left to do of the move with the opposite number: a group goes on without the replica on the node <see cref="From"/>, which the partition's
-    /// replicas do not name any more. A node that is both in the group and among the replicas has lost its data: it keeps its newest replica.</summary>
+    /// <summary>The last phase of the reassignment with the negated number: the Raft group removes its member on <see cref="From"/>. If that node is still among the replicas, it was rebuilt after a data loss and keeps its newest member.</summary>
     public bool IsWithdrawal => Number < 0;
 
     internal PartitionMove Withdrawing(NodeId from) => new(-Number, from, NodeId.None);

@@ -2,14 +2,14 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Cluster;
 
-/// <summary>What is left to do until a partition is on the nodes where people want it, the move that is under way included.</summary>
-/// <param name="Adding">Nodes that will have it.</param>
-/// <param name="Removing">Nodes that will not have it any more.</param>
-/// <param name="Missing">Further replicas, on nodes that nobody has chosen yet.</param>
+/// <summary>The steps left until a partition reaches its manual placement, including the one in progress.</summary>
+/// <param name="Adding">Nodes that gain a replica.</param>
+/// <param name="Removing">Nodes that lose their replica.</param>
+/// <param name="Missing">Further replicas whose nodes are not chosen yet.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Reassignment(IReadOnlyList<NodeId> Adding, IReadOnlyList<NodeId> Removing, int Missing)
 {
-    /// <returns>Null: the partition stays, or waits for a node that is not there.</returns>
+    /// <returns>Null if nothing is left to do, or the partition waits for an offline node.</returns>
     public static Reassignment? Of(ClusterImage image, PartitionImage partition)
     {
         if (partition is { Placed: null, Move: null })
@@ -33,7 +33,7 @@ public sealed record Reassignment(IReadOnlyList<NodeId> Adding, IReadOnlyList<No
         var isAnywhere = placed[0] == NodeId.None;
         List<NodeId> adding = isAnywhere ? [] : [.. placed.Where(node => !partition.Replicas.Contains(node) && StatusOf(image, node) == NodeStatus.Online)];
         var tooMany = Math.Max(0, partition.Replicas.Length + adding.Count - placed.Length);
-        // Who is of least use goes first, and the preferred leader last.
+        // Remove the least useful replicas first, and the preferred leader last.
         List<NodeId> removing = [.. partition.Replicas.Reverse().Where(node => !placed.Contains(node))
             .OrderByDescending(node => node == partition.Move?.From).ThenByDescending(node => StatusOf(image, node)).ThenBy(node => node == partition.Leader).Take(tooMany)];
 

@@ -6,8 +6,8 @@ namespace ActorBroker.Cluster;
 /// <summary>The dead-letter topic without which a retry topic would have to drop records.</summary>
 internal static class RetryPartner
 {
-    /// <summary>Why a topic cannot be a retry topic now; null: it can.</summary>
-    /// <param name="defaults">Of the node's file.</param>
+    /// <summary>Why the topic cannot be a retry topic now; null if it can.</summary>
+    /// <param name="defaults">From the node's configuration file.</param>
     public static string? WhyNot(string retryTopic, ClusterImage image, TopicSettings defaults)
     {
         if (RetryTopics.GroupOf(retryTopic) is not { } group)
@@ -21,10 +21,10 @@ internal static class RetryPartner
             : null;
     }
 
-    /// <summary>Where records that are written to a topic may end, so that its writers need the right for that one, too; null: nowhere else.</summary>
+    /// <summary>The dead-letter topic of a retry topic, for which its producers also need permission; null if it has none.</summary>
     public static string? Of(string topic, ClusterImage image) => RetryTopics.GroupOf(topic) is { } group ? image.Topic(RetryTopics.DeadLettersOf(group))?.Name : null;
 
-    /// <summary>The retry topic whose dead letters a topic takes; null: there is none.</summary>
+    /// <summary>The retry topic of a dead-letter topic; null if it has none.</summary>
     public static string? RetryTopicOf(string topic, ClusterImage image) =>
         topic.EndsWith(RetryTopics.DeadLettersSuffix, StringComparison.Ordinal)
         && image.Topic(RetryTopics.RetryOf(topic[..^RetryTopics.DeadLettersSuffix.Length])) is { } retry && retry.Configs.ContainsKey(DeliverySettingNames.RetryDelays) ? retry.Name : null;

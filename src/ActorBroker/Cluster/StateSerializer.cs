@@ -81,7 +81,7 @@ public sealed class StateSerializer(ExtendedActorSystem system) : SerializerWith
         : throw new ArgumentException($"Manifest {manifest} is not known to this version of the broker: was the data folder written by a newer one?", nameof(manifest));
 }
 
-/// <remarks>A property that is added later needs a default value: files of before lack it.</remarks>
+/// <remarks>A property that is added later needs a default value, because older files lack it.</remarks>
 [JsonSourceGenerationOptions(RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]
 [JsonSerializable(typeof(ClusterCreated))]
 [JsonSerializable(typeof(ClusterUpgraded))]

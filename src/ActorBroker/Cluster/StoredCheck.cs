@@ -3,11 +3,10 @@ using ActorBroker.Replication;
 
 namespace ActorBroker.Cluster;
 
-/// <summary>What the serializer cannot see in events and snapshots that it has read: gaps within lists, and parts that contradict each other.
-/// What passes can be applied to any state.</summary>
+/// <summary>Validates deserialized events and snapshots: finds null list elements and inconsistent parts. A valid value can be applied to any state.</summary>
 internal static class StoredCheck
 {
-    /// <summary>What is wrong, for people; null: nothing.</summary>
+    /// <summary>The validation error; null if valid.</summary>
     public static string? ProblemOf(object stored) => stored switch
     {
         NodeRegistered { Listeners: { } listeners } => listeners.Contains(null!) ? "a listener is null" : null,

@@ -3,7 +3,7 @@ using ActorBroker.Security.Login;
 
 namespace ActorBroker.Cluster;
 
-/// <summary>Somebody who can log in with a password, at each node of the cluster.</summary>
+/// <summary>A user that can authenticate with a password on any node.</summary>
 /// <param name="Credentials">One for each mechanism; at least one.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record UserImage(string Name, ImmutableArray<ScramCredential> Credentials)
@@ -17,7 +17,7 @@ public sealed record UserImage(string Name, ImmutableArray<ScramCredential> Cred
     internal ImmutableDictionary<string, UserImage> PutInto(ImmutableDictionary<string, UserImage> users) =>
         users.SetItem(Name, users.TryGetValue(Name, out var existing) ? this with { Identity = existing.Identity } : this);
 
-    /// <summary>Why nobody can be called so; null: somebody can.</summary>
+    /// <summary>Why the user name is invalid; null if it is valid.</summary>
     public static string? ProblemOf(string name)
     {
         ArgumentNullException.ThrowIfNull(name);

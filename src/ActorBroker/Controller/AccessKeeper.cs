@@ -7,7 +7,7 @@ using ActorBroker.Security.Login;
 
 namespace ActorBroker.Controller;
 
-/// <summary>Decides, while this node leads the metadata log, on who can log in and who may do what. Each node sees to it by itself.</summary>
+/// <summary>Executes changes to users and ACLs on the metadata leader. Each node enforces them.</summary>
 internal sealed class AccessKeeper(IMetadataLeader leadership)
 {
     private const int UsersMax = 10_000;

@@ -3,20 +3,18 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Controller;
 
-/// <summary>Says which partitions should go to another node: away from nodes that drain, then from full nodes to empty ones. Looks at
-/// partitions with one replica; others count as load and are moved by <see cref="ReplicaPlanner"/> and <see cref="ReplicaBalancer"/>.</summary>
+/// <summary>Plans reassignments of single-replica partitions: off draining nodes first, then from the most to the least loaded nodes. Other partitions count as load, and are handled by <see cref="ReplicaPlanner"/> and <see cref="ReplicaBalancer"/>.</summary>
 internal static class Balancer
 {
-    /// <summary>Two nodes may differ by this part of the mean before anything moves: a move copies a partition's whole log.</summary>
+    /// <summary>The tolerated imbalance between two nodes, as a fraction of the mean. A reassignment copies a whole log.</summary>
     internal const double TolerableShare = 0.05;
 
     internal readonly record struct PlannedMove(TopicPartition Partition, NodeId From, NodeId To);
 
-    /// <summary>The moves to begin now. Carrying out what is planned, again and again, ends where nothing is planned: each balancing
-    /// move goes from a fuller node to one with at least two partitions less.</summary>
-    /// <param name="movesMax">Moves at one time in the cluster; those under way count.</param>
-    /// <param name="movesPerNodeMax">Moves at one time from and to a node; those under way count.</param>
-    /// <returns>At most one move for a partition, none for a partition that is on its way.</returns>
+    /// <summary>The reassignments to start now. Repeated planning converges, because each balancing step goes to a node with at least two partitions fewer.</summary>
+    /// <param name="movesMax">The limit of concurrent reassignments in the cluster, including those in progress.</param>
+    /// <param name="movesPerNodeMax">The same limit per source or target node.</param>
+    /// <returns>At most one reassignment per partition, and none for a partition that has one in progress.</returns>
     /// <remarks>Cost: one pass over the partitions; when there is something to do, one more, and one over the topics for each move.</remarks>
     public static IReadOnlyList<PlannedMove> Plan(ClusterImage image, int movesMax, int movesPerNodeMax)
     {
@@ -29,7 +27,7 @@ internal static class Balancer
         return draft.Moves;
     }
 
-    /// <summary>The plan while it is made; all arrays by place in the table.</summary>
+    /// <summary>The plan under construction. All arrays use the node table's indexes.</summary>
     private sealed class Draft
     {
         private readonly NodeTable _nodes;
@@ -91,7 +89,7 @@ internal static class Balancer
             return false;
         }
 
-        /// <summary>Counts per topic, in an order that does not hang on hash codes.</summary>
+        /// <summary>Counts per topic, in an order that does not depend on hash codes.</summary>
         public void SpreadTopics()
         {
             foreach (var (_, topic) in _image.Topics) _topics.Add(new Spread(_nodes, topic));
@@ -125,8 +123,7 @@ internal static class Balancer
             }
         }
 
-        /// <summary>The load that every node would have if all had the same. A node that holds more and has nothing to give is left out,
-        /// otherwise the others would wait for what it cannot hand over.</summary>
+        /// <summary>The mean load. An overloaded node without movable partitions is excluded, because the other nodes could never reach that mean.</summary>
         private double Level()
         {
             var sum = _nodes.Online.Sum(place => (long)_loads[place]);
@@ -141,8 +138,7 @@ internal static class Balancer
             return (double)sum / count;
         }
 
-        /// <summary>The fullest node that can give and the emptiest that can take, when they differ by enough. Only from above the level
-        /// to below it: a node in the middle whose better partners are busy would give now what it must take back later.</summary>
+        /// <summary>The most loaded source and the least loaded target, if they differ enough. The source must be above the mean and the target below it, so that no step has to be undone later.</summary>
         private bool FindPair(double level, out int from, out int to)
         {
             from = -1;
@@ -197,7 +193,7 @@ internal static class Balancer
         }
     }
 
-    /// <summary>How one topic lies on the nodes.</summary>
+    /// <summary>The distribution of one topic over the nodes.</summary>
     private sealed class Spread
     {
         private readonly NodeTable _nodes;
@@ -223,7 +219,7 @@ internal static class Balancer
 
         public int[] Held { get; }
 
-        /// <summary>Partitions that can be taken and have not been.</summary>
+        /// <summary>Movable partitions that are not in the plan yet.</summary>
         public int[] Movable { get; }
 
         public int Difference(int from, int to) => Held[from] - Held[to];
@@ -241,11 +237,10 @@ internal static class Balancer
         }
     }
 
-    /// <summary>People want nothing on it any more. A node that only leaves keeps what it has.</summary>
+    /// <summary>The node is drained. A node that is only shutting down keeps its replicas.</summary>
     private static bool IsEmptied(NodeImage node) => node is { Status: NodeStatus.Draining, IsDrained: true };
 
-    /// <summary>The place of the node that alone holds and leads the partition and is up; −1 when the partition must stay. What a person has placed only
-    /// makes way when its node is emptied, or while the one it was placed on is not there.</summary>
+    /// <summary>The index of the online node that holds and leads the only replica; −1 if the partition must stay. A manually placed partition moves only if its node is drained or its assigned node is unknown.</summary>
     private static int PlaceIfMovable(NodeTable nodes, PartitionImage partition)
     {
         if (partition.Move is not null || partition.Replicas.Length != 1 || partition.Leader != partition.Replicas[0]) return -1;

@@ -3,12 +3,12 @@ using ActorBroker.Messages.Configuration;
 namespace ActorBroker.Controller;
 
 /// <summary>broker.cluster.*, documented in reference.conf.</summary>
-/// <param name="MovesMax">Moves of partitions under way in the whole cluster.</param>
-/// <param name="MovesPerNodeMax">Of these, from or to one node.</param>
-/// <param name="BalanceDelay">Balance is looked for when no node has come or gone for so long.</param>
-/// <param name="ReplaceDelay">Replicas on a node that has been away for so long are made anew on others.</param>
-/// <param name="LeaveTimeout">A node that ends waits for at most so long until another one has its vote.</param>
-/// <param name="RecordsPerSnapshot">Records of the metadata log after which a snapshot takes their place.</param>
+/// <param name="MovesMax">The limit of concurrent reassignments in the cluster.</param>
+/// <param name="MovesPerNodeMax">The same limit per source or target node.</param>
+/// <param name="BalanceDelay">Rebalancing starts when no node has joined or left for this long.</param>
+/// <param name="ReplaceDelay">The replicas of a node that has been offline for this long are rebuilt on other nodes.</param>
+/// <param name="LeaveTimeout">The longest time that a stopping node waits for another node to take over its vote.</param>
+/// <param name="RecordsPerSnapshot">The number of metadata log records between snapshots.</param>
 public sealed record ClusterLimits(
     int MovesMax, int MovesPerNodeMax, TimeSpan BalanceDelay, TimeSpan MoveTimeout, TimeSpan MoveRetryDelay, TimeSpan ReplaceDelay, TimeSpan LeaveTimeout, int RecordsPerSnapshot)
 {

@@ -2,7 +2,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Controller;
 
-/// <summary>The way to the controller that leads the metadata.</summary>
+/// <summary>The route to the metadata leader's controller.</summary>
 /// <param name="KeepsReceipts">It recognises commands that other leaders have executed. False up to release 1.0.0.</param>
 internal readonly record struct LeaderLink(IActorRef Controller, bool KeepsReceipts);
 
@@ -28,7 +28,7 @@ internal sealed class CommandRouter(Guid origin, IActorRef self, Func<LeaderLink
 
     private readonly SortedDictionary<long, Call> _open = [];
     private readonly List<(long Version, Call Call, IReply Reply)> _answered = [];
-    private long _calls = BitConverter.ToInt64(origin.ToByteArray()) & (long.MaxValue >> 1);    // answers carry only the number
+    private long _calls = BitConverter.ToInt64(origin.ToByteArray()) & (long.MaxValue >> 1);    // responses carry only the number
     private long _version;
 
     public void Send(IControllerCommand command, IActorRef client, TimeSpan now, TimeSpan? timeout = null)

@@ -8,7 +8,7 @@ using ActorBroker.Topics;
 
 namespace ActorBroker.Controller;
 
-/// <summary>Command to the controller. Each names its answers; each answer carries the command's <see cref="RequestId"/>.</summary>
+/// <summary>Command to the controller. Each reply carries the command's <see cref="RequestId"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IControllerCommand
 {
@@ -35,26 +35,26 @@ public enum ControllerError
     NotAvailable,
     UnknownNode,
 
-    /// <summary>There is no other node that could take what a node has.</summary>
+    /// <summary>No other node could take the node's replicas.</summary>
     NoOtherNode,
     UnknownPartition,
 
-    /// <summary>The partition is where it shall be, and does not move.</summary>
+    /// <summary>The partition has no reassignment in progress.</summary>
     NoMoveUnderWay,
 
     /// <summary>The partition needs no election.</summary>
     LeaderIsThere,
 
-    /// <summary>Nobody who can be reached has anything of the partition.</summary>
+    /// <summary>No reachable node has the partition's data.</summary>
     NoReplicaLeft,
 
-    /// <summary>The preferred leader cannot be reached, or lags, or has not taken the partition in time.</summary>
+    /// <summary>The preferred leader is unreachable, lags, or did not take over in time.</summary>
     PreferredLeaderMissing,
 
-    /// <summary>What was asked for is for nodes that are gone.</summary>
+    /// <summary>The command applies only to offline nodes.</summary>
     NodeIsOnline,
 
-    /// <summary>The command did not say that this is accepted.</summary>
+    /// <summary>The command would lose data, and did not accept that.</summary>
     DataWouldBeLost,
     InvalidQuota,
     InvalidUser,
@@ -69,7 +69,7 @@ public enum ControllerError
 /// <param name="Partitions">Number of partitions; −1: the node's default.</param>
 /// <param name="ReplicationFactor">−1: the node's default.</param>
 /// <param name="Assignment">Node ids per partition; empty: the controller chooses.</param>
-/// <param name="ValidateOnly">Say what would happen, change nothing.</param>
+/// <param name="ValidateOnly">Validate the command without changing anything.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CreateTopic(
     RequestId Id,
@@ -98,81 +98,77 @@ public sealed record CreatePartitions(
     RequestId Id, string Name, int PartitionsTotal, ImmutableArray<ImmutableArray<NodeId>> Assignment, bool ValidateOnly) : IControllerCommand;
 
 /// <summary>Command: change a topic's settings. Answered by <see cref="TopicReady"/> or <see cref="ControllerRefused"/>.</summary>
-/// <param name="Name">Empty: change what all topics have that were given nothing else; then the reply's topic has no more than these settings.</param>
-/// <param name="IsWhole">What was given before is forgotten first.</param>
+/// <param name="Name">Empty for the cluster-wide topic defaults. The reply's topic then carries only these settings.</param>
+/// <param name="IsWhole">Replace all existing overrides.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ConfigureTopic(RequestId Id, string Name, ImmutableArray<SettingChange> Changes, bool IsWhole, bool ValidateOnly) : IControllerCommand;
 
-/// <summary>Command: hand out a producer id. Answered by <see cref="ProducerIdReserved"/>.</summary>
+/// <summary>Command: allocate a producer id. Answered by <see cref="ProducerIdReserved"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReserveProducerId(RequestId Id) : IControllerCommand;
 
-/// <summary>Command: move partitions to other nodes, or end their moves. Answered by <see cref="MovesPlanned"/> as soon as that is decided;
-/// the moves themselves take their time, one batch after the other.</summary>
+/// <summary>Command: start or cancel partition reassignments. Answered by <see cref="MovesPlanned"/> once they are accepted; they then run in batches.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MovePartitions(RequestId Id, ImmutableArray<PartitionTarget> Targets) : IControllerCommand;
 
-/// <summary>Where a partition shall be.</summary>
-/// <param name="Replicas">One node, as partitions have one replica; empty: end the move that is under way.</param>
+/// <summary>The target replicas of a partition.</summary>
+/// <param name="Replicas">The target nodes; empty cancels the reassignment in progress.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PartitionTarget(TopicPartition Partition, ImmutableArray<NodeId> Replicas);
 
-/// <summary>Command: a node hands over all that it has and gets nothing more, or (<paramref name="IsDraining"/> false) is used again.
-/// Answered by <see cref="NodeChanged"/> when that is decided, or by <see cref="ControllerRefused"/>.</summary>
+/// <summary>Command: drain a node, or (<paramref name="IsDraining"/> false) return it to service. Answered by <see cref="NodeChanged"/> once the status is stored, or by <see cref="ControllerRefused"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DrainNode(RequestId Id, NodeId Node, bool IsDraining) : IControllerCommand;
 
-/// <summary>Command: limit how fast partitions move from and to a node. Answered by <see cref="NodeChanged"/> or <see cref="ControllerRefused"/>.</summary>
+/// <summary>Command: throttle a node's reassignment traffic. Answered by <see cref="NodeChanged"/> or <see cref="ControllerRefused"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ThrottleNode(RequestId Id, NodeId Node, ImmutableArray<RateChange> Changes) : IControllerCommand;
 
-/// <summary>Command: change what a client may do. Answered by <see cref="QuotaChanged"/> or <see cref="ControllerRefused"/>.</summary>
-/// <param name="Changes">New limits by <see cref="QuotaKey"/>; null takes one away.</param>
+/// <summary>Command: change a client quota. Answered by <see cref="QuotaChanged"/> or <see cref="ControllerRefused"/>.</summary>
+/// <param name="Changes">New limits by <see cref="QuotaKey"/>; null removes a limit.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ChangeQuota(RequestId Id, QuotaEntity Entity, ImmutableDictionary<string, double?> Changes, bool ValidateOnly) : IControllerCommand;
 
-/// <summary>Command: change how users log in. Answered by <see cref="SecurityChanged"/> when all of it is stored, or by <see cref="ControllerRefused"/> when nothing is.</summary>
+/// <summary>Command: change SCRAM credentials atomically. Answered by <see cref="SecurityChanged"/> or <see cref="ControllerRefused"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ChangeUsers(RequestId Id, ImmutableArray<PasswordChange> Changes) : IControllerCommand;
 
 /// <summary>A user's password for one mechanism.</summary>
-/// <param name="Credential">Null: it is taken away, and the user with the last one.</param>
+/// <param name="Credential">Null deletes it. Deleting the last credential deletes the user.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PasswordChange(string User, ScramMechanism Mechanism, ScramCredential? Credential);
 
-/// <summary>Command: change who may do what. Answered by <see cref="SecurityChanged"/> when all of it is stored, or by <see cref="ControllerRefused"/> when nothing is.</summary>
+/// <summary>Command: change ACLs atomically. Answered by <see cref="SecurityChanged"/> or <see cref="ControllerRefused"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ChangeAccess(RequestId Id, ImmutableArray<AccessRule> Added, ImmutableArray<AccessRule> Removed) : IControllerCommand;
 
-/// <summary>Command to any node's controller: have these partitions led by their preferred leaders. Answered by <see cref="MovesPlanned"/> when they are, or will not be.</summary>
+/// <summary>Command to any node's controller: preferred leader election. Answered by <see cref="MovesPlanned"/> when every election has succeeded or failed.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ElectPreferred(RequestId Id, ImmutableArray<TopicPartition> Partitions);
 
-/// <summary>Command: have these partitions, which wait for replicas that do not come back, go on with what is left of them; records may be lost. Answered by
-/// <see cref="MovesPlanned"/> when that is decided.</summary>
+/// <summary>Command: unclean leader election, which may lose records. Answered by <see cref="MovesPlanned"/> once the decision is stored.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ElectRemaining(RequestId Id, ImmutableArray<TopicPartition> Partitions) : IControllerCommand;
 
-/// <summary>Command: forget a node that does not come back, when others have its replicas. Answered by <see cref="NodeChanged"/> when that is decided, or by
-/// <see cref="ControllerRefused"/>.</summary>
-/// <param name="MayLoseData">Partitions that cannot be led without it go on with what one other node has, or begin anew.</param>
+/// <summary>Command: decommission an offline node; it is removed once its replicas are reassigned. Answered by <see cref="NodeChanged"/> once the decision is stored, or by <see cref="ControllerRefused"/>.</summary>
+/// <param name="MayLoseData">Partitions without a majority continue from one surviving replica, or restart empty.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RemoveNode(RequestId Id, NodeId Node, bool MayLoseData) : IControllerCommand;
 
-/// <summary>Command: who keeps the metadata log? Answered by <see cref="QuorumDescribed"/>, by its leader.</summary>
+/// <summary>Command: describe the metadata quorum. The leader replies with <see cref="QuorumDescribed"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DescribeQuorum(RequestId Id) : IControllerCommand;
 
-/// <summary>Reply: which targets or elections were taken. <paramref name="Refusals"/> has one place for each target, null where it was taken.</summary>
+/// <summary>Reply to reassignments or elections. <paramref name="Refusals"/> has one element per target, null if it was accepted.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MovesPlanned(RequestId Id, ImmutableArray<MoveRefusal?> Refusals) : IReply;
 
-/// <summary>Why a partition will not move.</summary>
+/// <summary>Why a reassignment or an election was refused.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MoveRefusal(ControllerError Error, string Message);
 
 /// <summary>Reply: the node's new status is stored.</summary>
-/// <param name="Loss">What becomes of partitions that cannot be led without it; null: there are none.</param>
+/// <param name="Loss">Describes the partitions that lose their majority with the node; null if none.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NodeChanged(RequestId Id, NodeId Node, NodeStatus Status, string? Loss = null) : IReply;
 
@@ -180,13 +176,13 @@ public sealed record NodeChanged(RequestId Id, NodeId Node, NodeStatus Status, s
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record QuotaChanged(RequestId Id) : IReply;
 
-/// <summary>Reply: users or rules are stored as they shall be.</summary>
+/// <summary>Reply: the change to users or ACLs is stored.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SecurityChanged(RequestId Id) : IReply;
 
 /// <summary>Reply: the metadata log's replicas.</summary>
-/// <param name="Epoch">Of its leader.</param>
-/// <param name="HighWatermark">Committed before here.</param>
+/// <param name="Epoch">The leader's epoch.</param>
+/// <param name="HighWatermark">The end of the committed records.</param>
 /// <param name="Observers">Nodes that follow without a vote.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record QuorumDescribed(
@@ -208,7 +204,7 @@ public sealed record QuorumReplica(NodeId Node, long LogEnd)
     internal TimeSpan? SinceCaughtUp { get; init; }
 }
 
-/// <summary>Reply: the topic is as asked for. With <c>ValidateOnly</c> it is what would have been made.</summary>
+/// <summary>Reply: the topic after the change. With <c>ValidateOnly</c>, the topic as it would be.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TopicReady(RequestId Id, TopicImage Topic) : IReply;
 
@@ -216,7 +212,7 @@ public sealed record TopicReady(RequestId Id, TopicImage Topic) : IReply;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TopicGone(RequestId Id, string Name, Guid TopicId) : IReply;
 
-/// <summary>Reply: this id was never handed out before and never will be again.</summary>
+/// <summary>Reply: a producer id that is never allocated twice.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ProducerIdReserved(RequestId Id, long ProducerId) : IReply;
 

@@ -5,13 +5,13 @@ namespace ActorBroker.Controller;
 /// <summary>Event: the metadata is up to date and published.</summary>
 internal sealed record ControllerStarted(ClusterImage Image);
 
-/// <summary>Event: the image is another one now.</summary>
+/// <summary>Event: a new image is published.</summary>
 internal sealed record ImagePublished(ClusterImage Image);
 
 /// <summary>Tick: a tenth of a second has passed.</summary>
 internal sealed record ControllerTick;
 
-/// <summary>Tick: leaders wait to be reported.</summary>
+/// <summary>Tick: send the pending leader reports.</summary>
 internal sealed record SendReports;
 
 /// <summary>Event: the controller is about to stop, because its own state could not be read or written.</summary>

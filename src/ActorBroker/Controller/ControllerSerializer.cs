@@ -13,8 +13,7 @@ using Akka.Serialization;
 
 namespace ActorBroker.Controller;
 
-/// <summary>What nodes of a cluster tell each other, as JSON under a manifest; records follow as they are. Raft's messages, which are sent all the
-/// time, are written by <see cref="RaftCoding"/>.</summary>
+/// <summary>Serializes peer messages as JSON under a manifest, followed by any raw records. The frequent Raft messages use <see cref="RaftCoding"/>.</summary>
 /// <remarks><code>jsonBytes int32, little endian | JSON | records</code>
 /// Only the manifests listed here are read: no type is ever chosen by a name that came from the network.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -98,8 +97,7 @@ public sealed class ControllerSerializer(ExtendedActorSystem system) : Serialize
         ["MetadataCommitted"] = typeof(MetadataCommitted),
     };
 
-    /// <summary>What travels by Akka.Remote, too: how nodes find each other. Whoever reaches a node's Akka port could send it; so
-    /// nothing else is read that comes from there.</summary>
+    /// <summary>The discovery and registration messages. Only these are accepted over Akka.Remote, because any host that reaches the Akka port can send there.</summary>
     private static readonly HashSet<string> ByAkka = new(StringComparer.Ordinal)
     {
         "register", "accepted", "rejected", "elsewhere", "ask-ticket", "ticket", "find-cluster", "cluster-found",
@@ -119,7 +117,7 @@ public sealed class ControllerSerializer(ExtendedActorSystem system) : Serialize
         },
     };
 
-    /// <summary>It reads and writes what comes and goes by peer links, where the other end has proved to be a node of this cluster.</summary>
+    /// <summary>This instance serves peer links, whose other end is an authenticated node of this cluster.</summary>
     internal bool IsForLinks { get; init; }
 
     public override int Identifier => 4713;
@@ -227,7 +225,7 @@ public sealed class ControllerSerializer(ExtendedActorSystem system) : Serialize
         }
     }
 
-    /// <summary><c>{"Topic":…,"Partition":…}</c>, both: a struct that lacks its name would be read as one without a name.</summary>
+    /// <summary>Requires both fields of <c>{"Topic":…,"Partition":…}</c>. By default, a struct without its topic would be accepted.</summary>
     private sealed class PartitionConverter : JsonConverter<TopicPartition>
     {
         public override TopicPartition Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)

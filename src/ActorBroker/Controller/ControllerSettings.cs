@@ -6,12 +6,12 @@ using ActorBroker.Topics;
 namespace ActorBroker.Controller;
 
 /// <summary>What the controller needs to know of its node.</summary>
-/// <param name="Node">The node as the others and its clients reach it.</param>
-/// <param name="Defaults">Settings of topics that say nothing themselves.</param>
-/// <param name="DefaultReplicas">Of each partition of a topic that says nothing itself.</param>
-/// <param name="PartitionsMax">Of one topic.</param>
-/// <param name="PartitionsTotalMax">Of all topics.</param>
-/// <param name="Random">Used by the controller alone.</param>
+/// <param name="Node">This node's ID and advertised addresses.</param>
+/// <param name="Defaults">The default topic settings.</param>
+/// <param name="DefaultReplicas">The default replication factor.</param>
+/// <param name="PartitionsMax">The partition limit per topic.</param>
+/// <param name="PartitionsTotalMax">The partition limit of the cluster.</param>
+/// <param name="Random">Used only by the controller.</param>
 /// <param name="Events">Null: no history is kept.</param>
 internal sealed record ControllerSettings(
     NodeImage Node,

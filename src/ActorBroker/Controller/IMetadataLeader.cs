@@ -6,22 +6,21 @@ using Akka.Event;
 
 namespace ActorBroker.Controller;
 
-/// <summary>What the parts of a leading controller share: the state that they decide on, and the way to change it.</summary>
+/// <summary>What the metadata leader's components share: the current state, and the means to change it.</summary>
 /// <remarks>Owner: the <see cref="ControllerActor"/>; used on its thread alone, and only while its node leads the metadata log.</remarks>
 internal interface IMetadataLeader
 {
     ControllerSettings Settings { get; }
 
-    /// <summary>With everything that has been proposed, committed or not: new decisions are made on it.</summary>
+    /// <summary>The state including uncommitted proposals. New decisions are based on it.</summary>
     MetadataState Tip { get; }
 
-    /// <summary>With everything that is committed, as everybody sees it.</summary>
+    /// <summary>The committed state.</summary>
     ClusterImage Committed { get; }
 
     ClusterPeers Peers { get; }
 
-    /// <summary>Whether the node's replica of the metadata has answered this leader within the last half second. The cluster's failure detector takes
-    /// seconds to say that a node is gone.</summary>
+    /// <summary>Whether the node's metadata replica has responded within the last half second. Akka's failure detector takes seconds.</summary>
     bool IsHeard(NodeId node);
 
     ILoggingAdapter Log { get; }
@@ -29,19 +28,18 @@ internal interface IMetadataLeader
     /// <summary>A reading of the node's clock, to be compared with others of the same node.</summary>
     TimeSpan Now { get; }
 
-    /// <summary>Puts events into the metadata log, all or none.</summary>
-    /// <param name="done">Called once: true when they are committed and in the image, false when that is not known any more because this
-    /// node leads no longer, or when nothing could be proposed now.</param>
+    /// <summary>Appends events to the metadata log atomically.</summary>
+    /// <param name="done">Called once: true when they are committed and applied; false if they could not be proposed, or if leadership was lost and the outcome is unknown.</param>
     void Propose(IReadOnlyList<IMetadataEvent> events, Action<bool>? done = null);
 
     /// <summary>Proposes the events of a command whose reply a later leader could not derive from the metadata.</summary>
     /// <param name="outcome">The reply that the command gets if the events are committed.</param>
     void Propose(IReadOnlyList<IMetadataEvent> events, IReply outcome, Action<bool> done) => Propose(events, done);
 
-    /// <summary>Answers a command that came from this node or from another.</summary>
+    /// <summary>Replies to a local or forwarded command.</summary>
     void Reply(in CommandSender sender, IReply reply);
 }
 
-/// <summary>Who waits for a command's reply.</summary>
+/// <summary>The recipient of a command's reply.</summary>
 /// <param name="Call">Of a <see cref="ForwardedCommand"/>, like <paramref name="Origin"/>.</param>
 internal readonly record struct CommandSender(IActorRef Client, long Call, Guid Origin = default);

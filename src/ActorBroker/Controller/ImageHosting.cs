@@ -6,7 +6,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Controller;
 
-/// <summary>Has this node's partitions follow the image, and holds replies back until they do.</summary>
+/// <summary>Applies each image to this node's partitions, and holds replies back until it has taken effect.</summary>
 /// <remarks>Owner: the controller. Begins when the image is up to date: an old one would bring deleted partitions back.</remarks>
 internal sealed class ImageHosting(IActorRef partitions, IActorRef self)
 {
@@ -32,7 +32,7 @@ internal sealed class ImageHosting(IActorRef partitions, IActorRef self)
     /// <summary>Continues where a failed controller left off.</summary>
     public void Resume() => HasBegun = true;
 
-    /// <param name="events">What led to the image; null: a snapshot took its place.</param>
+    /// <param name="events">The events that produced the image; null after a snapshot.</param>
     public void Applied(ClusterImage before, ClusterImage after, IReadOnlyList<IMetadataEvent>? events)
     {
         if (!HasBegun)
@@ -73,7 +73,7 @@ internal sealed class ImageHosting(IActorRef partitions, IActorRef self)
         }
     }
 
-    /// <summary>Gives a reply when what it says holds on this node: new settings are in force, deleted data is gone.</summary>
+    /// <summary>Delivers a reply once it is true on this node: new settings are in force, deleted data is gone.</summary>
     public void Deliver(ClusterImage image, IActorRef client, IReply reply)
     {
         if (reply is TopicGone gone && _dropping.TryGetValue(gone.TopicId, out var waiting))
@@ -109,7 +109,7 @@ internal sealed class ImageHosting(IActorRef partitions, IActorRef self)
             TopicConfigured { Name: "" } => after.TopicsById.Keys,
             TopicConfigured configured => IdOf(after, configured.Name),
             ReplicasGivenUp given => given.Partitions.Select(remaining => remaining.TopicId),
-            PartitionsPlaced placed => placed.Partitions.Select(partition => partition.TopicId),    // in another order, another one is to lead
+            PartitionsPlaced placed => placed.Partitions.Select(partition => partition.TopicId),    // a new order changes the preferred leader
             MovesStarted started => started.Moves.Select(move => move.TopicId),
             MoveFinished finished => [finished.TopicId],
             MoveCancelled cancelled => [cancelled.TopicId],

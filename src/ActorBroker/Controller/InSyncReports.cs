@@ -11,7 +11,7 @@ namespace ActorBroker.Controller;
 /// record to say what its status says already.</remarks>
 internal sealed class InSyncReports(NodeId node)
 {
-    /// <summary>In one report; the others come with the next ones.</summary>
+    /// <summary>The limit per report. The rest follows in later reports.</summary>
     public const int PartitionsMax = 5000;
 
     /// <summary>Kept as long as the leader's term lasts: an earlier report may still be on its way, and reach the image last.</summary>
@@ -40,7 +40,7 @@ internal sealed class InSyncReports(NodeId node)
         }
     }
 
-    /// <summary>What the image does not know; null when there is nothing.</summary>
+    /// <summary>The ISR changes that the image lacks; null if none.</summary>
     /// <param name="sessions">This node's current sessions.</param>
     public InSyncChanged? Take(ClusterImage image, PeersSeen sessions)
     {

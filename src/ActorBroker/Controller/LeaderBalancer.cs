@@ -4,15 +4,14 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Controller;
 
-/// <summary>Says which partitions should prefer to be led by another of their replicas, so that the nodes lead as much of each topic, and then as much in all: what was created on
-/// few nodes would be led by these for ever. Nothing is copied.</summary>
-/// <remarks>Each change makes the spread of its topic better, or leaves it and makes that of all better: carrying out what is planned, again and again, ends.</remarks>
+/// <summary>Plans changes of preferred leaders to balance leadership, first per topic and then overall. Otherwise partitions created on a few nodes would be led there forever. No data is copied.</summary>
+/// <remarks>Repeated planning converges: each change improves its topic's balance, or keeps it and improves the overall balance.</remarks>
 internal static class LeaderBalancer
 {
-    /// <summary>Of all topics together, two nodes may differ by so many, and by a tenth of the mean, before clients have to follow a leader.</summary>
+    /// <summary>Two nodes' leader counts may differ by this number or a tenth of the mean, whichever is larger.</summary>
     private const int Tolerable = 2;
 
-    /// <param name="changesMax">At one time: clients have to follow each.</param>
+    /// <param name="changesMax">The limit per round, because clients must follow each leader change.</param>
     public static IReadOnlyList<(TopicPartition Partition, ImmutableArray<NodeId> Replicas)> Plan(ClusterImage image, int changesMax)
     {
         List<(TopicPartition, ImmutableArray<NodeId>)> changes = [];

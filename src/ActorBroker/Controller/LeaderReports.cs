@@ -5,8 +5,7 @@ using ActorBroker.Partitions;
 
 namespace ActorBroker.Controller;
 
-/// <summary>Which partitions this node leads and the image does not know of yet. Told to the metadata leader, many at a time, again and again
-/// until the image says so.</summary>
+/// <summary>The elections won on this node that the image lacks. They are reported to the metadata leader in batches until the image shows them.</summary>
 /// <remarks>Owner: the controller.</remarks>
 internal sealed class LeaderReports(NodeId node)
 {
@@ -22,7 +21,7 @@ internal sealed class LeaderReports(NodeId node)
         (Guid Topic, int Partition) key = (elected.TopicId, elected.Partition.Partition);
         if (image.Topic(key.Topic)?.Partition(key.Partition) is { } partition && IsKnown(partition, elected.Epoch))
         {
-            return false;    // it goes on in the term that everybody knows
+            return false;    // the image already has this term
         }
 
         _open[key] = elected.Epoch;
@@ -30,7 +29,7 @@ internal sealed class LeaderReports(NodeId node)
         return _unsent.Count == 1;
     }
 
-    /// <summary>What was not sent yet; null when there is nothing.</summary>
+    /// <summary>The unsent elections; null if none.</summary>
     public LeadersElected? TakeNew()
     {
         var report = Report(_unsent);
@@ -38,7 +37,7 @@ internal sealed class LeaderReports(NodeId node)
         return report;
     }
 
-    /// <summary>All that the image does not know.</summary>
+    /// <summary>All elections that the image lacks.</summary>
     public LeadersElected? TakeAll()
     {
         _unsent.Clear();
@@ -69,7 +68,7 @@ internal sealed class LeaderReports(NodeId node)
         }
     }
 
-    /// <summary>Also when somebody has been elected since.</summary>
+    /// <summary>Also true if the image has a later epoch.</summary>
     private bool IsKnown(PartitionImage partition, LeaderEpoch epoch) => partition.Epoch > epoch || (partition.Epoch == epoch && partition.Leader == node);
 
     private LeadersElected? Report(IEnumerable<(Guid Topic, int Partition)> keys)

@@ -5,10 +5,10 @@ using Akka.Event;
 
 namespace ActorBroker.Controller;
 
-/// <summary>Carries out, while this node leads the metadata log, what people decide when nodes are lost for good. Nobody else gives up a replica.</summary>
+/// <summary>Executes unclean leader elections and decommissions on the metadata leader. No other component of a running cluster discards replicas.</summary>
 internal sealed class LossKeeper(IMetadataLeader leadership)
 {
-    /// <summary>Partitions that wait for a leader go on with the best replica that can be reached.</summary>
+    /// <summary>Elects the best reachable replica of each partition that has lost its majority.</summary>
     public void Elect(ElectRemaining command, CommandSender sender)
     {
         if (WhyNotYet() is { } reason)
@@ -33,7 +33,7 @@ internal sealed class LossKeeper(IMetadataLeader leadership)
             : new ControllerRefused(command.Id, ControllerError.NotAvailable, "The metadata leader has changed; check whether the partitions have leaders.")));
     }
 
-    /// <summary>A node does not come back: the others get its replicas, and then it is forgotten.</summary>
+    /// <summary>Decommissions an offline node: its replicas are reassigned, and then it is removed.</summary>
     public void Remove(RemoveNode command, CommandSender sender)
     {
         var image = leadership.Tip.Image;
@@ -56,7 +56,7 @@ internal sealed class LossKeeper(IMetadataLeader leadership)
         }
 
         var losses = LossPlan.Of(image, other => other == node.Id || image.Nodes.GetValueOrDefault(other) is null or { IsGivenUp: true });
-        if (losses.Any(loss => loss.Partition.Topic != TopicNames.ClusterEvents) && !command.MayLoseData)    // nobody is asked for the sake of the history alone
+        if (losses.Any(loss => loss.Partition.Topic != TopicNames.ClusterEvents) && !command.MayLoseData)    // losing only the event history needs no consent
         {
             Refuse(ControllerError.DataWouldBeLost, $"Without node {node.Id}, {LossPlan.TextOf(losses)}. Start it again, or accept that (--accept-loss).");
             return;
@@ -77,7 +77,7 @@ internal sealed class LossKeeper(IMetadataLeader leadership)
         void Refuse(ControllerError error, string message) => leadership.Reply(sender, new ControllerRefused(command.Id, error, message));
     }
 
-    /// <summary>Forgets nodes that are given up and hold nothing any more.</summary>
+    /// <summary>Removes decommissioned nodes that hold no replicas.</summary>
     public void OnTick()
     {
         var image = leadership.Tip.Image;
@@ -88,7 +88,7 @@ internal sealed class LossKeeper(IMetadataLeader leadership)
             {
                 leadership.Log.Info("Node {0} was removed: it held no replicas", node.Id);
                 leadership.Propose([new NodeRemoved(node.Id.Value)]);
-                return;    // the next one with the next tick
+                return;    // one node per tick
             }
         }
     }

@@ -3,25 +3,25 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Controller;
 
-/// <summary>A partition that cannot elect a leader without nodes that do not come back.</summary>
-/// <param name="BeginsAnew">Nobody has anything of it.</param>
+/// <summary>A partition that cannot elect a leader without the lost nodes.</summary>
+/// <param name="BeginsAnew">No replica survives, so it restarts empty.</param>
 internal sealed record Loss(TopicPartition Partition, RemainingReplica Remaining, bool BeginsAnew);
 
-/// <summary>Says which partitions are lost with nodes that do not come back, and who goes on with each. Pure.</summary>
+/// <summary>Finds the partitions that lose their majority with the lost nodes, and chooses the replica to continue from. Pure.</summary>
 internal static class LossPlan
 {
-    /// <summary>More than there can have been elections that nobody has been told of.</summary>
+    /// <summary>The epoch bump, which exceeds any plausible number of unreported elections.</summary>
     private const int EpochsUnknown = 100;
 
-    /// <summary>In the order of their names.</summary>
-    /// <param name="isLost">Nodes that do not come back. Those that are only offline count as if they were there.</param>
+    /// <summary>The affected partitions, in name order.</summary>
+    /// <param name="isLost">The permanently lost nodes. Other offline nodes count as available.</param>
     public static IReadOnlyList<Loss> Of(ClusterImage image, Predicate<NodeId> isLost) =>
     [
         .. image.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal)
             .SelectMany(topic => topic.Partitions, (topic, partition) => Of(image, topic, partition, isLost)).OfType<Loss>(),
     ];
 
-    /// <returns>Null: most of its replicas are left, and elect a leader by themselves.</returns>
+    /// <returns>Null if a majority survives and can elect a leader.</returns>
     public static Loss? Of(ClusterImage image, TopicImage topic, PartitionImage partition, Predicate<NodeId> isLost)
     {
         if (partition.HasMajority(node => !isLost(node)))
@@ -29,7 +29,7 @@ internal static class LossPlan
             return null;
         }
 
-        // Who comes may have all of it already, and who gets it anew has nothing for certain.
+        // A reassignment's target may already have the whole log, whereas a replica being rebuilt may have nothing.
         var (from, to) = (partition.Move?.From ?? NodeId.None, partition.Move?.To ?? NodeId.None);
         NodeId[] left = [.. partition.Replicas.Append(to).Append(from).Distinct().Where(node => node != NodeId.None && !isLost(node))];
         var node = left.Length > 0
@@ -56,7 +56,7 @@ internal static class LossPlan
         return image.IsOnline(absent) ? new Loss(new TopicPartition(topic.Name, partition.Number), remaining, BeginsAnew: false) : null;
     }
 
-    /// <summary>What people have to know before it is done: <c>2 partitions go on with what one node has (orders-0, orders-4), 1 begins anew, empty (audit-0)</c>.</summary>
+    /// <summary>Describes the losses to the operator: the partitions that continue from one replica, and those that restart empty.</summary>
     public static string TextOf(IReadOnlyList<Loss> losses)
     {
         var parts = losses.ToLookup(loss => loss.BeginsAnew);
@@ -77,7 +77,7 @@ internal static class LossPlan
         return losses.Count > Shown ? $"{names} and {losses.Count - Shown} more" : names;
     }
 
-    /// <summary>One that stays, where there is any.</summary>
+    /// <summary>Prefers nodes that are not draining.</summary>
     private static NodeId? AnyOf(NodeImage[] nodes, int number)
     {
         NodeImage[] staying = [.. nodes.Where(node => node.Status == NodeStatus.Online)];

@@ -5,15 +5,15 @@ using ActorBroker.Topics;
 
 namespace ActorBroker.Controller;
 
-/// <summary>Says in sentences what changes of the metadata mean for nodes and partitions, and why they were made. Pure.</summary>
-/// <remarks>Elections are told by who has won them (<see cref="Partitions.PartitionHistory"/>). That a cluster is founded, or gets topics, explains no trouble and is no event.</remarks>
-/// <param name="image">That the changes were decided on.</param>
-/// <param name="leader">Of the metadata.</param>
+/// <summary>Turns metadata changes into cluster events that describe their effect and cause. Pure.</summary>
+/// <remarks>The winner records an election (<see cref="Partitions.PartitionHistory"/>). Creating the cluster or a topic explains no incident and is not recorded.</remarks>
+/// <param name="image">The image that the changes were decided on.</param>
+/// <param name="leader">The metadata leader.</param>
 internal sealed class MetadataHistory(ClusterImage image, NodeId leader)
 {
     private const string Partitions = CausalEvent.PartitionsMark;
 
-    /// <summary>What the metadata log is to call when it knows what has become of changes: takes them down if they are committed, and calls <paramref name="done"/>.</summary>
+    /// <summary>A proposal callback that records the changes if they are committed, and then calls <paramref name="done"/>.</summary>
     public Action<bool> WhenCommitted(IReadOnlyList<IMetadataEvent> changes, EventTrail trail, Action<bool>? done) => isCommitted =>
     {
         foreach (var told in isCommitted ? changes.SelectMany(change => Of(change, changes)) : [])

@@ -9,11 +9,11 @@ using Akka.Event;
 
 namespace ActorBroker.Controller;
 
-/// <summary>The duties of the node that leads the metadata log: takes commands, knows who is there, has partitions moved, chooses voters.</summary>
-/// <remarks>Owner: the controller, which makes one when its node begins to lead and abandons it when that is over.</remarks>
+/// <summary>The metadata leader's duties: executes commands, tracks node liveness, plans reassignments and chooses voters.</summary>
+/// <remarks>Owner: the controller, which creates one for each term that its node leads.</remarks>
 internal sealed class MetadataLeader : IMetadataLeader
 {
-    /// <summary>Of the Raft core: two heartbeats and a half.</summary>
+    /// <summary>In Raft ticks: two and a half heartbeat intervals.</summary>
     private const int TicksHeard = 5;
 
     private readonly MetadataLog _metadata;
@@ -70,7 +70,7 @@ internal sealed class MetadataLeader : IMetadataLeader
         return true;    // this node itself, or one that is not a replica yet
     }
 
-    /// <summary>Founds the cluster when nobody has: the first record of every metadata log.</summary>
+    /// <summary>Starts the term. In a new cluster, writes the first record of the metadata log.</summary>
     public void Begin(Guid clusterId)
     {
         if (Tip.Image.ClusterId == Guid.Empty)
@@ -170,7 +170,7 @@ internal sealed class MetadataLeader : IMetadataLeader
 
     public void OnReplicaLost(ReportReplicaLost lost) => _moves.OnLost(lost);
 
-    /// <summary>This node is about to end: another voter shall lead, if one can.</summary>
+    /// <summary>Transfers metadata leadership to another voter, if possible, before this node stops.</summary>
     public void HandOver()
     {
         if (_voters.Successor(_metadata.Replica) is { } successor)

@@ -5,9 +5,8 @@ using Akka.Event;
 
 namespace ActorBroker.Controller;
 
-/// <summary>Plans, while this node leads the metadata log, which partitions move, and sees to it that every move ends.</summary>
-/// <remarks>After <see cref="MovesStarted"/> the leader of the partition's replicas brings the new one into their group and says so; after <see cref="MoveFinished"/> it
-/// takes the old one away and says that. <see cref="MoveCancelled"/> has it take the new one away again.</remarks>
+/// <summary>Plans partition reassignments on the metadata leader, and ensures that each one finishes or is cancelled.</summary>
+/// <remarks>After <see cref="MovesStarted"/>, the partition's leader adds the new replica to its Raft group and reports that. After <see cref="MoveFinished"/>, it removes the old replica and reports again. After <see cref="MoveCancelled"/>, it removes the new one.</remarks>
 internal sealed class MoveKeeper(IMetadataLeader leadership)
 {
     private static readonly TimeSpan PlanInterval = TimeSpan.FromMilliseconds(500);
@@ -28,7 +27,7 @@ internal sealed class MoveKeeper(IMetadataLeader leadership)
     private ImmutableDictionary<string, TopicImage>? _scannedTopics;
     private (Guid TopicId, int Partition, PartitionMove Move)[] _inProgress = [];
 
-    /// <summary>A person says where partitions shall be: those go before all others, and stay there until a person says something else.</summary>
+    /// <summary>Stores manual placements. They take priority over automatic reassignments, and last until an operator changes them.</summary>
     public void Move(MovePartitions command, CommandSender sender, Func<ImmutableArray<NodeId>, string?> wrongReplicas)
     {
         var refusals = ImmutableArray.CreateBuilder<MoveRefusal?>(command.Targets.Length);
@@ -59,7 +58,7 @@ internal sealed class MoveKeeper(IMetadataLeader leadership)
             return;
         }
 
-        // In an earlier epoch than the present one: somebody else leads by now, and will say it.
+        // Ignore a report from a stale epoch: the current leader sends its own.
         if (move.Epoch < partition.Epoch.Value || !_ending.Add(move.Number))
         {
             return;
@@ -72,7 +71,7 @@ internal sealed class MoveKeeper(IMetadataLeader leadership)
             {
                 leadership.Log.Debug("{0}-{1}: {2}, done in epoch {3}", topic.Name, move.Partition, Text(under.From, under.To), move.Epoch);
                 _finished++;
-                // Not in waves: those of one wave meet at every step, at the disk above all.
+                // Refill early: reassignments that start in one wave contend at every step, above all for the disk.
                 if (_finished >= Math.Min(leadership.Settings.Cluster.MovesMax, leadership.Settings.Cluster.MovesPerNodeMax) / 8)
                 {
                     Plan();
@@ -81,7 +80,7 @@ internal sealed class MoveKeeper(IMetadataLeader leadership)
         });
     }
 
-    /// <summary>The node gets its replica anew, as a new member of the group in the place of the one that it was.</summary>
+    /// <summary>Rebuilds the node's replica as a new Raft member that replaces the lost one.</summary>
     public void OnLost(ReportReplicaLost lost) => _lostReplicas.Add(lost);
 
     public void OnTick()
@@ -166,7 +165,7 @@ internal sealed class MoveKeeper(IMetadataLeader leadership)
         return null;
     }
 
-    /// <summary>Of a partition that people have placed, and that shall have another number of replicas now, the first ones stay where they are wanted.</summary>
+    /// <summary>When the replica count of a manually placed partition changes, its first replicas keep their nodes.</summary>
     private ImmutableArray<NodeId> WherePlaced(PartitionImage partition, ImmutableArray<NodeId> wanted)
     {
         if (!IsNumber(wanted) || partition.Placed is not { } placed || IsNumber([.. placed]))
@@ -174,7 +173,7 @@ internal sealed class MoveKeeper(IMetadataLeader leadership)
             return wanted;
         }
 
-        // Others in turns, so that the partitions of a topic do not all get the same one.
+        // Rotate the other nodes, so that the partitions of a topic do not all get the same one.
         var nodes = leadership.Tip.Image.Nodes;
         var others = nodes.Values.Where(node => node.Status == NodeStatus.Online && !placed.Contains(node.Id)).Select(node => node.Id)
             .OrderBy(node => (node.Value + partition.Number) % nodes.Count).ThenBy(node => node.Value);
@@ -182,7 +181,7 @@ internal sealed class MoveKeeper(IMetadataLeader leadership)
         return named.Length == wanted.Length ? named : wanted;
     }
 
-    /// <summary>People want so many replicas, and do not say where.</summary>
+    /// <summary>Whether the target gives only a replica count and no nodes.</summary>
     private static bool IsNumber(ImmutableArray<NodeId> replicas) => replicas.All(node => node == NodeId.None);
 
     private string? WrongNumber(int replicas) => leadership.Tip.Image.PlaceableNodes is var nodes && replicas > nodes
@@ -192,7 +191,7 @@ internal sealed class MoveKeeper(IMetadataLeader leadership)
     private static bool IsPartOf(PartitionMove move, ImmutableArray<NodeId> wanted) =>
         !IsNumber(wanted) && (move.To == NodeId.None || wanted.Contains(move.To)) && !wanted.Contains(move.From);
 
-    /// <summary>Starts the next moves, as many as may be under way at a time.</summary>
+    /// <summary>Starts the next reassignments, up to the concurrency limits.</summary>
     private void Plan()
     {
         _finished = 0;
@@ -246,13 +245,13 @@ internal sealed class MoveKeeper(IMetadataLeader leadership)
 
         _settled = null;
         leadership.Log.Info("Rebalancing leadership of {0} to less loaded nodes: {1}", Words.Count(changes.Count, "partition"), string.Join(", ", changes.Select(change => $"{change.Partition} by {change.Replicas[0]}")));
-        leadership.Propose([Placed(change => [.. change.Replicas.Select(node => node.Value)]), Placed(_ => null)]);    // in that order, and not for good
+        leadership.Propose([Placed(change => [.. change.Replicas.Select(node => node.Value)]), Placed(_ => null)]);    // reorder the replicas, then clear the placement
 
         PartitionsPlaced Placed(Func<(TopicPartition Partition, ImmutableArray<NodeId> Replicas), int[]?> nodes) =>
             new([.. changes.Select(change => new PlacedPartition(image.Topics[change.Partition.Topic].Id, change.Partition.Partition, -1, nodes(change)))]);
     }
 
-    /// <summary>Partitions that lose a replica with its node, as there is no other node that could take it, get one again when there is.</summary>
+    /// <summary>Records the replica count of partitions that shrink because no node can replace a decommissioned one, so that they grow back later.</summary>
     private static IEnumerable<IMetadataEvent> Awaited(ClusterImage image, List<Balancer.PlannedMove> planned)
     {
         PlacedPartition[] awaited = [.. planned
@@ -262,13 +261,13 @@ internal sealed class MoveKeeper(IMetadataLeader leadership)
         return awaited.Length == 0 ? [] : [new PartitionsPlaced(awaited)];
     }
 
-    /// <summary>A node that is drained, or given up; and one that has been away for so long that it is taken for lost. One that is only restarted finds its replicas again.</summary>
+    /// <summary>Whether the node is drained, decommissioned or presumed lost. A node that only restarts keeps its replicas.</summary>
     private bool MustLeave(ClusterImage image, NodeId node) =>
         image.Nodes[node] is { IsDrained: true } or { IsGivenUp: true } || IsTakenForLost(node);
 
     private bool IsTakenForLost(NodeId node) => _offlineSince.TryGetValue(node, out var since) && leadership.Now - since >= leadership.Settings.Cluster.ReplaceDelay;
 
-    /// <summary>Balance is looked for only when nodes have neither come nor gone for a while: a node that is started again is soon back.</summary>
+    /// <summary>Rebalancing waits until all nodes are online and none has changed its status for a while, because a restarting node returns soon.</summary>
     private bool IsSteady(ClusterImage image)
     {
         var nodes = string.Join(' ', image.Nodes.Values.OrderBy(node => node.Id.Value).Select(node => $"{node.Id}{node.Status}"));
@@ -330,7 +329,7 @@ internal sealed class MoveKeeper(IMetadataLeader leadership)
         _toldOf.IntersectWith(_offlineSince.Keys);
     }
 
-    /// <summary>Says what others make anew, and what a person has to decide.</summary>
+    /// <summary>Logs that the node's replicas are being reassigned, and which partitions need an operator's decision.</summary>
     private void TellOfLoss(ClusterImage image, NodeId node)
     {
         Loss[] waiting = [.. LossPlan.Of(image, other => !image.IsOnline(other)).Where(loss => image.Partition(loss.Partition)!.IsWith(node))];
@@ -345,7 +344,7 @@ internal sealed class MoveKeeper(IMetadataLeader leadership)
     {
         if (move.To == NodeId.None || !_ending.Add(move.Number))
         {
-            return;    // what a group has to take away, it takes away
+            return;    // a removal cannot be cancelled
         }
 
         var topic = leadership.Tip.Image.Topic(topicId)!;

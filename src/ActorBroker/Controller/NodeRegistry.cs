@@ -7,14 +7,14 @@ using Akka.Event;
 
 namespace ActorBroker.Controller;
 
-/// <summary>Decides, while this node leads the metadata log, who belongs to the cluster, and who is there.</summary>
+/// <summary>Tracks node registration and liveness on the metadata leader.</summary>
 internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMembership> membership)
 {
     private readonly HashSet<NodeId> _proposed = [];
     private readonly Dictionary<NodeId, TimeSpan> _leaving = [];
     private readonly NodeIdConflicts _conflicts = new(leadership);
 
-    /// <summary>A node that does not repeat that it leaves has thought better of it, or is gone.</summary>
+    /// <summary>A shutdown request expires if the node does not repeat it within this time.</summary>
     private static readonly TimeSpan LeavingForgottenAfter = TimeSpan.FromSeconds(10);
 
     public void Register(RegisterNode command, IActorRef client)
@@ -46,7 +46,7 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
 
         if (_proposed.Contains(id))
         {
-            return;    // asked again before the first answer
+            return;    // a retry while the first request is pending
         }
 
         var isSameFolder = known is not null && known.FolderId == command.FolderId;
@@ -56,7 +56,7 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
             leadership.Log.Warning("Node {0} is back with another data folder: data held only in the old one is lost", id);
         }
 
-        // Even when nothing changes: that the record is committed shows that this leader's image is not out of date.
+        // Propose even if nothing changes: the commit proves that this leader's image is current.
         List<IMetadataEvent> events = [new NodeRegistered(
             command.Node, incarnation, command.FolderId, command.Host, command.Port, command.Rack, command.AkkaAddress, command.Listeners)];
         if (known is not null && (!known.IsOnline || known.IsLeaving))
@@ -74,7 +74,7 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
             // If the node has left and is being removed, its next process must not take this response for its own.
             if (isCommitted && leadership.Tip.Image.Nodes.ContainsKey(id))
             {
-                // A node asks until it hears the answer.
+                // A node repeats its request until it gets the response, so log only changes.
                 if (known is not { IsOnline: true } || known.AkkaAddress != command.AkkaAddress)
                 {
                     leadership.Log.Info("Node {0} {1} at {2}, Kafka clients at {3}:{4}", id, known is null ? "joined" : "is back", command.AkkaAddress, command.Host, command.Port);
@@ -154,7 +154,7 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
             : new ControllerRefused(command.Id, ControllerError.NotAvailable, "The metadata leader has changed; try again.")));
     }
 
-    /// <summary>A node wants to end: gives up its vote first, where the others are better off without it.</summary>
+    /// <summary>Handles a controlled shutdown. The node first gives up its vote if that benefits the quorum.</summary>
     public void Leave(LeaveNode command, IActorRef client)
     {
         var image = leadership.Tip.Image;
@@ -183,7 +183,7 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
             });
         }
 
-        // Others that leave at the same time take nothing.
+        // Nodes that are shutting down too cannot take over the vote.
         var group = membership().ToMembership().Membership;
         var mustGiveVote = image.Nodes.Values.Any(other => other.Id != id && other.Status == NodeStatus.Online)
             && group.Voters.Any(voter => voter.Node == command.Node) && VoterKeeper.IsOneVoteTooMany(group, image);
@@ -226,7 +226,7 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
         }
     }
 
-    /// <summary>Of the partitions that a node holds, those that nobody can lead now that it is away; and how many it holds.</summary>
+    /// <summary>How many of the node's partitions lose their majority without it, and how many it holds.</summary>
     private (int Stopped, int Held) StoppedWithout(NodeId node)
     {
         var image = leadership.Tip.Image;
@@ -237,7 +237,7 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
             && (other == leadership.Settings.Node.Id || leadership.Peers.IsReachable(found));
     }
 
-    /// <summary>How many partitions a node has, alone or with others.</summary>
+    /// <summary>Counts the node's single-replica and replicated partitions.</summary>
     private static (int Alone, int Shared) Held(ClusterImage image, NodeId node)
     {
         var (alone, shared) = (0, 0);
@@ -259,7 +259,7 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
     {
         if (_leaving.TryAdd(node, leadership.Now))
         {
-            return false;    // heard of by the leader before this one: it gets its time here, too
+            return false;    // the previous leader got the request; restart the timeout
         }
 
         return leadership.Now - _leaving[node] > LeavingForgottenAfter;
@@ -275,8 +275,7 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
             : new NodeStatusChanged(node.Id.Value, IsAlive: false, node.IsDrained, IsLeaving: true)]);
     }
 
-    /// <summary>Of a node that the image does not know. With an empty folder it has forgotten what it promised in the metadata log's group, so it
-    /// must not be taken for a replica that it once was and that is still in the group.</summary>
+    /// <summary>The incarnation of a node that is not in the image. With an empty data directory it has lost its Raft state, so it must not reuse an incarnation that is still in the metadata quorum.</summary>
     private int IncarnationOfStranger(RegisterNode command)
     {
         if (command.ClusterId != Guid.Empty)

@@ -10,7 +10,7 @@ internal sealed class PartitionReporter(ControllerContext context, LeaderTracker
     /// <summary>Partitions that open together are reported together.</summary>
     private static readonly TimeSpan BatchDelay = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>While an earlier report is uncommitted. A mass failover then takes ten records a second from each node.</summary>
+    /// <summary>The delay while an earlier report is uncommitted. It limits a mass failover to ten records per second per node.</summary>
     private static readonly TimeSpan BusyBatchDelay = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan ResendInterval = TimeSpan.FromSeconds(1);
 

@@ -6,10 +6,10 @@ using ActorBroker.Replication;
 namespace ActorBroker.Controller;
 
 /// <summary>A message of the metadata log's Raft group.</summary>
-/// <param name="ClusterId">Nodes of another cluster are not listened to.</param>
+/// <param name="ClusterId">Messages from other clusters are ignored.</param>
 internal sealed record RaftEnvelope(Guid ClusterId, RaftMessage Message) : IHasBytes
 {
-    /// <summary>The batches of an <see cref="AppendRequest"/>; empty for everything else.</summary>
+    /// <summary>The batches of an <see cref="AppendRequest"/>; empty for other messages.</summary>
     public byte[] Bytes { get; init; } = [];
 }
 
@@ -23,8 +23,8 @@ internal sealed record ForwardedCommand(
     [property: JsonPropertyName("RetrySince")] long? RetrySince = null)
     : IPeerMessage;
 
-/// <summary>Reply: the command's own reply.</summary>
-/// <param name="Version">Whoever has an image up to here sees what the command did.</param>
+/// <summary>Carries the reply to a forwarded command.</summary>
+/// <param name="Version">Images from this version on show the command's effect.</param>
 internal sealed record CommandAnswered(
     [property: JsonPropertyName("Call")] long Call,
     [property: JsonPropertyName("Version")] long Version,
@@ -36,28 +36,28 @@ internal sealed record ReportLeaders(
     [property: JsonPropertyName("Leaders")] LeadersElected Leaders,
     [property: JsonPropertyName("Process")] int Process = 0) : IPeerMessage;
 
-/// <summary>Event: these followers of partitions that this node leads lag, and no others. Repeated until the image says so.</summary>
-/// <param name="IsrResetCount">Of the image that the report was compared with.</param>
+/// <summary>Event: the ISRs of partitions that the sender leads. Repeated until the image agrees.</summary>
+/// <param name="IsrResetCount">From the image that the report was compared with.</param>
 internal sealed record ReportInSync(
     [property: JsonPropertyName("Change")] InSyncChanged Change,
     [property: JsonPropertyName("IsrResetCount")] long IsrResetCount = 0) : IPeerMessage;
 
 /// <summary>Event: a replica has found that its records are gone. Repeated until the image says so.</summary>
-/// <param name="Epoch">The partition's, in the sender's image.</param>
+/// <param name="Epoch">The partition's leader epoch in the sender's image.</param>
 internal sealed record ReportReplicaEmptied(
     [property: JsonPropertyName("Replica")] EmptiedReplica Replica,
     [property: JsonPropertyName("Epoch")] int Epoch) : IPeerMessage;
 
-/// <summary>Event: the group of a partition has the members that its move wants. Repeated until the image says so.</summary>
+/// <summary>Event: a partition's Raft group has the members that its reassignment requires. Repeated until the image shows it.</summary>
 internal sealed record ReportMoveReady([property: JsonPropertyName("Move")] MoveFinished Move) : IPeerMessage;
 
-/// <summary>Event: a node has lost its replica of a partition. Repeated until a move brings it anew.</summary>
+/// <summary>Event: a node has lost its replica of a partition. Repeated until a reassignment rebuilds it.</summary>
 internal sealed record ReportReplicaLost(
     [property: JsonPropertyName("TopicId")] Guid TopicId,
     [property: JsonPropertyName("Partition")] int Partition,
     [property: JsonPropertyName("Node")] int Node) : IPeerMessage;
 
-/// <summary>Command: if you lead this partition, let this node lead it, which is its preferred leader. Not answered: who leads is reported.</summary>
+/// <summary>Command to a partition's leader: transfer leadership to the preferred leader. No reply; the new leader reports its election.</summary>
 internal sealed record PreferLeader(
     [property: JsonPropertyName("TopicId")] Guid TopicId,
     [property: JsonPropertyName("Partition")] int Partition,
@@ -70,7 +70,7 @@ internal sealed record FetchSnapshotPart(
     [property: JsonPropertyName("Position")] int Position) : IPeerMessage;
 
 /// <summary>Reply: a part of the snapshot.</summary>
-/// <param name="Total">Bytes of the whole snapshot; 0: there is none that ends where it was asked for.</param>
+/// <param name="Total">The size of the whole snapshot; 0 if no snapshot ends at the requested offset.</param>
 internal sealed record SnapshotPart(
     [property: JsonPropertyName("EndOffset")] long EndOffset,
     [property: JsonPropertyName("Position")] int Position,

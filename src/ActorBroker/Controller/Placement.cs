@@ -7,14 +7,12 @@ namespace ActorBroker.Controller;
 /// <summary>Chooses the nodes of new partitions.</summary>
 internal static class Placement
 {
-    /// <summary>Nodes for new partitions of one topic: each time those with the fewest replicas of the topic; among equals those with
-    /// the fewest of all topics, then the lowest id. The same input gives the same answer.</summary>
-    /// <param name="partitions">How many partitions are new.</param>
-    /// <param name="replicas">Nodes of each partition, from 1. They are of different racks while a rack is left; nodes without a rack
-    /// count as one rack.</param>
+    /// <summary>Assigns the new partitions of one topic. Prefers the nodes with the fewest replicas of the topic, then the fewest overall, then the lowest id. Deterministic.</summary>
+    /// <param name="partitions">The number of new partitions.</param>
+    /// <param name="replicas">The replication factor. Replicas go to different racks while possible; nodes without a rack count as one rack.</param>
     /// <param name="existing">The partitions that the topic has already, as the image has them; null for a new topic.</param>
-    /// <param name="isHeard">Nodes that are silent at the moment are taken last, and lead last: who waits for the partition would wait for them. Null: all are heard.</param>
-    /// <returns>The replicas of each new partition, the preferred leader first; null when they are more than <see cref="ClusterImage.PlaceableNodes"/>.</returns>
+    /// <param name="isHeard">Unresponsive nodes are chosen last as replicas and leaders, because they would delay the partition. Null: all are responsive.</param>
+    /// <returns>The replicas of each new partition, preferred leader first; null if the factor exceeds <see cref="ClusterImage.PlaceableNodes"/>.</returns>
     /// <remarks>Cost: one pass over the image unless its totals are given, then replicas × nodes for each new partition.</remarks>
     public static ImmutableArray<ImmutableArray<NodeId>>? Assign(
         ClusterImage image, int partitions, int replicas, ImmutableArray<PartitionImage>? existing, Func<NodeId, bool>? isHeard = null,
@@ -33,7 +31,7 @@ internal static class Placement
         return assigned.MoveToImmutable();
     }
 
-    /// <summary>What is counted while partitions are given out; all arrays by place in the table.</summary>
+    /// <summary>The running counts of an assignment. All arrays use the node table's indexes.</summary>
     private sealed class Choice
     {
         private readonly NodeTable _nodes;
@@ -75,7 +73,7 @@ internal static class Placement
             return [.. _chosen.Select(place => _nodes.Nodes[place].Id)];
         }
 
-        /// <summary>The place where the next replica does best. Places are tried with ids rising, so the lowest wins a tie.</summary>
+        /// <summary>The index of the best node for the next replica. The lowest id wins a tie.</summary>
         private int Best()
         {
             var best = -1;
@@ -92,7 +90,7 @@ internal static class Placement
         private (bool IsSilent, bool IsRackUsed, int InTopic, int InAll) Rank(int place) =>
             (_isSilent[place], _isRackUsed[_racks[place]], _inTopic[place], _inAll[place]);
 
-        /// <summary>Whoever leads least leads this one: chosen last, so that an even spread of leaders costs no even spread of replicas.</summary>
+        /// <summary>The replica with the fewest leaderships leads. It is chosen last, so that balancing leaders does not unbalance replicas.</summary>
         private void PutLeaderFirst()
         {
             var leader = _chosen.MinBy(place => (_isSilent[place], _leadsInTopic[place], _leadsInAll[place], place));

@@ -4,13 +4,12 @@ using Akka.Actor;
 
 namespace ActorBroker.Controller;
 
-/// <summary>Has partitions led by their preferred leaders, when somebody has asked this node for it, and says when they are. Without that, whoever stands in for a preferred
-/// leader gives back what it leads after half a minute.</summary>
+/// <summary>Runs the preferred leader elections that were requested from this node, and replies when they finish. Without a request, a non-preferred leader transfers leadership back after 30 seconds.</summary>
 /// <remarks>Owner: the controller of a node.</remarks>
-/// <param name="tell">Reaches the controller of a node.</param>
+/// <param name="tell">Sends to a node's controller.</param>
 internal sealed class PreferredElections(Action<NodeId, PreferLeader> tell, Action<IActorRef, IReply> deliver)
 {
-    /// <summary>For all partitions of a command: handing one over takes milliseconds.</summary>
+    /// <summary>The timeout of a whole command. One leadership transfer takes milliseconds.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
     private readonly List<(ElectPreferred Command, IActorRef Client, TimeSpan End)> _waiting = [];

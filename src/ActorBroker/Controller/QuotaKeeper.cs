@@ -3,7 +3,7 @@ using ActorBroker.Cluster;
 
 namespace ActorBroker.Controller;
 
-/// <summary>Decides, while this node leads the metadata log, on what clients may do. Each node sees to it by itself.</summary>
+/// <summary>Executes quota changes on the metadata leader. Each node enforces the quotas.</summary>
 internal sealed class QuotaKeeper(IMetadataLeader leadership)
 {
     private const int QuotasMax = 10_000;

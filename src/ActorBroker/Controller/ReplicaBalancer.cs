@@ -4,7 +4,7 @@ using ActorBroker.Messages;
 namespace ActorBroker.Controller;
 
 /// <summary>Spreads replicated partitions over racks, and evenly over nodes. <see cref="Balancer"/> moves single replicas.</summary>
-/// <remarks>Each move adds a rack to a partition, or evens out two nodes without losing one, so repeated planning terminates.</remarks>
+/// <remarks>Each reassignment adds a rack to a partition, or balances two nodes without losing a rack, so repeated planning terminates.</remarks>
 internal sealed class ReplicaBalancer
 {
     private readonly ClusterImage _image;
@@ -38,8 +38,8 @@ internal sealed class ReplicaBalancer
         _tolerable = Math.Max(1, Balancer.TolerableShare * _loads.Sum() / Math.Max(1, _nodes.Online.Length));
     }
 
-    /// <param name="movesMax">Moves at one time in the cluster; those under way count.</param>
-    /// <param name="movesPerNodeMax">Moves at one time from and to a node; those under way count.</param>
+    /// <param name="movesMax">The limit of concurrent reassignments in the cluster, including those in progress.</param>
+    /// <param name="movesPerNodeMax">The same limit per source or target node.</param>
     /// <remarks>Cost: one pass over the partitions; when the nodes differ, one more.</remarks>
     public static IReadOnlyList<Balancer.PlannedMove> Plan(ClusterImage image, int movesMax, int movesPerNodeMax) =>
         new ReplicaBalancer(image, movesMax, movesPerNodeMax).Plan();
@@ -54,7 +54,7 @@ internal sealed class ReplicaBalancer
             return moves;
         }
 
-        // In an order that does not hang on hash codes.
+        // Use an order that does not depend on hash codes.
         foreach (var topic in _image.Topics.Values.Where(topic => topic.Partitions[0].Replicas.Length > 1).OrderBy(topic => topic.Name, StringComparer.Ordinal))
         {
             var inTopic = _nodes.Zeros();
@@ -126,7 +126,7 @@ internal sealed class ReplicaBalancer
 
     private string? RackOf(NodeId node) => _image.Nodes.GetValueOrDefault(node)?.Rack;
 
-    /// <summary>From a follower's node where that helps, since a leader that goes has to be followed by another; then the nodes that differ most.</summary>
+    /// <summary>Prefers moving a follower, which needs no leader change, and then the nodes whose loads differ most.</summary>
     private (int From, int To)? Find(PartitionImage partition, int[] inTopic)
     {
         (int From, int To)? best = null;

@@ -4,13 +4,11 @@ using ActorBroker.Security.Access;
 
 namespace ActorBroker.Controller;
 
-/// <summary>Says which replicas are to be added, replaced and removed next: first so that partitions get to where people want them, then so that those with
-/// several replicas have none on nodes that are drained or lost, and the broker's own topics have as many as new ones get. Partitions with one replica leave drained nodes by
-/// the <see cref="Balancer"/>.</summary>
-/// <param name="mustLeave">Whether a node is to have no replicas of partitions that others have as well.</param>
-/// <param name="isHeld">Whether nothing is to be begun for a partition now.</param>
-/// <param name="ownReplicas">How many the broker's own topics shall have.</param>
-/// <param name="mayBegin">Those that have a single one may get more now. What has begun to grow goes on in any case: two replicas need both nodes, and are worse than one.</param>
+/// <summary>Plans the next replica additions, replacements and removals. Manual placements come first. Then it moves replicated partitions off drained or lost nodes, and grows internal topics to the default replication factor. The <see cref="Balancer"/> moves single replicas off drained nodes.</summary>
+/// <param name="mustLeave">Whether a node must lose its replicas of replicated partitions.</param>
+/// <param name="isHeld">Whether a partition must not start a reassignment now.</param>
+/// <param name="ownReplicas">The target replication factor of internal topics.</param>
+/// <param name="mayBegin">Whether single-replica internal partitions may start to grow. One that has started always continues, because two replicas are less available than one.</param>
 internal sealed class ReplicaPlanner(
     ClusterImage image, ClusterLimits limits, Predicate<NodeId> mustLeave, Predicate<TopicPartition> isHeld, int ownReplicas, bool mayBegin)
 {
@@ -21,11 +19,10 @@ internal sealed class ReplicaPlanner(
     private readonly NodeTable _nodes = new(image);
     private int[]? _loads;
 
-    /// <summary>Some of the broker's own partitions are to get more replicas, now or when nodes are less busy: they are moved for balance when they have them.</summary>
+    /// <summary>Some internal partitions still need more replicas. Rebalancing waits until they have them.</summary>
     public bool HasTooFew { get; private set; }
 
-    /// <returns>At most one move for a partition, none for one that has a move already. All together are as many as may be under way in the cluster; those that nobody has
-    /// asked for are also as many as a node may take part in.</returns>
+    /// <returns>At most one reassignment per partition, and none for a partition that has one. All count toward the cluster's limit; automatic ones also obey the per-node limit.</returns>
     /// <remarks>Cost: one pass over the partitions; when something is to be done, one more, and one when a node has to be chosen.</remarks>
     public List<Balancer.PlannedMove> Plan()
     {
@@ -38,7 +35,7 @@ internal sealed class ReplicaPlanner(
                 HasTooFew |= IsOwn(topic) && move.From == NodeId.None;
                 if (partition.HasMajority(image.IsOnline))
                 {
-                    free--;    // others wait for nodes that are away, for as long as that takes
+                    free--;    // reassignments without a majority may wait indefinitely, and take no slot
                     Count(move.From == NodeId.None ? partition.Leader : move.From);
                     Count(move.To);
                 }
@@ -52,7 +49,7 @@ internal sealed class ReplicaPlanner(
 
         if (free > 0 && isDue)
         {
-            // In an order that does not hang on hash codes.
+            // Use an order that does not depend on hash codes.
             foreach (var topic in image.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal))
             {
                 foreach (var partition in topic.Partitions)
@@ -69,7 +66,7 @@ internal sealed class ReplicaPlanner(
     {
         if (partition.Move is not null || image.LeaderOf(partition) == NodeId.None)
         {
-            return;    // too few are there to agree on a change: it would never end
+            return;    // a membership change could not commit without a majority
         }
 
         var name = new TopicPartition(topic.Name, partition.Number);
@@ -104,7 +101,7 @@ internal sealed class ReplicaPlanner(
 
     private static bool IsOwn(TopicImage topic) => topic.IsInternal || ReservedNames.Has(ResourceKind.Topic, topic.Name);
 
-    /// <summary>Nobody has made a topic of the broker itself, and so nobody thinks of it when one node becomes three.</summary>
+    /// <summary>Internal topics grow automatically, because an operator who adds nodes would overlook them.</summary>
     private bool IsTooFew(TopicImage topic, PartitionImage partition) => IsOwn(topic) && partition.Placed is null && partition.Replicas.Length < ownReplicas
         && (mayBegin || partition.Replicas.Length > 1);
 
@@ -118,7 +115,7 @@ internal sealed class ReplicaPlanner(
         }
     }
 
-    /// <summary>Brings one replica away from a node that is to have none.</summary>
+    /// <summary>Moves one replica off a node that must be emptied.</summary>
     private void Leave(PartitionImage partition, TopicPartition name)
     {
         foreach (var replica in partition.Replicas)
@@ -139,11 +136,11 @@ internal sealed class ReplicaPlanner(
         }
     }
 
-    /// <summary>Whether some node could have one more replica, now or when it is less busy.</summary>
+    /// <summary>Whether any node could take another replica, ignoring the concurrency limits.</summary>
     private bool HasPlace(PartitionImage partition) =>
         _nodes.Online.Any(place => _nodes.Nodes[place].Id is var node && !partition.Replicas.Contains(node) && !_leaving.Contains(node));
 
-    /// <summary>More replicas come first, then others in the place of old ones, then fewer: there are never fewer than there were or shall be.</summary>
+    /// <summary>Adds first, then replaces, then removes, so the replica count never falls below both the old and the new count.</summary>
     private (NodeId From, NodeId To)? Step(PartitionImage partition, Reassignment left)
     {
         var to = left.Adding.Count > 0 ? left.Adding[0] : left.Missing > 0 ? Choose(partition, NodeId.None, _ => true) ?? NodeId.None : NodeId.None;
@@ -152,7 +149,7 @@ internal sealed class ReplicaPlanner(
     }
 
     /// <summary>The node for one more replica: on another rack than the others where there is one, then with the fewest replicas.</summary>
-    /// <param name="leaving">The replica whose place it takes.</param>
+    /// <param name="leaving">The replica that it replaces.</param>
     private NodeId? Choose(PartitionImage partition, NodeId leaving, Predicate<NodeId> mayTake)
     {
         var loads = _loads ??= Loads();

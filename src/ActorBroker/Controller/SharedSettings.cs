@@ -3,7 +3,7 @@ using ActorBroker.Cluster;
 
 namespace ActorBroker.Controller;
 
-/// <summary>Topics with the settings that all of them were given. What has not changed stays the same object, by which partitions see that there is nothing to do.</summary>
+/// <summary>Merges the cluster-wide defaults into topics' settings. Unchanged settings keep their object identity, so that partitions can skip them.</summary>
 /// <remarks>Owner: the controller.</remarks>
 internal sealed class SharedSettings
 {

@@ -7,7 +7,7 @@ namespace ActorBroker.Controller;
 
 /// <summary>Fetches the metadata snapshot from the leader, part by part.</summary>
 /// <remarks>Owner: the controller.</remarks>
-/// <param name="done">Called at the end of each fetch with the offset that was asked for and the snapshot that ends there; null: it cannot be had.</param>
+/// <param name="done">Called after each fetch with the requested end offset and the snapshot; null if the fetch failed.</param>
 internal sealed class SnapshotFetcher(Action<ReplicaId, FetchSnapshotPart> send, Func<TimeSpan> now, Action<long, MetadataSnapshot?> done)
 {
     public const int PartBytes = ByteSizes.MiB;
@@ -31,7 +31,7 @@ internal sealed class SnapshotFetcher(Action<ReplicaId, FetchSnapshotPart> send,
         Ask();
     }
 
-    /// <summary>Asks again for what was not answered.</summary>
+    /// <summary>Retries a request that got no response.</summary>
     public void OnTick()
     {
         if (!IsFetching || now() - _asked < AskAgainAfter)

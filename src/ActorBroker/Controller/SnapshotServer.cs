@@ -2,14 +2,14 @@ using ActorBroker.Cluster;
 
 namespace ActorBroker.Controller;
 
-/// <summary>Gives out the metadata snapshot, part by part, to nodes whose log is too far behind. The other end is <see cref="SnapshotFetcher"/>.</summary>
+/// <summary>Serves the metadata snapshot in parts to the <see cref="SnapshotFetcher"/> of a node whose log is too far behind.</summary>
 /// <remarks>Owner: the controller.</remarks>
 internal sealed class SnapshotServer
 {
     private MetadataSnapshot? _snapshot;
     private byte[] _bytes = [];
 
-    /// <param name="snapshot">The newest one; null when there is none for whoever asks.</param>
+    /// <param name="snapshot">The latest snapshot; null if none exists or the requester is from another cluster.</param>
     public SnapshotPart PartOf(MetadataSnapshot? snapshot, FetchSnapshotPart ask)
     {
         if (snapshot is null || snapshot.EndOffset != ask.EndOffset)

@@ -12,10 +12,10 @@ namespace ActorBroker.Controller;
 /// <summary>Command: put the snapshot on the disk. Answered by <see cref="SnapshotWritten"/>.</summary>
 internal sealed record WriteSnapshot(MetadataStore Store, MetadataSnapshot Snapshot);
 
-/// <summary>Reply: it is there, or not.</summary>
+/// <summary>Reply: the snapshot was written, unless a failure is given.</summary>
 internal sealed record SnapshotWritten(MetadataSnapshot Snapshot, string? Failure);
 
-/// <summary>Command: note who else is in the cluster, see <see cref="PeersFile"/>. Not answered.</summary>
+/// <summary>Command: write the <see cref="PeersFile"/>. No reply.</summary>
 internal sealed record WritePeers(NodeStorage Storage, IReadOnlyList<(NodeId Node, string Address)> Peers);
 
 /// <summary>Writes metadata snapshots, and the file of the peers, on the I/O dispatcher.</summary>

@@ -56,7 +56,7 @@ internal sealed class StoppedControllerActor : ReceiveActor, IWithTimers
 
     private ClusterImage Image => _node.Published.Current;
 
-    /// <summary>Null while there is none. The images of the other nodes do not change then either.</summary>
+    /// <summary>Null while no metadata leader is known. The other nodes' images do not change then either.</summary>
     private IActorRef? MetadataLeader =>
         _metadataLeader is var (link, heardAt) && _node.Storage.Clock.GetElapsedTime(heardAt) < _settings.Timing.MetadataLeaderSilence
             ? link

@@ -12,7 +12,7 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
 {
     private const int ProducerIdsPerReservation = 1000;
 
-    /// <summary>Settings that nodes before <see cref="MetadataState.TopicDefaultsSince"/> know with this value alone; null: not at all.</summary>
+    /// <summary>The only value of each setting that nodes before <see cref="MetadataState.TopicDefaultsSince"/> accept; null if they lack the setting.</summary>
     private static readonly Dictionary<string, string?> OnceFixed = new(StringComparer.Ordinal)
     {
         ["cleanup.policy"] = "delete",
@@ -125,7 +125,7 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
             return;
         }
 
-        var factor = topic.Partitions[0] is { Placed: { } placed } ? placed.Length : topic.Partitions[0].Replicas.Length;    // as many as the others have, or are about to get
+        var factor = topic.Partitions[0] is { Placed: { } placed } ? placed.Length : topic.Partitions[0].Replicas.Length;    // the current or target replica count of the existing partitions
         if (command.Assignment.Length > 0 && (command.Assignment.Length != added || WrongAssignment(command.Assignment, factor) is not null))
         {
             Refuse(sender, command.Id, ControllerError.InvalidAssignment,
@@ -193,7 +193,7 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
         Propose([new TopicConfigured(topic.Name, configs.ToDictionary())], topic with { Configs = configs }, sender, command.Id);
     }
 
-    /// <summary>What is wrong with delays and retries in this topic; null when nothing is. A retry topic that has lost its partner can still be changed.</summary>
+    /// <summary>The validation error of the delay and retry settings, or null. A retry topic without its dead-letter topic can still be changed.</summary>
     private string? WrongDelivery(string name, ImmutableDictionary<string, string> before, ImmutableDictionary<string, string> configs) =>
         name.Length == 0 || TopicNames.IsInternal(name) ? DeliverySettings.WhyNotForAll(configs)
         : RetryPartner.RetryTopicOf(name, Tip) is { } retry && Settings.Defaults.With(Tip.TopicDefaults).With(configs).IsCompacted
@@ -201,10 +201,10 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
         : !configs.ContainsKey(DeliverySettingNames.RetryDelays) || before.ContainsKey(DeliverySettingNames.RetryDelays) ? null
         : RetryPartner.WhyNot(name, Tip, Settings.Defaults);
 
-    /// <summary>Stands for what all topics have in common.</summary>
+    /// <summary>A pseudo topic that holds the cluster-wide defaults.</summary>
     private TopicImage AllTopics => new(Guid.Empty, "", IsInternal: false, [], Tip.TopicDefaults);
 
-    /// <summary>The first version of the events whose nodes can read these settings.</summary>
+    /// <summary>The first metadata version that supports these settings.</summary>
     private static int Since(ImmutableDictionary<string, string> configs) => configs.Select(config =>
         TopicConfigValues.NeedsUpgrade(config.Key, config.Value) ? TopicConfigValues.Since
         : OnceFixed.TryGetValue(config.Key, out var known) && config.Value != known ? MetadataState.TopicDefaultsSince : TopicSetting.All[config.Key].Since).DefaultIfEmpty().Max();
@@ -215,7 +215,7 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
 
     private NodeId? WhoHasNoTransactions() => leadership.Peers.WhoReadsLess(Tip, Settings.Node.Id, MetadataState.TransactionsSince);
 
-    /// <summary>Hands out the next id of the reserved ones; what this leader reserved and did not hand out is never used.</summary>
+    /// <summary>Allocates the next id from the reserved block. Ids left over when this leader's term ends are never used.</summary>
     public void ReserveProducerId(ReserveProducerId command, CommandSender sender)
     {
         _waitingForProducerIds.Enqueue((sender, command.Id));
@@ -225,10 +225,10 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
     /// <summary>Discards the reserved IDs, which restored records may have.</summary>
     public void DropProducerIds() => _nextProducerId = _producerIdsEnd;
 
-    /// <summary>This node leads no longer.</summary>
+    /// <summary>This node has lost the metadata leadership.</summary>
     public void Abandon() => RefuseProducerIds();
 
-    /// <summary>What is wrong with explicit replicas of a partition; null when nothing is.</summary>
+    /// <summary>The validation error of an explicit replica list; null if valid.</summary>
     public string? WrongReplicas(ImmutableArray<NodeId> replicas)
     {
         if (replicas.IsEmpty)
@@ -334,7 +334,7 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
     }
 
     /// <param name="factor">Replicas of each partition, where the client has not chosen them.</param>
-    /// <returns>Null: there are too few nodes.</returns>
+    /// <returns>Null if too few nodes are available.</returns>
     private int[][]? Place(ImmutableArray<ImmutableArray<NodeId>> assignment, int partitions, int factor, TopicImage? existing)
     {
         var chosen = assignment.Length > 0 ? assignment
@@ -342,13 +342,13 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
         return chosen is { } replicas ? [.. replicas.Select(nodes => nodes.Select(node => node.Value).ToArray())] : null;
     }
 
-    /// <summary>Partitions whose nodes the client has chosen stay there.</summary>
+    /// <summary>An explicit assignment is stored as a manual placement, so the balancer leaves it alone.</summary>
     private static IEnumerable<IMetadataEvent> Placed(TopicImage topic, int first, ImmutableArray<ImmutableArray<NodeId>> assignment) =>
         assignment.IsEmpty ? []
         : [new PartitionsPlaced([.. assignment.Select((replicas, i) => new PlacedPartition(
             topic.Id, first + i, replicas[0].Value, [.. replicas.Select(replica => replica.Value)]))])];
 
-    /// <param name="changed">The topic behind the change.</param>
+    /// <param name="changed">The topic after the change.</param>
     /// <param name="tell">Called when it is committed.</param>
     private void Propose(IReadOnlyList<IMetadataEvent> changes, TopicImage changed, CommandSender sender, RequestId id, Action? tell = null) =>
         leadership.Propose(changes, isCommitted =>

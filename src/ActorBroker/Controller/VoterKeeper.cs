@@ -49,19 +49,18 @@ internal sealed class VoterKeeper(IMetadataLeader leadership)
             ?? RackSpread(replica, membership, image);
     }
 
-    /// <summary>The voter that should lead instead, when this node is about to end.</summary>
+    /// <summary>The voter to transfer leadership to before this node stops.</summary>
     public ReplicaId? Successor(ReplicatedLog replica) => replica.Followers
         .Where(follower => replica.Membership.IsVoter(follower.Id) && IsThere(leadership.Committed, follower.Id))
         .OrderByDescending(follower => follower.DurableEnd)
         .Select(follower => (ReplicaId?)follower.Id)
         .FirstOrDefault();
 
-    /// <summary>Whether those who stay are better off with a vote less, or with another's. One of three that ends keeps its vote: the other two have to be there in any case, and
-    /// should one of them be lost for good meanwhile, there is still a majority when the third is back.</summary>
+    /// <summary>Whether the remaining nodes benefit from removing or replacing a vote. A stopping voter of three keeps its vote: the other two are needed anyway, and if one of them is lost meanwhile, the third restores the majority when it returns.</summary>
     public static bool IsOneVoteTooMany(Raft.Membership membership, ClusterImage image)
     {
         var (votes, present) = (membership.Voters.Length, membership.Voters.Count(voter => IsThere(image, voter)));
-        return present > 0    // else all of them leave
+        return present > 0    // otherwise all are shutting down
             && present < votes && (votes % 2 == 0 || present < Quorum.Of(votes) || membership.Learners.Any(learner => IsThere(image, learner)));
     }
 
@@ -75,7 +74,7 @@ internal sealed class VoterKeeper(IMetadataLeader leadership)
             : votes.Any(voter => voter.Incarnation != incarnation);
     }
 
-    /// <summary>When a voter leaves, one vote may have to go: that of a node that is away already, before its own.</summary>
+    /// <summary>When a voter shuts down, one vote may have to go. An offline voter is demoted before the stopping one.</summary>
     private static MembershipChange? Leaving(ReplicatedLog replica, Raft.Membership membership, ClusterImage image)
     {
         ReplicaId? away = null;

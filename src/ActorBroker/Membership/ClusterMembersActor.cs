@@ -5,20 +5,18 @@ using Akka.Cluster;
 
 namespace ActorBroker.Membership;
 
-/// <summary>Tells its parent who is there, as Akka.Cluster sees it.</summary>
-/// <remarks>Events come one by one. Who acts after the first of several believes in a cluster that never was: that it is alone in it, for example.
-/// So each event only asks for the whole; <see cref="Akka.Cluster.Cluster.State"/> may still be what it was before the event.
-/// <para>To Akka a member is unreachable as soon as one of the others says so, and what that one said stays when it dies itself. What this node hears
-/// with its own ears counts for more: a node that cannot reach another, and is killed, does not take it with it.</para></remarks>
+/// <summary>Sends Akka.Cluster's view of the members to its parent.</summary>
+/// <remarks>Events arrive one by one, and a partial view can show a cluster that never existed, such as this node alone. So each event only requests the whole state; <see cref="Akka.Cluster.Cluster.State"/> may still predate the event.
+/// <para>Akka marks a member unreachable as soon as any other member reports it, and the report outlives its reporter. This node's own failure detector takes precedence, so that a dead node's report does not keep a live one unreachable.</para></remarks>
 internal sealed class ClusterMembersActor : ReceiveActor, IWithTimers
 {
-    /// <summary>A node says its number by a role, <c>node-3</c>.</summary>
+    /// <summary>A node advertises its ID as a role, such as <c>node-3</c>.</summary>
     public const string RolePrefix = "node-";
 
     /// <summary>Another role has the ID of its data directory.</summary>
     public const string FolderRolePrefix = "folder-";
 
-    /// <summary>Nothing tells that this node has stopped to hear a member that others could not reach before.</summary>
+    /// <summary>Polls, because no event is raised when this node loses a member that is already marked unreachable.</summary>
     private static readonly TimeSpan ListenInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly Akka.Cluster.Cluster _cluster = Akka.Cluster.Cluster.Get(Context.System);

@@ -5,7 +5,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Membership;
 
-/// <summary>The nodes that are there, by number and by address. Says who can be reached, not who belongs to the cluster's metadata.</summary>
+/// <summary>The Akka.Cluster members by node ID and address. It tracks reachability, not registration in the metadata.</summary>
 /// <remarks>The transport and the controller each own one.</remarks>
 internal sealed class ClusterPeers(Address self)
 {
@@ -13,7 +13,7 @@ internal sealed class ClusterPeers(Address self)
 
     public Address Self { get; } = self;
 
-    /// <summary>What the nodes have told, see <see cref="Reads"/>.</summary>
+    /// <summary>The metadata versions that the nodes have reported; see <see cref="Reads"/>.</summary>
     public ImmutableDictionary<NodeId, int> Versions { get; private set; } = ImmutableDictionary<NodeId, int>.Empty;
 
     /// <summary>A seed may be running that is no member yet.</summary>
@@ -22,19 +22,19 @@ internal sealed class ClusterPeers(Address self)
     /// <summary>This node is a full member.</summary>
     public bool IsUp => _members.Any(member => member.Address.Equals(Self) && member.IsUp);
 
-    /// <summary>Nobody has been a member for longer than this node.</summary>
+    /// <summary>This node is the oldest member.</summary>
     public bool IsOldest => IsUp && _members.First(member => member.IsFull).Address.Equals(Self);
 
     /// <summary>The other members, whatever their state.</summary>
     public IEnumerable<Address> Others => _members.Select(member => member.Address).Where(address => !address.Equals(Self)).Distinct();
 
-    /// <summary>Takes over what is known now, as a whole.</summary>
+    /// <summary>Replaces the whole view.</summary>
     public void Follow(MembersSeen seen) => (_members, AwaitsSeeds) = (seen.Members, seen.AwaitsSeeds);
 
-    /// <summary>A node has told which events of the metadata log it knows, see <see cref="MetadataState.EventsVersion"/>.</summary>
+    /// <summary>Records a node's <see cref="MetadataState.EventsVersion"/>.</summary>
     public void Reads(NodeId node, int events) => Versions = Versions.SetItem(node, events);
 
-    /// <summary>A node that is there and does not understand the events of this version; null: there is none.</summary>
+    /// <summary>An online node whose metadata version is lower or unknown; null if none.</summary>
     public NodeId? WhoReadsLess(ClusterImage image, NodeId self, int events)
     {
         foreach (var node in image.OnlineNodes)
@@ -48,17 +48,17 @@ internal sealed class ClusterPeers(Address self)
         return null;
     }
 
-    /// <summary>Whether the process that has registered as this node is a member, and is heard.</summary>
+    /// <summary>Whether the process that has registered as this node is a reachable member.</summary>
     public bool IsReachable(NodeImage node) => _members.Any(member => member.IsHeard && member.Is(node));
 
-    /// <summary>Whether a process with this node ID is a member at this address, and is heard.</summary>
+    /// <summary>Whether a process with this node ID is a reachable member at this address.</summary>
     public bool IsReachable(NodeId node, Address address) =>
         _members.Any(member => member.IsHeard && member.Node == node && member.Address.Equals(address));
 
     /// <summary>The member at an address; the youngest, if a previous process is still listed.</summary>
     public ClusterMember? At(Address address) => _members.LastOrDefault(member => member.Address.Equals(address));
 
-    /// <summary>The member that is a node, among all that claim its ID.</summary>
+    /// <summary>The best match among the members that claim a node's ID.</summary>
     /// <param name="registered">What the image knows of the node, which may be out of date or nothing.</param>
     public ClusterMember? Find(NodeId node, NodeImage? registered) =>
         _members.Where(member => member.Node == node).Reverse().MaxBy(member => Rank(member, registered));

@@ -5,17 +5,14 @@ using Akka.Remote;
 
 namespace ActorBroker.Membership;
 
-/// <summary>Tells people which nodes this one waits for, cannot reach, or reaches again. Where none of them is a member of anything, it begins, so that the others can join.</summary>
-/// <remarks>Akka lets only the first of the seeds begin a cluster: without that node all others would wait for each other, after they were all started again. Those that were
-/// part of this cluster begin it in turns. Two that begin at the same time, or cannot reach each other yet,
-/// are reunited by the controller's isolation detector; and what is committed is decided by
-/// majorities in any case.</remarks>
+/// <summary>Logs which nodes this one waits for, loses or reaches again. If no Akka cluster is running, it forms one for the other nodes to join.</summary>
+/// <remarks>Akka lets only the first seed form a cluster, so without that node a full restart would never finish. Former members therefore take turns. If two form a cluster at the same time, or cannot reach each other yet, the controller's isolation detector reunites them. Raft majorities decide what is committed in any case.</remarks>
 internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan Reminder = TimeSpan.FromSeconds(30);
 
-    /// <summary>The first seed begins after half of this time, the second one after one and a half, and so on.</summary>
+    /// <summary>The seed with index n forms a cluster after n + 0.5 times this duration.</summary>
     private static readonly TimeSpan TurnLength = TimeSpan.FromSeconds(5);
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly Akka.Cluster.Cluster _cluster = Akka.Cluster.Cluster.Get(Context.System);
@@ -29,7 +26,7 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
     private bool _isInMinority;
 
     /// <param name="hadOthers">This node was part of a cluster with others.</param>
-    /// <param name="tell">Called when this node loses most of the others, and when it has them again.</param>
+    /// <param name="tell">Called when this node loses or regains contact with a majority.</param>
     public ClusterWatchActor(bool hadOthers, Action<MajorityReach> tell)
     {
         (_hadOthers, _tell) = (hadOthers, tell);
@@ -93,7 +90,7 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
         LookForMajority();
     }
 
-    /// <summary>Not when members are removed: to be left alone is no majority.</summary>
+    /// <summary>Not called when members are removed, because being the last member is not a majority.</summary>
     private void LookForMajority()
     {
         if (_isInMinority && _members.Count > 1 && 2 * _unreachable.Count < _members.Count)
@@ -130,7 +127,7 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
         }
     }
 
-    /// <summary>Nobody takes anything of this process any more, whatever it says: it need not wait until it notices that it hears nothing.</summary>
+    /// <summary>A quarantined process is ignored from now on, so it restarts without waiting for its failure detector.</summary>
     private void OnQuarantined(ThisActorSystemQuarantinedEvent refused)
     {
         if (_isOut || !_members.Contains(refused.RemoteAddress))
@@ -198,6 +195,6 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
     }
 }
 
-/// <summary>Event: this node does not reach half of the members or more, or it does again.</summary>
-/// <param name="Lost">Their numbers; none: it does again.</param>
+/// <summary>Event: this node has lost or regained contact with a majority of the members.</summary>
+/// <param name="Lost">The unreachable node IDs; empty when the majority is regained.</param>
 internal sealed record MajorityReach(int[] Lost);

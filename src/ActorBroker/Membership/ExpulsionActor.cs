@@ -3,7 +3,7 @@ using Akka.Cluster;
 
 namespace ActorBroker.Membership;
 
-/// <summary>Downs the members that <see cref="Expulsion"/> names. Has no timer while all are reached.</summary>
+/// <summary>Downs the members that <see cref="Expulsion"/> selects. It has no timer while all members are reachable.</summary>
 internal sealed class ExpulsionActor : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(500);
@@ -12,7 +12,7 @@ internal sealed class ExpulsionActor : ReceiveActor, IWithTimers
     private readonly TimeSpan _patience;
     private Expulsion? _expulsion;
 
-    /// <param name="patience">For how long a member may be lost.</param>
+    /// <param name="patience">How long a member may be unreachable.</param>
     public ExpulsionActor(TimeSpan patience)
     {
         _patience = patience;
@@ -49,7 +49,7 @@ internal sealed class ExpulsionActor : ReceiveActor, IWithTimers
         Timers.StartSingleTimer(nameof(LookTick), new LookTick(), LookEvery);
     }
 
-    /// <summary>Akka calls a member unreachable when any other one says so, or said so before it was lost itself. That is believed only of those that this node does not ask.</summary>
+    /// <summary>Akka marks a member unreachable on any other member's report, even a dead one's. For members that this node monitors, its own failure detector takes precedence.</summary>
     private bool Hears(Address member) => _cluster.FailureDetector.IsMonitoring(member) && _cluster.FailureDetector.IsAvailable(member);
 
     private sealed record LookTick;

@@ -3,19 +3,18 @@ using Akka.Cluster;
 
 namespace ActorBroker.Membership;
 
-/// <summary>Puts <see cref="ExpulsionActor"/> in the place of Akka's split brain resolver, whose setting <c>stable-after</c> it takes.</summary>
-/// <remarks>That resolver guards singletons, and in doubt ends all nodes: when it decides while a cut heals, or both ends of one broken line, which are two of three.
-/// Here Raft can tell who is right, so most nodes must go on.</remarks>
+/// <summary>Replaces Akka's split brain resolver with <see cref="ExpulsionActor"/>, and reuses its <c>stable-after</c> setting.</summary>
+/// <remarks>That resolver protects singletons, so in doubt it downs too much: all nodes if it decides while a network partition heals, or both ends of one broken link, which are two nodes of three. Here Raft provides safety, so the majority must keep running.</remarks>
 internal sealed class ExpulsionProvider : IDowningProvider
 {
-    /// <summary>As Akka calls it.</summary>
+    /// <summary>Akka calls this constructor by reflection.</summary>
     public ExpulsionProvider(ActorSystem system, Akka.Cluster.Cluster cluster)
     {
         DownRemovalMargin = system.Settings.Config.GetTimeSpan("akka.cluster.split-brain-resolver.stable-after");
         DowningActorProps = Props.Create<ExpulsionActor>(DownRemovalMargin).WithDispatcher(cluster.Settings.UseDispatcher);
     }
 
-    /// <summary>After as long, a member that was expelled has ended itself.</summary>
+    /// <summary>A downed member has stopped itself within this time.</summary>
     public TimeSpan DownRemovalMargin { get; }
 
     public Props DowningActorProps { get; }

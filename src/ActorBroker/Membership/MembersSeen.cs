@@ -6,18 +6,18 @@ using Akka.Cluster;
 
 namespace ActorBroker.Membership;
 
-/// <summary>Event, to the transport from its child: who is there now. Comes at the start and after every change.</summary>
+/// <summary>Event to the transport from its child: the current members. Sent at the start and after every change.</summary>
 /// <param name="Members">All of them, the oldest first.</param>
 /// <param name="AwaitsSeeds">A seed may be running that is no member yet: see <see cref="SeedProbeActor"/>.</param>
 internal sealed record MembersSeen(ImmutableArray<ClusterMember> Members, bool AwaitsSeeds = false);
 
 /// <summary>A process that has joined.</summary>
-/// <param name="Node">The number that it says it has; several may say the same (a restart, a conflict).</param>
-/// <param name="IsReachable">False: nobody hears it now.</param>
+/// <param name="Node">The node ID that it claims. Several members may claim the same after a restart or in a conflict.</param>
+/// <param name="IsReachable">False if Akka marks it unreachable and this node's failure detector does not disagree.</param>
 /// <param name="Folder">The ID of its data directory; empty before release 1.2.0.</param>
 internal sealed record ClusterMember(Address Address, NodeId Node, MemberStatus Status, bool IsReachable, Guid Folder = default)
 {
-    /// <summary>As the image has it.</summary>
+    /// <summary>The address in the image's format.</summary>
     public string Text { get; } = Address.ToString();
 
     public bool IsUp => Status is MemberStatus.Up or MemberStatus.WeaklyUp;

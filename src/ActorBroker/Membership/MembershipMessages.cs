@@ -5,8 +5,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Membership;
 
-/// <summary>Command: a node wants its place in the cluster, or says that it is back. Answered by <see cref="NodeAccepted"/>,
-/// <see cref="NodeRejected"/> or <see cref="AskElsewhere"/>, or not at all.</summary>
+/// <summary>Command: register a new or restarted node. Answered by <see cref="NodeAccepted"/>, <see cref="NodeRejected"/> or <see cref="AskElsewhere"/>, or not at all.</summary>
 /// <param name="ClusterId">The cluster that the node's data folder belongs to; empty: none yet.</param>
 /// <param name="Incarnation">Of the metadata in that folder.</param>
 /// <param name="EventsVersion">The node's <see cref="MetadataState.EventsVersion"/>; 0 before version 9.</param>
@@ -33,8 +32,8 @@ internal sealed record RegisterNode(
 }
 
 /// <summary>Reply of the metadata leader: the node is registered.</summary>
-/// <param name="Membership">The metadata log's group, for a node that begins to follow it.</param>
-/// <param name="Version">The image is up to date, for this node's start, from here on.</param>
+/// <param name="Membership">The metadata log's Raft membership, for a node that starts to replicate it.</param>
+/// <param name="Version">The image version that the node must reach before it serves clients.</param>
 /// <param name="FolderId">Of the request; null from a node of 1.0.0.</param>
 internal sealed record NodeAccepted(
     [property: JsonPropertyName("ClusterId")] Guid ClusterId,
@@ -43,7 +42,7 @@ internal sealed record NodeAccepted(
     [property: JsonPropertyName("Version")] long Version,
     [property: JsonPropertyName("FolderId")] Guid? FolderId = null) : IPeerMessage;
 
-/// <summary>Reply: the node cannot be part of this cluster. It ends.</summary>
+/// <summary>Reply: the node cannot join this cluster, and stops.</summary>
 /// <param name="FolderId">Of the request; null before release 1.2.0.</param>
 /// <param name="IsRunning">Of the request.</param>
 internal sealed record NodeRejected(
@@ -52,22 +51,22 @@ internal sealed record NodeRejected(
     [property: JsonPropertyName("IsRunning")] bool IsRunning = false) : IPeerMessage;
 
 /// <summary>Reply of a node that does not lead.</summary>
-/// <param name="HasMetadata">Whether it is part of a founded cluster.</param>
+/// <param name="HasMetadata">Whether it belongs to a bootstrapped cluster.</param>
 internal sealed record AskElsewhere([property: JsonPropertyName("HasMetadata")] bool HasMetadata) : IPeerMessage;
 
-/// <summary>Command: a node is about to end. Repeated until <see cref="LeaveProgress"/> says that it may.</summary>
-/// <param name="IsGone">It ends now.</param>
+/// <summary>Command: a node requests a controlled shutdown. Repeated until <see cref="LeaveProgress"/> allows it.</summary>
+/// <param name="IsGone">It is stopping now.</param>
 internal sealed record LeaveNode(
     [property: JsonPropertyName("Node")] int Node,
     [property: JsonPropertyName("IsGone")] bool IsGone) : IPeerMessage;
 
-/// <summary>Reply: whether the cluster can do without the node.</summary>
-/// <param name="PartitionsAlone">That nobody else has.</param>
+/// <summary>Reply: whether the node may stop.</summary>
+/// <param name="PartitionsAlone">The number of partitions whose only replica is on the node.</param>
 internal sealed record LeaveProgress(
     [property: JsonPropertyName("PartitionsAlone")] int PartitionsAlone,
     [property: JsonPropertyName("MayGo")] bool MayGo) : IPeerMessage;
 
-/// <summary>Question of a node without a metadata leader, to a node that is no member of its Akka cluster. Answered by <see cref="ClusterFound"/>, or not at all.</summary>
+/// <summary>Probe from a node without a metadata leader to a node outside its Akka cluster. Answered by <see cref="ClusterFound"/>, or not at all.</summary>
 internal sealed record FindCluster([property: JsonPropertyName("ClusterId")] Guid ClusterId) : IPeerMessage;
 
 /// <summary>Event: a node of this cluster has probed this one, which has not joined an Akka cluster yet.</summary>
@@ -76,8 +75,8 @@ internal sealed record PeerDiscovered(Address Address);
 /// <summary>Reply: this cluster has a leader here.</summary>
 internal sealed record ClusterFound([property: JsonPropertyName("ClusterId")] Guid ClusterId) : IPeerMessage;
 
-/// <summary>Command to the controller: the node is about to end. Answered by <see cref="ClusterLeft"/>.</summary>
+/// <summary>Command to the controller: begin the controlled shutdown. Answered by <see cref="ClusterLeft"/>.</summary>
 internal sealed record LeaveCluster;
 
-/// <summary>Reply: nothing is left, or the time for it is over.</summary>
+/// <summary>Reply: the controlled shutdown has completed or timed out.</summary>
 internal sealed record ClusterLeft;

@@ -3,17 +3,16 @@ using Akka.Actor;
 
 namespace ActorBroker.Membership;
 
-/// <summary>What a node that starts has to know before it takes part: whether there is a cluster, and whether it may be in it.</summary>
-/// <remarks>It asks every member, since a folder of another cluster leads that other cluster all by itself. A new cluster is founded only by the
-/// oldest member, and only when all others have said that they know of none.</remarks>
+/// <summary>Tracks what a starting node must learn before it serves: whether a cluster exists, and whether it accepts the node.</summary>
+/// <remarks>The node asks every member, because with another cluster's data directory it could elect and accept itself. Only the oldest member bootstraps a new cluster, after all other members have responded that they know of none.</remarks>
 internal sealed class NodeAdmission(ClusterPeers peers, Func<TimeSpan> now)
 {
     private static readonly TimeSpan AskEvery = TimeSpan.FromMilliseconds(300);
 
-    /// <summary>Somebody who does not answer for so long is not waited for.</summary>
+    /// <summary>How long the node waits for members that do not respond.</summary>
     private static readonly TimeSpan AnswersWithin = TimeSpan.FromSeconds(3);
 
-    /// <summary>Longer than an election takes, also after a node was expelled.</summary>
+    /// <summary>Longer than an election, even after a node was downed.</summary>
     private static readonly TimeSpan RemindEvery = TimeSpan.FromSeconds(30);
 
     private readonly Dictionary<Address, (bool HasMetadata, (NodeId, Guid)? From)> _answers = [];
@@ -24,18 +23,18 @@ internal sealed class NodeAdmission(ClusterPeers peers, Func<TimeSpan> now)
     /// <summary>The metadata leader has registered this node.</summary>
     public bool IsAccepted { get; private set; }
 
-    /// <summary>The image is up to date from here on.</summary>
+    /// <summary>The image version that the node must reach.</summary>
     public long Version { get; private set; }
 
-    /// <summary>This member may found a cluster.</summary>
+    /// <summary>This member may bootstrap a cluster.</summary>
     public bool MayFound => peers.IsOldest && !peers.AwaitsSeeds
         && peers.Others.All(other => AnswerAt(other) == false);
 
-    /// <summary>Nobody objects.</summary>
+    /// <summary>The node is accepted, and every other member has responded or timed out.</summary>
     public bool MayServe => IsAccepted && peers.IsUp
         && (peers.Others.All(other => AnswerAt(other) is not null) || now() - _upSince > AnswersWithin);
 
-    /// <summary>Whether it is time to ask everybody.</summary>
+    /// <summary>Whether the next registration request is due.</summary>
     public bool IsDue()
     {
         if (peers.IsUp)
@@ -52,7 +51,7 @@ internal sealed class NodeAdmission(ClusterPeers peers, Func<TimeSpan> now)
         return true;
     }
 
-    /// <summary>Whether it is time to tell people that this member of the cluster still waits to be accepted.</summary>
+    /// <summary>Whether to log again that this node still waits to be accepted.</summary>
     public bool IsReminderDue()
     {
         var isDue = !IsAccepted && now() - (_reminded ?? _upSince) >= RemindEvery;
@@ -73,7 +72,7 @@ internal sealed class NodeAdmission(ClusterPeers peers, Func<TimeSpan> now)
         Version = version;
     }
 
-    /// <summary>An answer does not count for another node that has taken over the address since.</summary>
+    /// <summary>A response does not count for another node that has taken over the address since.</summary>
     private bool? AnswerAt(Address address) =>
         _answers.TryGetValue(address, out var answer) && answer.From == IdentityAt(address) ? answer.HasMetadata : null;
 

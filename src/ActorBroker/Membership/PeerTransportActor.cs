@@ -11,7 +11,7 @@ using Akka.Serialization;
 namespace ActorBroker.Membership;
 
 /// <param name="Address">This node's Akka address.</param>
-/// <param name="Members">Of an actor that sends <see cref="MembersSeen"/> to its parent.</param>
+/// <param name="Members">The props of an actor that sends <see cref="MembersSeen"/> to its parent.</param>
 /// <param name="Serializer">For the RPCs on the links.</param>
 internal sealed record PeerTransportSettings(
     PeerIdentity Identity, Address Address, Props Members, SerializerWithStringManifest Serializer, TimeProvider Clock);

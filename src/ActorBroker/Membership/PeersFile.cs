@@ -5,15 +5,14 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Membership;
 
-/// <summary>The other nodes of the cluster as this one knew them last: whom it asks for admission when it is started again, so that no node
-/// founds a second cluster because its configuration names no other.</summary>
-/// <remarks><code>cluster.peers   one line a node: number, space, Akka address</code>
-/// The node itself is in it only when it knows that there are no others: then it needs nobody to admit it.</remarks>
+/// <summary>The last known addresses of the other nodes. A restarted node uses them as seeds, so that it never forms a second cluster because its configuration names no other node.</summary>
+/// <remarks><code>cluster.peers   one line per node: ID, space, Akka address</code>
+/// The node lists itself only if it is the cluster's sole node, and can then start alone.</remarks>
 internal static class PeersFile
 {
     public const string Name = "cluster.peers";
 
-    /// <returns>Empty when there is none; lines that cannot be read are left out: the file is only advice.</returns>
+    /// <returns>Empty if the file is missing. Invalid lines are skipped, because the file is only a hint.</returns>
     public static IReadOnlyList<(NodeId Node, string Address)> Read(ILogFiles files, string dataFolder)
     {
         var peers = new List<(NodeId, string)>();
@@ -38,8 +37,8 @@ internal static class PeersFile
     public static void Write(ILogFiles files, string dataFolder, IEnumerable<(NodeId Node, string Address)> peers) =>
         files.Replace(Path.Combine(dataFolder, Name), Encoding.UTF8.GetBytes(string.Concat(peers.Select(peer => $"{peer.Node} {peer.Address}\n"))));
 
-    /// <summary>Whom a node asks for admission.</summary>
-    /// <param name="configured">Come first. A node that is the first of them founds the cluster when nobody has one.</param>
+    /// <summary>The seed nodes to join.</summary>
+    /// <param name="configured">These come first. The first seed forms the cluster if none exists.</param>
     /// <param name="self">The node's own address; null when it is not known before it listens.</param>
     public static IReadOnlyList<string> Seeds(IReadOnlyList<string> configured, IReadOnlyList<(NodeId Node, string Address)> peers, NodeId node, string? self)
     {
@@ -48,7 +47,7 @@ internal static class PeersFile
             return configured;
         }
 
-        // It is among those that it knew, or it could not take its turn to found the cluster when all are started again and the configured ones are away.
+        // Include this node, so that it gets a turn to form the cluster after a full restart without the configured seeds.
         var known = (self is null ? peers : peers.Append((Node: node, Address: self))).OrderBy(peer => peer.Node.Value).Select(peer => peer.Address);
         return [.. (self is not null && peers.Any(peer => peer.Node == node) ? configured.Prepend(self) : configured).Concat(known).Distinct()];
     }

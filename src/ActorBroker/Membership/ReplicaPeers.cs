@@ -27,14 +27,14 @@ internal sealed class ReplicaPeers(PublishedImage image) : IReplicaPeers
 
     public void Send(PeerHeartbeat heartbeat) => WayTo(heartbeat.Node)?.Tell(heartbeat, ActorRefs.NoSender);
 
-    /// <summary>Called by the transport alone, which owns the links.</summary>
-    /// <param name="transport">Null: there is none any more.</param>
+    /// <summary>Called only by the transport, which owns the links.</summary>
+    /// <param name="transport">Null once it has stopped.</param>
     public void Publish(IActorRef? transport, ImmutableDictionary<int, IActorRef> links)
     {
         Volatile.Write(ref _links, links);
         Volatile.Write(ref _transport, transport);
     }
 
-    /// <summary>The link, or the transport, which makes it and sends by it.</summary>
+    /// <summary>The link, or else the transport, which creates the link and forwards to it.</summary>
     private IActorRef? WayTo(int node) => Volatile.Read(ref _links).GetValueOrDefault(node) ?? Volatile.Read(ref _transport);
 }

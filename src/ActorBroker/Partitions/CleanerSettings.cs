@@ -3,8 +3,8 @@ using ActorBroker.Messages.Configuration;
 namespace ActorBroker.Partitions;
 
 /// <summary>broker.storage.compaction-* – documented in reference.conf, where the defaults are.</summary>
-/// <param name="BytesPerSecond">Read from logs that are compacted.</param>
-/// <param name="KeysMax">Noted at a time.</param>
+/// <param name="BytesPerSecond">The limit of compaction's read rate.</param>
+/// <param name="KeysMax">The capacity of compaction's key map.</param>
 public sealed record CleanerSettings(long BytesPerSecond, int KeysMax)
 {
     private const int BytesPerKey = 32;

@@ -4,32 +4,32 @@ using ActorBroker.Replication;
 
 namespace ActorBroker.Partitions;
 
-/// <summary>Tick: records that wait may be due.</summary>
-/// <param name="IsOfTimer">False: there was more to do than one message may take.</param>
+/// <summary>Tick: delayed records may be due.</summary>
+/// <param name="IsOfTimer">False if it continues work that exceeded one message's budget.</param>
 internal sealed record DeliveryTick(bool IsOfTimer)
 {
     public static readonly DeliveryTick AtOnce = new(IsOfTimer: false);
     public static readonly DeliveryTick OfTimer = new(IsOfTimer: true);
 }
 
-/// <summary>Message to the actor of a node that carries dead letters.</summary>
+/// <summary>Message to the node's dead-letter actor.</summary>
 internal interface IDeadLetterMessage;
 
-/// <summary>Command of a retry topic's partition: put this batch into the dead-letter topic. Answered by <see cref="DeadLettersWritten"/>, unless something gets lost.</summary>
-/// <param name="Batch">Nobody changes it.</param>
+/// <summary>Command from a partition: write this batch to the dead-letter topic. Answered by <see cref="DeadLettersWritten"/>, unless a message is lost.</summary>
+/// <param name="Batch">Must not be modified.</param>
 internal sealed record WriteDeadLetters(TopicPartition From, byte[] Batch) : IDeadLetterMessage
 {
     /// <summary>A share group's dead-letter topic. Null: the partner of the retry topic.</summary>
     public string? To { get; init; }
 }
 
-/// <summary>Reply: the batch is committed there, or may not be.</summary>
-/// <param name="Batch">That of the command.</param>
-/// <param name="Problem">Null: it is.</param>
+/// <summary>Reply: the outcome of the write.</summary>
+/// <param name="Batch">The command's batch.</param>
+/// <param name="Problem">Null if the batch is committed; otherwise it may not be.</param>
 internal sealed record DeadLettersWritten(byte[] Batch, string? Problem);
 
 /// <summary>Command to the node that leads a partition of a dead-letter topic: append this batch. Answered by <see cref="DeadLettersPassed"/>.</summary>
-/// <param name="Call">Of the sender; another one each time, also after it was started anew.</param>
+/// <param name="Call">The sender's request ID, unique across restarts too.</param>
 internal sealed record PassDeadLetters(
     [property: JsonPropertyName("Call")] Guid Call,
     [property: JsonPropertyName("To")] TopicPartition To,

@@ -9,7 +9,7 @@ internal sealed record RunFlush(FlushTicket Ticket);
 /// <summary>Reply: the ticket's data is on the disk.</summary>
 internal sealed record Flushed(FlushTicket Ticket);
 
-/// <summary>Reply: the disk refused. What is durable is unknown.</summary>
+/// <summary>Reply: the flush failed, so the durable state is unknown.</summary>
 internal sealed record FlushFailed(FlushTicket Ticket, LogIOException Cause);
 
 /// <summary>Runs flushes, one at a time, on the I/O dispatcher: the one place where the broker waits for a disk.</summary>

@@ -2,7 +2,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Partitions;
 
-/// <summary>Asks the partitions at intervals to delete what is too old. It asks, they act.</summary>
+/// <summary>Periodically tells the partitions to apply retention.</summary>
 internal sealed class JanitorActor : ReceiveActor, IWithTimers
 {
     private readonly TimeSpan _interval;

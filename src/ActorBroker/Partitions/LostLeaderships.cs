@@ -6,12 +6,12 @@ namespace ActorBroker.Partitions;
 
 /// <summary>Finds partitions whose leader in the metadata is this node, while its replica is not open or knows no leader.
 /// <see cref="LeadershipReconciler"/> retracts the report if the replica leads after all.</summary>
-/// <remarks>Owner: <see cref="LeadershipChecks"/>. An election takes less time than there is between two looks.</remarks>
+/// <remarks>Owner: <see cref="LeadershipChecks"/>. An election is shorter than the interval between two scans.</remarks>
 internal sealed class LostLeaderships(NodeId node, PartitionDirectory directory)
 {
     private HashSet<(TopicPartition, LeaderEpoch)> _before = [];
 
-    /// <summary>Those that were so the last time, too.</summary>
+    /// <summary>The lost leaderships that the previous scan found too.</summary>
     public IReadOnlyList<FollowersLag> Look(ClusterImage image)
     {
         HashSet<(TopicPartition, LeaderEpoch)> found = [];

@@ -5,26 +5,26 @@ using Akka.Actor;
 
 namespace ActorBroker.Partitions;
 
-/// <summary>Command: others lead the partitions of these nodes, which people want to be empty, as soon as they can. Not answered.</summary>
-/// <param name="Nodes">All of them.</param>
+/// <summary>Command: move leadership off these drained nodes as soon as possible. No reply.</summary>
+/// <param name="Nodes">All drained nodes.</param>
 internal sealed record NodesDrained(IReadOnlySet<NodeId> Nodes);
 
-/// <summary>Command to <see cref="PartitionHostActor"/>: this node holds these partitions, with these settings. Those that run are left running.</summary>
-/// <param name="WhenDone">Told to its client once the settings are in force here; null: nobody waits.</param>
+/// <summary>Command to <see cref="PartitionHostActor"/>: host this node's partitions of the topic, with these settings. Running partitions keep running.</summary>
+/// <param name="WhenDone">An optional reply to send once the settings are in force here.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HostPartitions(TopicImage Topic, ReplyToClient? WhenDone = null);
 
-/// <summary>A reply that an actor gives in the name of another.</summary>
+/// <summary>A reply that one actor sends on behalf of another.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReplyToClient(IActorRef Client, IReply Reply);
 
 /// <summary>Command to <see cref="PartitionHostActor"/>, once, before the first <see cref="HostPartitions"/>: delete data of partitions that went to other nodes, or
 /// were deleted, while this one was down.</summary>
-/// <param name="Image">Up to date.</param>
+/// <param name="Image">Must be up to date.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SweepFolders(ClusterImage Image);
 
-/// <summary>Event for <see cref="PartitionHostActor"/>, once: the first <see cref="HostPartitions"/> of all topics have been told.</summary>
+/// <summary>Event for <see cref="PartitionHostActor"/>, once: the initial <see cref="HostPartitions"/> of every topic has been sent.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HostedAtStart;
 
@@ -40,16 +40,16 @@ public sealed record ClosePartitions;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PartitionsClosed;
 
-/// <summary>Command to <see cref="PartitionHostActor"/>: how much room has the disk that the data folder is on? Answered by <see cref="DiskMeasured"/>.</summary>
+/// <summary>Command to <see cref="PartitionHostActor"/>: measure the data directory's disk. Answered by <see cref="DiskMeasured"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MeasureDisk(RequestId Id) : IPartitionMessage;
 
-/// <summary>Reply: bytes of the disk, and those of them that the node could still write; −1 and −1 where <paramref name="HasFailed"/>.</summary>
+/// <summary>Reply: the disk's total and usable bytes; both −1 if <paramref name="HasFailed"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DiskMeasured(RequestId Id, long Total, long Usable, bool HasFailed) : IPartitionMessage, IReply;
 
 /// <summary>Event: the partition's disk failed or its files are damaged; it answers with storage errors until it recovers.</summary>
-/// <param name="IsReadable">Everything but reading.</param>
+/// <param name="IsReadable">Reads are still served.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PartitionFenced(TopicPartition Partition, string Reason, bool IsReadable);
 
@@ -57,7 +57,7 @@ public sealed record PartitionFenced(TopicPartition Partition, string Reason, bo
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LeaderElected(TopicPartition Partition, Guid TopicId, NodeId Leader, LeaderEpoch Epoch)
 {
-    /// <summary>Null: there is no other replica.</summary>
+    /// <summary>Null if the partition has a single replica.</summary>
     internal Succession? Succession { get; init; }
 }
 

@@ -16,7 +16,7 @@ using Akka.Persistence;
 
 namespace ActorBroker.Partitions;
 
-/// <summary>One replica of a topic-partition, and the only owner of its <see cref="PartitionLog"/>. Produce path 3/7.</summary>
+/// <summary>One replica of a topic-partition, and the only owner of its <see cref="PartitionLog"/>.</summary>
 /// <remarks>The actor persists the Raft hard state and passes each message to its current <see cref="IPartitionState"/>. Its public members
 /// are for those states. A storage error leads to <see cref="FailedState"/>. Any other exception is a bug: the supervisor restarts the
 /// actor, which recovers as after a crash.</remarks>

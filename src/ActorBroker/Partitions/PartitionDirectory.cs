@@ -11,22 +11,22 @@ using Akka.Actor;
 
 namespace ActorBroker.Partitions;
 
-/// <summary>What a replica does for its partition.</summary>
+/// <summary>A replica's role in its partition.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum PartitionRole
 {
     /// <summary>Takes records and serves clients.</summary>
     Leader,
 
-    /// <summary>Takes what the leader sends.</summary>
+    /// <summary>Replicates the leader's log.</summary>
     Follower,
 }
 
-/// <summary>Where this node's replica of a partition is reached. That there is one does not say that it leads.</summary>
-/// <param name="Epoch">In which it has its role; <see cref="LeaderEpoch.None"/> after a storage error.</param>
+/// <summary>The route to this node's replica of a partition, which may be a leader or a follower.</summary>
+/// <param name="Epoch">The leader epoch of its role; <see cref="LeaderEpoch.None"/> after a storage error.</param>
 /// <param name="Settings">The topic's settings in force, for checks before an append.</param>
-/// <param name="Fenced">Why the partition refuses everything, or everything but reading; null when it does not.</param>
-/// <param name="IsReadable">It can be read although it is fenced.</param>
+/// <param name="Fenced">Why the partition has failed; null if it is healthy.</param>
+/// <param name="IsReadable">It serves reads although it has failed.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PartitionRoute(
     IActorRef Actor, PartitionRole Role, LeaderEpoch Epoch, Guid TopicId, TopicSettings Settings, string? Fenced, bool IsReadable = false)
@@ -34,12 +34,12 @@ public sealed record PartitionRoute(
     /// <summary>The node that leads while this one follows it; <see cref="NodeId.None"/> otherwise.</summary>
     public NodeId Followed { get; init; } = NodeId.None;
 
-    /// <summary>Null: there are none.</summary>
+    /// <summary>Null if the actor is not a partition reference.</summary>
     internal PartitionFigures? Figures => (Actor as PartitionRef)?.Figures;
 
     public bool ServesReaders => Fenced is null || IsReadable;
 
-    /// <summary>Whether nobody else can have led the partition between the two.</summary>
+    /// <summary>Whether both routes belong to one term, so that no other leader came between them.</summary>
     public bool IsSameTerm(PartitionRoute? other) => other is not null && Epoch == other.Epoch && Actor.Equals(other.Actor);
 }
 
@@ -54,10 +54,10 @@ internal class PartitionDirectory
 
     public PartitionDirectory() => _view = new RouteView(_routes);
 
-    /// <summary>Of all topics that this node has had partitions of.</summary>
+    /// <summary>The traffic of every topic that this node has hosted.</summary>
     public virtual TrafficBook Traffic { get; } = new();
 
-    /// <summary>Won by this node since it started.</summary>
+    /// <summary>The elections won by this node since it started.</summary>
     public long Elections => Interlocked.Read(ref _elections);
 
     /// <summary>The sessions with the nodes that share partitions with this one.</summary>
@@ -73,11 +73,11 @@ internal class PartitionDirectory
     /// <summary>This node's replica, whatever its role.</summary>
     public PartitionRoute? Find(TopicPartition partition) => Routes.GetValueOrDefault(partition);
 
-    /// <summary>This node's replica where it leads, fenced or not; null: clients have to go elsewhere.</summary>
+    /// <summary>This node's replica if it is the leader, even a failed one; otherwise null.</summary>
     public virtual PartitionRoute? FindLeader(TopicPartition partition) => Find(partition) is { Role: PartitionRole.Leader } leader ? leader : null;
 
-    /// <summary>Who serves a partition, as far as this node knows; <see cref="NodeId.None"/>: nobody who is online.</summary>
-    /// <remarks>This node's own replica hears of an election before the metadata does, which may be without a leader itself, or cannot be written here any more.</remarks>
+    /// <summary>The partition's leader as far as this node knows; <see cref="NodeId.None"/> if it has no online leader.</summary>
+    /// <remarks>The local replica learns of an election before the metadata does, which may itself have no leader or be unwritable on this node.</remarks>
     /// <param name="self">This node.</param>
     public virtual (NodeId Leader, LeaderEpoch Epoch) LeaderOf(ClusterImage image, TopicImage topic, PartitionImage partition, NodeId self)
     {

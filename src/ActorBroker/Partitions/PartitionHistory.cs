@@ -6,19 +6,19 @@ using ActorBroker.Topics;
 
 namespace ActorBroker.Partitions;
 
-/// <summary>What a replica knows of how it has come to lead.</summary>
-/// <param name="Former">Whom it knew as the leader last; <see cref="NodeId.None"/>: nobody since it was started.</param>
-/// <param name="IsHandedOver">That one has told it to stand.</param>
-/// <param name="Peers">Whom it reaches.</param>
+/// <summary>What a replica knows about its election.</summary>
+/// <param name="Former">The last leader that it knew; <see cref="NodeId.None"/> if none since it started.</param>
+/// <param name="IsHandedOver">That leader transferred leadership to it.</param>
+/// <param name="Peers">Its peer sessions.</param>
 internal sealed record Succession(NodeId Former, bool IsHandedOver, PeersSeen Peers);
 
-/// <summary>Takes down what this node's partitions tell it: the replica knows how it was elected, the image why somebody wanted that.</summary>
+/// <summary>Records the elections and failures of this node's partitions as cluster events. The replica knows how it was elected, and the image shows why.</summary>
 internal static class PartitionHistory
 {
     private const string Partitions = CausalEvent.PartitionsMark;
 
-    /// <summary>Nothing, where a partition has one replica, or is led as it was created.</summary>
-    /// <param name="image">Does not know of the election yet.</param>
+    /// <summary>Records nothing for a single replica or a partition's initial leader.</summary>
+    /// <param name="image">The image before the election.</param>
     public static void AddElection(this EventTrail trail, LeaderElected elected, ClusterImage image)
     {
         if (elected.Succession is not { } succession || elected.Partition.Topic == TopicNames.ClusterEvents

@@ -22,19 +22,18 @@ internal interface IMetadataLogHost
     /// <summary>Writes off the actor's thread, then calls <see cref="MetadataLog.SnapshotStored"/> or <see cref="MetadataLog.SnapshotNotStored"/>.</summary>
     void WriteSnapshot(MetadataSnapshot snapshot);
 
-    /// <summary>More is committed.</summary>
-    /// <param name="events">What led from one state to the other; null: a snapshot took its place.</param>
+    /// <summary>More records are committed and applied.</summary>
+    /// <param name="events">The applied events; null after a snapshot.</param>
     void Applied(MetadataState before, IReadOnlyList<IMetadataEvent>? events);
 
-    /// <summary>Another role or leader. Proposals of an office that is over have been answered before.</summary>
+    /// <summary>The role or the leader has changed. The proposals of the previous term are already completed.</summary>
     void RoleChanged(RaftRole role, ReplicaId? leader);
 
     void SafetyViolated(string what);
 }
 
-/// <summary>The metadata log of this node and the state that it gives: what is committed, and, while this node leads, what is proposed.</summary>
-/// <remarks>Owner: the controller; not thread-safe. What the replica reports while it acts is taken note of and dealt with afterwards, in
-/// order, so that whoever hears of a commit may propose at once.</remarks>
+/// <summary>This node's metadata log and its state machine: the committed state and, on the leader, the proposed state.</summary>
+/// <remarks>Owner: the controller; not thread-safe. The replica's callbacks are queued and handled in order after its call returns, so a commit callback may propose at once.</remarks>
 internal sealed class MetadataLog : IReplicatedLogHost
 {
     /// <summary>A record can change thousands of partitions. This many changes count as one more record toward the next snapshot,
@@ -75,10 +74,10 @@ internal sealed class MetadataLog : IReplicatedLogHost
     /// <summary>Committed.</summary>
     public MetadataState State { get; private set; }
 
-    /// <summary>While this node leads: with everything that has been proposed.</summary>
+    /// <summary>On the leader, the state including uncommitted proposals.</summary>
     public MetadataState Tip { get; private set; }
 
-    /// <summary>This node leads, and everybody who waits for it has been told.</summary>
+    /// <summary>This node leads, and the queued role change has been handled.</summary>
     public bool IsLeading { get; private set; }
 
     public CommandReceipts Receipts { get; private set; }
@@ -90,10 +89,10 @@ internal sealed class MetadataLog : IReplicatedLogHost
     /// <summary>Replays the uncommitted tail as well. After a crash, that includes records whose commit was not stored.</summary>
     public ClusterImage ReadUncommitted() => WithProposals().Image;
 
-    /// <summary>Deals with what recovery knew to be committed. Call it once.</summary>
+    /// <summary>Applies the records that recovery found committed. Call it once.</summary>
     public void Begin() => Settle();
 
-    /// <summary>Tells the replica something, now or as soon as it can listen.</summary>
+    /// <summary>Calls the replica now, or queues the call while it is busy.</summary>
     public void Do(Action<ReplicatedLog> act)
     {
         if (_isActing || _replica.IsBusy)
@@ -120,8 +119,8 @@ internal sealed class MetadataLog : IReplicatedLogHost
 
     public void Flushed(FlushTicket ticket) => Report(() => _replica.Flushed(ticket));
 
-    /// <param name="endOffset">Of the snapshot that was to be fetched.</param>
-    /// <param name="snapshot">Null: it cannot be had.</param>
+    /// <param name="endOffset">The end offset of the requested snapshot.</param>
+    /// <param name="snapshot">Null if the fetch failed.</param>
     public void SnapshotFetched(long endOffset, MetadataSnapshot? snapshot)
     {
         if (snapshot is null)
@@ -132,7 +131,7 @@ internal sealed class MetadataLog : IReplicatedLogHost
 
         if (_isSnapshotWritten)
         {
-            _fetched = snapshot;    // the one that is being written would take its place on the disk
+            _fetched = snapshot;    // the snapshot being written would overwrite it
             return;
         }
 
@@ -175,7 +174,7 @@ internal sealed class MetadataLog : IReplicatedLogHost
 
     public void Close() => _store.Close();
 
-    /// <summary>Answers all who have proposed something: nobody here will see what becomes of it.</summary>
+    /// <summary>Fails all pending proposals, whose outcome this node will not learn.</summary>
     public void Abandon()
     {
         while (_asked.TryDequeue(out var asked))
@@ -214,7 +213,7 @@ internal sealed class MetadataLog : IReplicatedLogHost
 
     void IReplicatedLogHost.SafetyViolated(string what) => _host.SafetyViolated(what);
 
-    /// <summary>A report may come while the replica acts on nothing; what it brings is dealt with at once.</summary>
+    /// <summary>Passes a completion to the replica, even while it is busy, and then handles the resulting callbacks.</summary>
     private void Report(Action report)
     {
         Check.That(!_isActing);
@@ -251,7 +250,7 @@ internal sealed class MetadataLog : IReplicatedLogHost
             }
             else if (_replica.IsLeader && _announced < _applied && !_replica.IsBusy && !_isActing)
             {
-                // The others apply it now and not with the next heartbeat: whoever waits for it somewhere waits a shorter time.
+                // Send the commit offset now, so that followers apply it before the next heartbeat.
                 _announced = _applied;
                 _isActing = true;
                 _replica.Announce();
@@ -281,7 +280,7 @@ internal sealed class MetadataLog : IReplicatedLogHost
     private void ChangeRole(RaftRole role, ReplicaId? leader)
     {
         IsLeading = role == RaftRole.Leader;
-        // Even from leader to leader: there was an office between the two.
+        // Also from leader to leader: a new term has begun.
         Action<bool>?[] over = [.. _proposals.Select(proposal => proposal.Done), .. _asked.Select(asked => asked.Done)];
         _proposals.Clear();
         _asked.Clear();
@@ -298,10 +297,10 @@ internal sealed class MetadataLog : IReplicatedLogHost
     {
         if (!_asked.TryPeek(out var next))
         {
-            return;    // refused together with its office
+            return;    // already failed when its term ended
         }
 
-        // It stays among those that ask until it is written: should the disk refuse, it is answered like them.
+        // Dequeue only after the write, so that Abandon fails the proposal if the disk does.
         var offset = IsLeading ? replica.Propose(MetadataRecords.Batch(next.Events, _clock.GetUtcNow().ToUnixTimeMilliseconds())) : -1;
         _asked.Dequeue();
         if (offset >= 0)
@@ -314,7 +313,7 @@ internal sealed class MetadataLog : IReplicatedLogHost
         }
     }
 
-    /// <summary>What is committed, what is in the log, and what will be proposed when the replica can listen.</summary>
+    /// <summary>The committed state plus the uncommitted records and the queued proposals.</summary>
     private MetadataState WithProposals()
     {
         var tip = State;

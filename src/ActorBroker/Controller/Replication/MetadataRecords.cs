@@ -4,8 +4,7 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Controller.Replication;
 
-/// <summary>Records of the metadata log: one batch of one record for everything that is proposed together, so that it is there as a whole
-/// or not at all.</summary>
+/// <summary>The format of the metadata log. Each proposal is one batch with one record, which makes it atomic.</summary>
 /// <remarks><code>key    null, or a <see cref="CommandReceipt"/> as JSON; releases up to 1.0.0 ignore the key
 /// value  [[manifest, event], …]   JSON; manifests and events as in <see cref="StateSerializer"/></code></remarks>
 internal static class MetadataRecords
@@ -42,7 +41,7 @@ internal static class MetadataRecords
     }
 
     /// <summary>The events of a batch; empty for a control batch.</summary>
-    /// <exception cref="JsonException">It holds something else.</exception>
+    /// <exception cref="JsonException">The batch does not hold metadata events.</exception>
     public static IReadOnlyList<IMetadataEvent> Read(BatchView batch)
     {
         var events = new List<IMetadataEvent>();

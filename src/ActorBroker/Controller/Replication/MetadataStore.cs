@@ -6,9 +6,8 @@ using ActorBroker.Storage;
 
 namespace ActorBroker.Controller.Replication;
 
-/// <summary>The metadata log of this node on its disk: a partition like any other, and a snapshot that stands for the records before its start.</summary>
-/// <remarks>Owner: the controller. Every method throws <see cref="LogIOException"/> when the disk refuses; then what is durable is
-/// unknown, and the controller stops.</remarks>
+/// <summary>This node's metadata on disk: an ordinary partition log, and a snapshot that replaces the records before its start.</summary>
+/// <remarks>Owner: the controller. Every method throws <see cref="LogIOException"/> on a disk error. The durable state is then unknown, and the controller stops.</remarks>
 internal sealed class MetadataStore : IDisposable
 {
     private static readonly LogSettings Settings = LogSettings.Default with
@@ -27,7 +26,7 @@ internal sealed class MetadataStore : IDisposable
 
     public PartitionLog Log { get; }
 
-    /// <summary>What stands for the records before the log's start; null while the log holds everything.</summary>
+    /// <summary>Replaces the records before the log start; null while the log is complete.</summary>
     public MetadataSnapshot? Snapshot { get; private set; }
 
     public long Start => Log.Offsets.Start.Value;
@@ -59,11 +58,11 @@ internal sealed class MetadataStore : IDisposable
         return store;
     }
 
-    /// <summary>What the snapshot says; without one, nothing. The records of the log come on top.</summary>
+    /// <summary>The snapshot's state, or the empty state. The log's records are applied on top of it.</summary>
     public MetadataState StateAtStart() => Snapshot is { } snapshot ? MetadataState.From(snapshot.State, snapshot.EndOffset) : MetadataState.Empty;
 
-    /// <summary>The events of the records in [from, end), record by record, each with the offset behind it.</summary>
-    /// <exception cref="LogCorruptException">A record does not hold events, whatever its checksum says.</exception>
+    /// <summary>The events of each record in [from, end), with the offset after that record.</summary>
+    /// <exception cref="LogCorruptException">A record does not hold valid events.</exception>
     public IEnumerable<(long Next, IReadOnlyList<IMetadataEvent> Events)> Events(long from, long end)
     {
         while (from < end)
@@ -80,12 +79,12 @@ internal sealed class MetadataStore : IDisposable
         }
     }
 
-    /// <summary>Puts a record at the end without asking anybody. Only while no replica is made of the log.</summary>
+    /// <summary>Appends a record without Raft. Only valid while no replica uses the log.</summary>
     public void Append(IReadOnlyList<IMetadataEvent> events, LeaderEpoch epoch) =>
         Check.That(Log.Append(MetadataRecords.Batch(events, _storage.Clock.GetUtcNow().ToUnixTimeMilliseconds()), epoch).Verdict == AppendVerdict.Appended);
 
-    /// <summary>Takes note that a snapshot is on the disk, and deletes the records before it.</summary>
-    /// <param name="snapshot">Of committed records.</param>
+    /// <summary>Adopts a snapshot that is on disk, and deletes the records before it.</summary>
+    /// <param name="snapshot">Covers only committed records.</param>
     public void Stored(MetadataSnapshot snapshot)
     {
         Snapshot = snapshot;
@@ -97,7 +96,7 @@ internal sealed class MetadataStore : IDisposable
         Log.DeleteBefore(new Offset(snapshot.EndOffset));
     }
 
-    /// <summary>Has the log begin where the snapshot ends. A crash may have come between a new snapshot and what follows from it.</summary>
+    /// <summary>Moves the log start to the snapshot's end. A crash may have come between writing the snapshot and truncating the log.</summary>
     private void BeginAt(MetadataSnapshot snapshot)
     {
         if (IsContinuation(snapshot))
@@ -110,8 +109,7 @@ internal sealed class MetadataStore : IDisposable
         }
     }
 
-    /// <summary>Whether the log has what the snapshot holds, and perhaps more; otherwise it was given up for the snapshot. Two logs that have
-    /// a record of the same epoch at the same offset are the same up to there (Raft §5.3).</summary>
+    /// <summary>Whether the log continues the snapshot; otherwise the snapshot has replaced it. Two logs with the same epoch at the same offset are identical up to there (Raft §5.3).</summary>
     private bool IsContinuation(MetadataSnapshot snapshot)
     {
         var last = snapshot.Epochs.IsEmpty ? LeaderEpoch.None : new LeaderEpoch(snapshot.Epochs[^1].Epoch);
@@ -123,7 +121,7 @@ internal sealed class MetadataStore : IDisposable
         return !Log.Epochs.Any(epoch => epoch.Epoch < last);
     }
 
-    /// <summary>Gives up the log and begins anew behind a snapshot. After a crash it is the old log or the new one, see <see cref="Open"/>.</summary>
+    /// <summary>Discards the log and restarts it after a snapshot. Crash-safe: see <see cref="Open"/>.</summary>
     public void StartOver(MetadataSnapshot snapshot)
     {
         _storage.Files.Replace(_snapshotPath, snapshot.ToBytes());
@@ -141,7 +139,7 @@ internal sealed class MetadataStore : IDisposable
         Log.PrepareDeleteBefore(new Offset(snapshot.EndOffset));
     }
 
-    /// <summary>Which epochs wrote the records, those of the snapshot first.</summary>
+    /// <summary>The leader epochs of the snapshot, followed by those of the log.</summary>
     public ImmutableArray<Raft.EpochStart> Epochs()
     {
         var epochs = (Snapshot?.Epochs ?? []).ToBuilder();

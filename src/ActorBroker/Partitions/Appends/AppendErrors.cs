@@ -2,7 +2,7 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Partitions.Appends;
 
-/// <summary>Says a log's verdicts in the words of the partition's protocol.</summary>
+/// <summary>Maps the log's verdicts to the partition's append errors.</summary>
 internal static class AppendErrors
 {
     public static AppendError Of(AppendVerdict verdict) => verdict switch

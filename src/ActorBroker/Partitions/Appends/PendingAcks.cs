@@ -4,8 +4,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Partitions.Appends;
 
-/// <summary>Produce path 7/7. Producers that wait until their batch is written, and where asked for on the disk.</summary>
-/// <remarks>Owner: the partition's actor. Offsets rise from the oldest to the newest.</remarks>
+/// <summary>Appends that wait for their acknowledgement.</summary>
+/// <remarks>Owner: the partition's actor. The queue is in ascending offset order.</remarks>
 internal sealed class PendingAcks
 {
     private readonly Queue<Waiting> _waiting = new();
@@ -14,8 +14,8 @@ internal sealed class PendingAcks
 
     public int Count => _waiting.Count;
 
-    /// <summary>Remembers a producer whose batch ends before <paramref name="end"/>.</summary>
-    /// <remarks>The end of a batch that was sent twice lies behind that of others; it is answered after them, in order.</remarks>
+    /// <summary>Queues an append whose batch ends before <paramref name="end"/>.</summary>
+    /// <remarks>A duplicate batch ends before the appends queued ahead of it. It is acknowledged after them, to keep the order.</remarks>
     public void Add(IActorRef producer, RequestId id, Offset baseOffset, Offset end, long logAppendTime, bool isDuplicate = false)
     {
         if (_waiting.Count == 0 || end > _newestEnd)
@@ -26,7 +26,7 @@ internal sealed class PendingAcks
         _waiting.Enqueue(new Waiting(producer, id, baseOffset, _newestEnd, logAppendTime, isDuplicate));
     }
 
-    /// <summary>Answers all whose batch lies wholly before <paramref name="upTo"/>.</summary>
+    /// <summary>Acknowledges every append whose batch lies wholly before <paramref name="upTo"/>.</summary>
     public void Release(Offset upTo, Offset logStart, IActorRef self)
     {
         while (_waiting.TryPeek(out var first) && first.End <= upTo)
@@ -37,7 +37,7 @@ internal sealed class PendingAcks
         }
     }
 
-    /// <summary>Tells all that wait that they will never be acknowledged.</summary>
+    /// <summary>Fails all pending appends.</summary>
     public void RefuseAll(AppendError error, IActorRef self, bool isUnderReplicated = false)
     {
         while (_waiting.TryDequeue(out var first))

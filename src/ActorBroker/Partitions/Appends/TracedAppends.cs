@@ -5,17 +5,17 @@ using ActorBroker.Partitions.States;
 
 namespace ActorBroker.Partitions.Appends;
 
-/// <summary>The open spans of records that a leader has taken: <c>append</c> until they are in its log, then <c>replicate</c> until most replicas have them.</summary>
-/// <remarks>Owner: the <see cref="LeaderRole"/>, which makes it when somebody listens.</remarks>
+/// <summary>The open trace spans of a leader's records: <c>append</c> until they are written, then <c>replicate</c> until they are committed.</summary>
+/// <remarks>Owner: the <see cref="LeaderRole"/>, which creates it only if a trace listener is attached.</remarks>
 internal sealed class TracedAppends(PartitionIdentity identity)
 {
-    /// <summary>While so many wait, further records have no spans.</summary>
+    /// <summary>With this many open spans, further records are not traced.</summary>
     private const int OpenMax = 1000;
 
     private readonly Queue<(Activity Span, Offset End)> _appending = [];
     private readonly Queue<(Activity Span, Offset End)> _replicating = [];
 
-    /// <param name="batch">Has its offsets.</param>
+    /// <param name="batch">Already stamped with its offsets.</param>
     public void Staged(BatchLease batch)
     {
         var view = BatchView.Of(batch);
@@ -45,7 +45,7 @@ internal sealed class TracedAppends(PartitionIdentity identity)
         }
     }
 
-    /// <summary>This leader will not see them committed.</summary>
+    /// <summary>Ends all open spans with an error.</summary>
     public void Fail(AppendError error)
     {
         while (_appending.TryDequeue(out var open) || _replicating.TryDequeue(out open))

@@ -4,19 +4,18 @@ using Akka.Actor;
 
 namespace ActorBroker.Partitions.Appends;
 
-/// <summary>Appends of producers that have no open transaction here: they wait until its coordinator has said that there is one, and that this partition belongs to
-/// it (KIP-890). A batch that comes late, when its transaction is over, would begin one that nobody ends.</summary>
+/// <summary>Holds the appends of producers without an open transaction here, until the coordinator confirms that their transaction includes this partition (KIP-890). A batch that arrives after its transaction ended would otherwise start a hanging transaction.</summary>
 /// <remarks>Owner: a partition's <see cref="LeaderRole"/>.</remarks>
-/// <param name="self">Gets the answers.</param>
+/// <param name="self">Receives the coordinator's responses.</param>
 internal sealed class TransactionStarts(PartitionLog log, LeaderEpoch epoch, PartitionIdentity identity, IActorRef self)
 {
     private readonly Dictionary<(long ProducerId, short Epoch), Start> _starts = [];
 
-    /// <summary>Appends that wait.</summary>
+    /// <summary>The number of held appends.</summary>
     public int Count { get; private set; }
 
-    /// <summary>Takes an append that has to wait.</summary>
-    /// <returns>False: it need not.</returns>
+    /// <summary>Holds the append if it needs verification.</summary>
+    /// <returns>False if it can proceed.</returns>
     public bool TryHold(Append command, IActorRef producer)
     {
         if (command.Transaction is not { } transaction)
@@ -41,7 +40,7 @@ internal sealed class TransactionStarts(PartitionLog log, LeaderEpoch epoch, Par
         return true;
     }
 
-    /// <summary>A transaction of the producer has ended here: what its coordinator said before that, or is about to say, may be about that one.</summary>
+    /// <summary>A transaction of the producer has ended here. A pending verification may refer to it, and must be repeated.</summary>
     public void Ended(long producerId)
     {
         foreach (var start in _starts.Values)
@@ -50,7 +49,7 @@ internal sealed class TransactionStarts(PartitionLog log, LeaderEpoch epoch, Par
         }
     }
 
-    /// <returns>Those that waited for it, in their order.</returns>
+    /// <returns>The appends that waited for this response, in order.</returns>
     public IReadOnlyList<(Append Command, IActorRef Producer)> TakeChecked(TransactionChecked answer)
     {
         // A check from an earlier epoch may be about a transaction that has ended since.

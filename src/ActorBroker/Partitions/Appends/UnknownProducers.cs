@@ -2,13 +2,11 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Partitions.Appends;
 
-/// <summary>Producers that a log does not know, and that do not begin with their first record. One that was forgotten may go on. But another one's first batch may still be on its way
-/// to the leader before this one, where no connection of this node sees it (<see cref="Sessions.ProducerSequences"/>), and could never be written behind the second. So each is
-/// sent away once: clients repeat their batches in order.</summary>
-/// <remarks>Owner: a leader that has other replicas beside it.</remarks>
+/// <summary>Refuses, once, the batch of an unknown producer that does not start at sequence 0. An expired producer may continue. But a new producer's first batch may still be in flight to the previous leader, unseen by <see cref="Sessions.ProducerSequences"/>, and could never be written after its second. The refusal makes the client retry its batches in order.</summary>
+/// <remarks>Owner: the leader of a replicated partition.</remarks>
 internal sealed class UnknownProducers(PartitionLog log, TimeProvider clock)
 {
-    /// <summary>Those that never came back are forgotten at so many; who is forgotten with them is sent away once more.</summary>
+    /// <summary>The set is cleared at this size. A producer that was in it is then refused once more.</summary>
     private const int SentAwayMax = 10_000;
 
     /// <summary>Longer than a client's retry back-off.</summary>

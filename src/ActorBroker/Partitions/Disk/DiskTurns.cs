@@ -3,8 +3,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Partitions.Disk;
 
-/// <summary>Lets only so many partitions open or delete their files at a time: thousands of them at once would keep everything else on the node
-/// waiting for the disk and for a thread, the heartbeats of the metadata leader among it.</summary>
+/// <summary>Limits how many partitions open or delete their files at once. Thousands would starve the node of disk time and threads, and delay the metadata heartbeats.</summary>
 /// <remarks>Owner: <see cref="PartitionHostActor"/>.</remarks>
 internal sealed class DiskTurns(int max)
 {
@@ -18,7 +17,7 @@ internal sealed class DiskTurns(int max)
 
     public void Begin(IActorRef partition) => _busy.Add(partition);
 
-    /// <summary>A partition is open, or gone. The next ones that are to be deleted are told so.</summary>
+    /// <summary>Frees the slot of a partition that has opened or stopped, and starts queued deletions.</summary>
     public void End(IActorRef partition)
     {
         _busy.Remove(partition);
@@ -28,12 +27,12 @@ internal sealed class DiskTurns(int max)
         }
     }
 
-    /// <summary>Has a partition with an actor delete its data, at once or when it is its turn. Whoever has a turn keeps it.</summary>
+    /// <summary>Tells an active partition to delete its data, now or when a slot is free. A partition that holds a slot keeps it.</summary>
     public void Delete(HostedPartition partition)
     {
         if (partition.Actor is not { } actor)
         {
-            return;    // it has ended meanwhile
+            return;    // it has stopped meanwhile
         }
 
         if (HasRoom || _busy.Contains(actor))
@@ -47,7 +46,7 @@ internal sealed class DiskTurns(int max)
         }
     }
 
-    /// <summary>Nobody needs the disk any more but those that are to be deleted.</summary>
+    /// <summary>Starts all queued deletions at shutdown, when the limit no longer matters.</summary>
     public void DeleteAll()
     {
         while (_leaving.TryDequeue(out var next))
@@ -56,7 +55,7 @@ internal sealed class DiskTurns(int max)
         }
     }
 
-    /// <summary>A partition that is to be started later.</summary>
+    /// <summary>Queues a partition for activation.</summary>
     public void Wait(Guid topic, int partition, bool isUrgent = false)
     {
         if (_isWaiting.Add((topic, partition)))
@@ -65,11 +64,11 @@ internal sealed class DiskTurns(int max)
         }
     }
 
-    /// <summary>It is not to be started any more.</summary>
-    /// <returns>Whether it was.</returns>
+    /// <summary>Cancels a queued activation.</summary>
+    /// <returns>Whether it was queued.</returns>
     public bool Forget(Guid topic, int partition) => _isWaiting.Remove((topic, partition));
 
-    /// <summary>The next that may be started; null: nobody waits, or there is no room.</summary>
+    /// <summary>The next partition to activate; null if none is queued or no slot is free.</summary>
     public (Guid Topic, int Partition)? TakeWaiting()
     {
         while (HasRoom && (_urgent.TryDequeue(out var next) || _waiting.TryDequeue(out next)))

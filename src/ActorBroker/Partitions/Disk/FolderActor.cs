@@ -12,8 +12,7 @@ internal sealed record DeleteFolder(TopicPartition Partition);
 /// <summary>Reply: the folder is gone, or the log says why not.</summary>
 internal sealed record FolderDeleted(TopicPartition Partition);
 
-/// <summary>What the host of the partitions needs of the disk, on the I/O dispatcher: deletes folders of partitions that sleep, one at a time, for which
-/// no log has to be opened, and looks how much room there is.</summary>
+/// <summary>Does the partition host's disk work on the I/O dispatcher: deletes the folders of passivated partitions without opening their logs, and measures free space.</summary>
 internal sealed class FolderActor : ReceiveActor
 {
     public FolderActor(NodeStorage storage)

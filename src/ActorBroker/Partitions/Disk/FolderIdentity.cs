@@ -11,7 +11,7 @@ internal static class FolderIdentity
     private const string FileName = "partition.metadata";
 
     /// <summary>Takes the folder for the topic. A folder of another topic is set aside as <c>….stray</c>, never deleted.</summary>
-    /// <exception cref="LogIOException">The disk refused.</exception>
+    /// <exception cref="LogIOException">A disk operation failed.</exception>
     public static void Claim(ILogFiles files, string folder, Guid topicId)
     {
         files.CreateFolder(folder);
@@ -40,7 +40,7 @@ internal static class FolderIdentity
         files.FlushFolder(Path.GetDirectoryName(folder)!);
     }
 
-    /// <summary>The topic whose data a folder holds; null when it does not say.</summary>
+    /// <summary>The ID of the folder's topic; null if it is missing or invalid.</summary>
     public static Guid? Read(ILogFiles files, string folder)
     {
         const string Key = "topic_id: ";

@@ -11,7 +11,7 @@ namespace ActorBroker.Partitions.Disk;
 /// <summary>Clears the data folder of partitions that are not this node's any more.</summary>
 internal static class FolderSweep
 {
-    /// <summary>Deletes what a node that died was about to delete.</summary>
+    /// <summary>Finishes deletions that a crash interrupted.</summary>
     public static void DeleteLeftovers(ILogFiles files, string partitionsFolder, ILoggingAdapter log)
     {
         try
@@ -24,8 +24,7 @@ internal static class FolderSweep
         }
     }
 
-    /// <summary>Deletes data of partitions that an up-to-date image has on other nodes, or not at all though this node had them in this cluster: their topics were
-    /// deleted. Other data that no topic has is left alone and named: it came from elsewhere, or the metadata was lost.</summary>
+    /// <summary>Deletes the data of partitions that a current image assigns to other nodes, or whose topic was deleted. Data that this cluster never assigned to the node is kept and logged: it was copied in, or the metadata was lost.</summary>
     /// <param name="storedIds">The journal's persistence IDs, if they were just read.</param>
     public static void Run(NodeStorage storage, ClusterImage image, NodeId node, ILoggingAdapter log, IEnumerable<string>? storedIds = null)
     {

@@ -4,13 +4,12 @@ using ActorBroker.Topics;
 
 namespace ActorBroker.Partitions.Hosting;
 
-/// <summary>What the cluster's metadata wants of a node's part in a partition.</summary>
+/// <summary>Derives a node's replica assignment and topic settings from the metadata.</summary>
 internal static class Assignments
 {
     private const int OwnSegmentBytesMax = 16 * ByteSizes.MiB;
 
-    /// <summary>But for its events, the broker's own topics keep the last record of each key, whatever the node's defaults are and whatever a client has set. Whoever coordinates by them
-    /// reads all there is before it begins: so little of it waits to be compacted.</summary>
+    /// <summary>Internal topics, except the event history, are always compacted. Their segments are small, because a coordinator reads the whole log before it starts.</summary>
     public static TopicSettings SettingsOf(TopicImage topic, TopicSettings defaults)
     {
         var settings = defaults.With(topic.Configs);
@@ -22,8 +21,8 @@ internal static class Assignments
         };
     }
 
-    /// <param name="drained">Nodes that people want to be empty.</param>
-    /// <returns>Null: nothing, and what the node has of it is deleted.</returns>
+    /// <param name="drained">The drained nodes.</param>
+    /// <returns>Null if the node has no replica, so its data is deleted.</returns>
     public static Assign? Of(TopicImage topic, PartitionImage partition, NodeId node, IReadOnlySet<NodeId> drained) => partition.IsWith(node)
         ? new Assign(partition.Epoch, partition.Move, topic.IsAsCreated(partition))
         {

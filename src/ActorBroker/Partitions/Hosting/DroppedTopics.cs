@@ -2,14 +2,14 @@ using Akka.Actor;
 
 namespace ActorBroker.Partitions.Hosting;
 
-/// <summary>Topics whose data is being deleted, and who waits for the end of that.</summary>
+/// <summary>Topics whose data is being deleted, and the actors to notify afterwards.</summary>
 /// <remarks>Owner: <see cref="PartitionHostActor"/>.</remarks>
 internal sealed class DroppedTopics
 {
     private readonly Dictionary<Guid, (int Left, IActorRef Client)> _topics = [];
 
-    /// <param name="partitions">That this node still has of it.</param>
-    /// <param name="client">Is told <see cref="TopicDropped"/>.</param>
+    /// <param name="partitions">The number of its partitions left on this node.</param>
+    /// <param name="client">Receives <see cref="TopicDropped"/>.</param>
     public void Begin(Guid topicId, int partitions, IActorRef client)
     {
         if (partitions > 0)
@@ -22,7 +22,7 @@ internal sealed class DroppedTopics
         client.Tell(new TopicDropped(topicId));
     }
 
-    /// <summary>This node does not have one of a topic's partitions any more.</summary>
+    /// <summary>One of the topic's partitions is gone from this node.</summary>
     public void OnGone(Guid topicId)
     {
         if (_topics.TryGetValue(topicId, out var topic))

@@ -8,7 +8,7 @@ namespace ActorBroker.Partitions.Hosting;
 
 /// <summary>The host's view of one partition, active or passivated, from its assignment until its data is deleted.</summary>
 /// <remarks>Owner: <see cref="PartitionHostActor"/>.</remarks>
-/// <param name="route">Where others reach it.</param>
+/// <param name="route">The reference that other actors send to.</param>
 internal sealed class HostedPartition(TopicPartition name, Guid topicId, TopicSettings settings, Assign assigned, PartitionRef route)
 {
     private bool _isRedated;
@@ -35,7 +35,7 @@ internal sealed class HostedPartition(TopicPartition name, Guid topicId, TopicSe
     /// <summary>A single replica that waits for the metadata after a loss. It gets ticks, to repeat its report.</summary>
     public bool HasLostRecords { get; set; }
 
-    /// <summary>The log as it was closed. With an actor: that is about to end.</summary>
+    /// <summary>The summary of the closed log. If an actor exists too, it is about to stop.</summary>
     public PassivatedLog? Closed { get; set; }
 
     /// <summary>Set together with <see cref="Closed"/> if the replica has peers, once its actor has stopped.</summary>
@@ -44,7 +44,7 @@ internal sealed class HostedPartition(TopicPartition name, Guid topicId, TopicSe
     /// <summary>The last message of a replica with peers whose actor is about to stop.</summary>
     public ReplicaPassivated? Passivation { get; set; }
 
-    /// <summary>It takes messages.</summary>
+    /// <summary>Its replica is the leader.</summary>
     public bool IsLeading { get; set; }
 
     /// <summary>Its route is closed, and its actor has been asked to passivate.</summary>
@@ -53,7 +53,7 @@ internal sealed class HostedPartition(TopicPartition name, Guid topicId, TopicSe
     /// <summary>Its data is deleted, or is about to be.</summary>
     public bool IsLeaving { get; set; }
 
-    /// <summary>The topic that has a partition of this name when this one is gone; null: none.</summary>
+    /// <summary>The topic that takes over this partition's name once it is deleted, if any.</summary>
     public TopicImage? Next { get; set; }
 
     public bool IsPassivated => Actor is null && !IsLeaving;
@@ -70,7 +70,7 @@ internal sealed class HostedPartition(TopicPartition name, Guid topicId, TopicSe
         || (Replica is not null && ReplicaSummary.Decode(Replica.Summary) is var summary
             && (!summary.IsSettled(Assigned) || summary.MissedCompaction(Settings)));
 
-    /// <summary>It is here because of this move.</summary>
+    /// <summary>Whether the replica is already assigned under this reassignment.</summary>
     public bool Comes(PartitionMove move) => Assigned.Move == move;
 
     /// <summary>An actor has started, and takes over the passivated log.</summary>
@@ -118,6 +118,6 @@ internal sealed class HostedPartition(TopicPartition name, Guid topicId, TopicSe
         }
     }
 
-    /// <summary>Its actor has ended.</summary>
+    /// <summary>Its actor has stopped.</summary>
     public void End() => (Actor, IsLeading) = (null, false);
 }

@@ -7,8 +7,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Partitions.Hosting;
 
-/// <summary>The partitions of this node that have replicas on other nodes: gives them their time, tells them which nodes are lost, and has other nodes lead them
-/// before this one ends. Those without traffic cost nothing.</summary>
+/// <summary>Drives this node's active replicas that have peers: sends them ticks and peer liveness, and transfers their leadership at shutdown. Quiesced groups get no ticks.</summary>
 /// <remarks>Owner: <see cref="PartitionHostActor"/>.</remarks>
 /// <param name="self">This node.</param>
 /// <param name="watch">The node's <see cref="PeerWatchActor"/>.</param>
@@ -19,10 +18,10 @@ internal sealed class ReplicaGroups(
     /// <summary>Time between two <see cref="ReplicaTick"/>.</summary>
     public static readonly TimeSpan Tick = RaftTiming.Tick;
 
-    /// <summary>For other nodes to take over: an election among those that are there takes milliseconds.</summary>
+    /// <summary>The timeout of the leadership transfers. An election among live nodes takes milliseconds.</summary>
     private static readonly TimeSpan HandOverWithin = TimeSpan.FromSeconds(2);
 
-    /// <summary>Ticks after which nodes are forgotten that share nothing with this one any more.</summary>
+    /// <summary>The interval at which nodes that no longer share a partition with this one stop being watched.</summary>
     private const int ForgetAfterTicks = 100;
 
     /// <summary>Ticks until all nodes know of a session, also busy ones.</summary>
@@ -79,7 +78,7 @@ internal sealed class ReplicaGroups(
         }
     }
 
-    /// <summary>A replica begins, or goes on after a failure.</summary>
+    /// <summary>A replica has started, or restarted after a failure.</summary>
     public void OnRecovered(HostedPartition partition)
     {
         partition.IsQuiesced = false;
@@ -90,7 +89,7 @@ internal sealed class ReplicaGroups(
         }
     }
 
-    /// <summary>The partition is told what the metadata says of it.</summary>
+    /// <summary>Watches the peers in the partition's new assignment.</summary>
     public void OnAssigned(HostedPartition partition)
     {
         if (!PeersOf(partition).All(_peers.Contains))
@@ -111,7 +110,7 @@ internal sealed class ReplicaGroups(
         }
     }
 
-    /// <summary>A replica has ended for good while its node lives.</summary>
+    /// <summary>A replica has failed while its node keeps running.</summary>
     public void OnFenced(HostedPartition partition)
     {
         partition.IsQuiesced = true;

@@ -21,11 +21,11 @@ internal sealed class RoutePublisher(PartitionDirectory directory)
 
     public void Follows(HostedPartition partition, LeaderEpoch epoch, NodeId leader) => Set(partition, PartitionRole.Follower, epoch, leader);
 
-    /// <summary>Clients are sent here all the same, so that they get the storage error and not «unknown».</summary>
+    /// <summary>A failed partition keeps its route, so that clients get a storage error instead of an unknown partition.</summary>
     public void IsFenced(HostedPartition partition, PartitionFenced fenced) => directory.Set(partition.Name, new PartitionRoute(
         partition.Route, PartitionRole.Leader, LeaderEpoch.None, partition.TopicId, partition.Settings, fenced.Reason, fenced.IsReadable));
 
-    /// <summary>Still fenced; clients are sent to who leads.</summary>
+    /// <summary>The replica is still failed, but clients are redirected to the new leader.</summary>
     public void IsReplaced(HostedPartition partition, ClientsRedirected by)
     {
         if (directory.Find(partition.Name) is { } route)
