@@ -9,5 +9,5 @@ internal class CliException : Exception
     }
 }
 
-/// <summary>The command was called wrongly: exit code 2.</summary>
+/// <summary>Invalid usage: exit code 2.</summary>
 internal sealed class UsageException(string message) : CliException(message);

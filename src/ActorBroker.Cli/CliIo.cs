@@ -4,15 +4,15 @@ using Microsoft.Win32.SafeHandles;
 
 namespace ActorBroker.Cli;
 
-/// <summary>What a command reads from and writes to; a test hands in streams of its own.</summary>
-/// <param name="Input">Bytes as they come; values are not text.</param>
-/// <param name="Output">What scripts read.</param>
-/// <param name="Error">For people: errors, warnings, the summary of a run.</param>
-/// <param name="IsInteractive">True when a person watches <paramref name="Error"/>: progress is shown.</param>
-/// <param name="IsTyped">True when <paramref name="Input"/> is a person's keyboard.</param>
+/// <summary>A command's input and output streams, which tests replace.</summary>
+/// <param name="Input">Raw bytes, because values need not be text.</param>
+/// <param name="Output">The result, which scripts read.</param>
+/// <param name="Error">Errors, warnings and the summary of a run.</param>
+/// <param name="IsInteractive">Whether <paramref name="Error"/> is a terminal, which enables progress output.</param>
+/// <param name="IsTyped">Whether <paramref name="Input"/> is a terminal.</param>
 internal sealed record CliIo(Stream Input, Stream Output, TextWriter Error, bool IsInteractive, TimeProvider Clock, bool IsTyped = false) : IDisposable
 {
-    /// <summary>Null: <see cref="Output"/> is no terminal that can be drawn on.</summary>
+    /// <summary>Null unless <see cref="Output"/> is a terminal that supports escape sequences.</summary>
     public Screen? Screen { get; init; }
 
     public Palette OutputPalette { get; init; }
@@ -43,7 +43,7 @@ internal sealed record CliIo(Stream Input, Stream Output, TextWriter Error, bool
         };
     }
 
-    /// <summary>A line for people about something that did not stop the command.</summary>
+    /// <summary>Writes a warning to standard error.</summary>
     public Task WarnAsync(string text) => Error.WriteLineAsync($"{ErrorPalette.Paint("warning:", Tone.Warning)} {text}");
 
     public void Dispose()
@@ -52,8 +52,7 @@ internal sealed record CliIo(Stream Input, Stream Output, TextWriter Error, bool
         Output.Dispose();
     }
 
-    /// <summary>The console's stream tells nobody that a pipe's reader has gone: <c>consume --follow | head</c> would never end. A file
-    /// stream does, but moves no offset that a script's next command could go on from, so it is for pipes only.</summary>
+    /// <summary>The console's stream ignores a broken pipe, so <c>consume --follow | head</c> would never end. A file stream reports it, but does not advance the file offset that a script's next command continues from, so it is used for pipes only.</summary>
     private static Stream OutputOfProcess()
     {
         if (OperatingSystem.IsWindows() || !Console.IsOutputRedirected) return Console.OpenStandardOutput();

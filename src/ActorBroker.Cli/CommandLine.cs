@@ -16,18 +16,18 @@ using ActorBroker.Messages.Configuration;
 
 namespace ActorBroker.Cli;
 
-/// <summary>The whole command line: parses, runs, and turns what went wrong into one line and an exit code.</summary>
+/// <summary>Parses and runs the command line, and turns a failure into one line and an exit code.</summary>
 internal static class CommandLine
 {
     public const string Name = "actorbroker";
     public const int Ok = 0;
     public const int Failed = 1;
     public const int WrongUsage = 2;
-    private const int BrokenPipe = 32;   // EPIPE, as an IOException has it on Linux and macOS
+    private const int BrokenPipe = 32;    // EPIPE, an IOException's HResult on Linux and macOS
     private static readonly TimeSpan CleanUpMax = TimeSpan.FromSeconds(10);   // after Ctrl-C, before the process ends anyway
 
-    /// <summary>Runs one command, or shows what there is when none is given. Ctrl-C, or <paramref name="cancellationToken"/>, ends it.</summary>
-    /// <returns>0 done, 1 failed, 2 called wrongly.</returns>
+    /// <summary>Runs one command, or prints the help if none is given. Ctrl-C or <paramref name="cancellationToken"/> cancels it.</summary>
+    /// <returns>0 for success, 1 for failure, 2 for invalid usage.</returns>
     public static async Task<int> RunAsync(IReadOnlyList<string> args, CliIo io, CancellationToken cancellationToken = default)
     {
         var root = Root(io);
@@ -146,7 +146,7 @@ internal static class CommandLine
         TopicsDeleteCommand.Create(io),
     };
 
-    /// <summary>The parser takes an option that it does not know for a name, where one may stand: it would be created, deleted or given rights.</summary>
+    /// <summary>The parser accepts an unknown option as a name argument, which would then be created, deleted or granted permissions.</summary>
     private static string? MistypedOption(ParseResult parsed, IReadOnlyList<string> args)
     {
         var names = parsed.CommandResult.Children
@@ -155,7 +155,7 @@ internal static class CommandLine
         return args.TakeWhile(word => word != "--").Intersect(names).FirstOrDefault(word => word is ['-', '-', ..] or ['-', >= 'A']);
     }
 
-    /// <summary>Says what there is instead, so that a slip is mended without a look at the help.</summary>
+    /// <summary>Describes a usage error, and lists the valid commands or options.</summary>
     private static string WhatIsWrong(ParseResult parsed, string? mistyped)
     {
         var command = parsed.CommandResult.Command;

@@ -1,11 +1,11 @@
 namespace ActorBroker.Cli;
 
-/// <summary>The terminal that the output goes to, where it can be drawn on.</summary>
-/// <param name="Size">In characters, as it is now.</param>
-/// <param name="ReadKey">A key that was pressed and not read yet; null: none. Does not wait.</param>
+/// <summary>The terminal of the output, for full-screen drawing.</summary>
+/// <param name="Size">The current size in characters.</param>
+/// <param name="ReadKey">Returns a pending key press, or null. Does not block.</param>
 internal sealed record Screen(Func<(int Width, int Height)> Size, Func<char?> ReadKey)
 {
-    /// <summary>Whether terminals here obey escape sequences. Windows' old console shows them as text.</summary>
+    /// <summary>Whether the terminal supports escape sequences. The legacy Windows console prints them as text.</summary>
     public static bool AreEscapesObeyed(Func<string, string?> environment) => environment("TERM") is { Length: > 0 } kind
         ? kind != "dumb"
         : !OperatingSystem.IsWindows() || (environment("WT_SESSION") ?? environment("TERM_PROGRAM")) is not null;

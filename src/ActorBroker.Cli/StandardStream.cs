@@ -2,14 +2,13 @@ using System.Runtime.InteropServices;
 
 namespace ActorBroker.Cli;
 
-/// <summary>A program may be started without its standard streams (<c>&lt;&amp;-</c>). On Unix the runtime then gives their numbers to files of its own,
-/// from which a read never comes back.</summary>
+/// <summary>Detects closed standard streams (<c>&lt;&amp;-</c>). On Unix, the runtime then reuses their descriptors for internal files, on which a read blocks forever.</summary>
 internal static partial class StandardStream
 {
     private const int GetFlags = 1;       // F_GETFD, fcntl(2)
     private const int CloseOnExec = 1;    // FD_CLOEXEC
 
-    /// <summary>The program was started with it: what was opened later is not for the next program, and says so.</summary>
+    /// <summary>Whether the descriptor was inherited. One that the runtime opened has close-on-exec set.</summary>
     /// <param name="number">0 input, 1 output, 2 errors.</param>
     public static bool IsOpen(int number) => OperatingSystem.IsWindows() || (FileControl(number, GetFlags) & CloseOnExec) == 0;
 

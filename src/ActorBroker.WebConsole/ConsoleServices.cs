@@ -6,8 +6,8 @@ using ActorBroker.WebConsole.Http;
 
 namespace ActorBroker.WebConsole;
 
-/// <summary>What all requests share. Nothing in it connects or runs before somebody who is let in needs it.</summary>
-/// <remarks>Any thread.</remarks>
+/// <summary>The services that all requests share. None connects or runs until an authenticated request needs it.</summary>
+/// <remarks>Thread-safe.</remarks>
 internal sealed class ConsoleServices : IAsyncDisposable
 {
     private readonly CancellationTokenSource _end = new();
@@ -35,15 +35,15 @@ internal sealed class ConsoleServices : IAsyncDisposable
 
     public HealthChecks Health { get; }
 
-    /// <summary>Each takes a core while it runs, and clients come first.</summary>
+    /// <summary>Limits concurrent searches, because each takes a core and Kafka clients have priority.</summary>
     public Turns Searches { get; } = new("searches", max: 6, userMax: 3);
 
     public ClusterImage Image => Host.Node.Metadata.Current;
 
-    /// <summary>Ends with the node's client.</summary>
+    /// <summary>Disposed with the node's client.</summary>
     public Producer<byte[], byte[]> Producer => _producer.Value;
 
-    /// <summary>The node ends.</summary>
+    /// <summary>Cancelled when the node shuts down.</summary>
     public CancellationToken End { get; }
 
     public async ValueTask DisposeAsync()

@@ -12,7 +12,7 @@ internal sealed class ConsoleSite(ConsoleHost host) : IAsyncDisposable
     private readonly FailedChanges _failures = new(host.Clock);
     private readonly ConsoleServices _services = new(host);
 
-    /// <summary>Pages hold no data, and are for everybody.</summary>
+    /// <summary>Pages hold no data, so they need no authentication.</summary>
     public Task ShowPageAsync(HttpContext context) => _pages.AnswerAsync(context);
 
     /// <inheritdoc cref="Logins.UserOf"/>
@@ -34,7 +34,7 @@ internal sealed class ConsoleSite(ConsoleHost host) : IAsyncDisposable
         await (route.IsChange ? ChangeAsync(route, call) : route.AnswerAsync(call));
     }
 
-    /// <summary>The caller's name is taken down first: the node's own client does the work, and the node may end during it.</summary>
+    /// <summary>Audits the change before it is made: the node's client makes it under another name, and the node may stop meanwhile.</summary>
     private async Task ChangeAsync(Route route, Call call)
     {
         if (host.Node.Clients.Audit is not null && call.Caller.BoundUser is { } user && _failures.AreTooMany(user))

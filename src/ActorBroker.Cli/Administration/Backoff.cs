@@ -2,9 +2,8 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Cli.Administration;
 
-/// <summary>Waits between attempts, longer each time, until a budget is used up.</summary>
-/// <param name="clock">The time.</param>
-/// <param name="budget">For all attempts; <see cref="Timeout.InfiniteTimeSpan"/>: without end.</param>
+/// <summary>Exponential backoff between attempts, within a time budget.</summary>
+/// <param name="budget">The total time for all attempts, or <see cref="Timeout.InfiniteTimeSpan"/>.</param>
 internal sealed class Backoff(TimeProvider clock, TimeSpan budget)
 {
     private static readonly BackoffSettings Pauses = new(TimeSpan.FromMilliseconds(20), TimeSpan.FromSeconds(1));

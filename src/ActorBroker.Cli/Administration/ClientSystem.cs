@@ -6,10 +6,10 @@ using Akka.Configuration;
 
 namespace ActorBroker.Cli.Administration;
 
-/// <summary>The actor system of <see cref="BrokerClient"/>, for the commands that move records.</summary>
+/// <summary>The actor system of <see cref="BrokerClient"/>, for the commands that produce or consume records.</summary>
 internal static class ClientSystem
 {
-    /// <summary>Begins it beside what the caller does. Nobody reads its log.</summary>
+    /// <summary>Starts the system in the background, with logging off.</summary>
     public static async Task<BrokerClient> StartAsync(AdminOptions options)
     {
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);

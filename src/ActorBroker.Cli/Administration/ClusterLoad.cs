@@ -3,11 +3,11 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Cli.Administration;
 
-/// <summary>The cluster in numbers, at one moment. Nodes of ActorBroker tell theirs in one answer each; other brokers are asked for offsets, and tell no bytes.</summary>
-/// <param name="Figures">Of the nodes that have told them.</param>
-/// <param name="Silent">Nodes that are not offline and have not answered, with why.</param>
-/// <param name="Ends">Of partitions, as far as known: of all that have a leader where there are no figures, else at least of those that groups read.</param>
-/// <param name="Timestamp">Of the clock, when the numbers came.</param>
+/// <summary>A snapshot of the cluster's metrics. ActorBroker nodes report theirs in one response each; other brokers provide only offsets.</summary>
+/// <param name="Figures">The metrics of the nodes that reported them.</param>
+/// <param name="Silent">The nodes that are not offline but did not respond, with the error.</param>
+/// <param name="Ends">The known end offsets: of all partitions with a leader if there are no metrics, otherwise at least of those that groups read.</param>
+/// <param name="Timestamp">The clock's timestamp when the metrics arrived.</param>
 internal sealed record ClusterLoad(
     ClusterState State,
     IReadOnlyDictionary<NodeId, NodeFigures> Figures,
@@ -19,13 +19,13 @@ internal sealed record ClusterLoad(
 {
     private const int GroupsAtOnce = 16;
 
-    /// <summary>Records that a group has not come to; null: the partition's end is not known.</summary>
+    /// <summary>The consumer lag in records, or null if the partition's end offset is unknown.</summary>
     public long? LagOf(PositionFigures position) => Ends.TryGetValue(position.Partition, out var end) ? Math.Max(0, end - position.Offset) : null;
 
-    /// <summary>Nodes that the cluster misses, or that do not answer: without a majority nobody misses any.</summary>
+    /// <summary>Nodes that are offline or do not respond. Without a quorum, the metadata marks no node as offline.</summary>
     public IEnumerable<NodeId> Absent => State.Cluster.Nodes.Where(node => node.IsFenced || Silent.ContainsKey(node.Id)).Select(node => node.Id);
 
-    /// <summary>Partitions whose leader can be asked.</summary>
+    /// <summary>The partitions whose leader responds.</summary>
     public HashSet<TopicPartition> Reachable() => Reachable(State, Silent);
 
     public static async Task<ClusterLoad> ReadAsync(BrokerAdmin admin, CancellationToken ct)
@@ -53,7 +53,7 @@ internal sealed record ClusterLoad(
         return new ClusterLoad(state, figures, silent, ends, positions, groups, timestamp);
     }
 
-    /// <summary>For one node, 5 s as a rule: who looks may do so because a node does not answer.</summary>
+    /// <summary>The timeout per node, 5 s by default. It is short because the operator may be investigating an unresponsive node.</summary>
     private static TimeSpan PatienceOf(BrokerAdmin admin) => TimeSpan.FromSeconds(Math.Max(1, admin.Options.RequestTimeout.TotalSeconds / 6));
 
     private static HashSet<TopicPartition> Reachable(ClusterState state, IReadOnlyDictionary<NodeId, string> silent) =>

@@ -3,8 +3,8 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Cli.Administration;
 
-/// <summary>The cluster as its nodes tell it, gathered by a few questions one after the other.</summary>
-/// <param name="Topics">By name, internal ones too.</param>
+/// <summary>The cluster's metadata, gathered by several consecutive requests.</summary>
+/// <param name="Topics">Sorted by name, including internal topics.</param>
 internal sealed record ClusterState(ClusterDescription Cluster, IReadOnlyList<TopicDescription> Topics, IReadOnlyList<PartitionMove> Moves, IReadOnlySet<NodeId> Draining)
 {
     private const string LostTopicsSetting = "node.lost.topics";
@@ -17,23 +17,23 @@ internal sealed record ClusterState(ClusterDescription Cluster, IReadOnlyList<To
 
     public int PartitionCount => Topics.Sum(topic => topic.Partitions.Length);
 
-    /// <summary>Null: it has none.</summary>
+    /// <summary>The cluster id, or null if it has none.</summary>
     public string? Id => Cluster.ClusterId.Length == 0 ? null : Cluster.ClusterId;
 
     public IEnumerable<(TopicDescription Topic, PartitionDescription Partition)> Partitions =>
         Topics.SelectMany(topic => topic.Partitions, (topic, partition) => (topic, partition));
 
-    /// <summary>Partitions that nobody serves now.</summary>
+    /// <summary>Partitions without a leader.</summary>
     public IEnumerable<(TopicDescription Topic, PartitionDescription Partition)> Offline => Partitions.Where(each => each.Partition.Leader == NodeId.None);
 
-    /// <summary>Partitions that are served, and lack a replica that has all of them.</summary>
+    /// <summary>Partitions that have a leader and a replica outside the ISR.</summary>
     public IEnumerable<(TopicDescription Topic, PartitionDescription Partition)> UnderReplicated =>
         Partitions.Where(each => each.Partition.Leader != NodeId.None && each.Partition.InSync.Length < each.Partition.Replicas.Length);
 
-    /// <summary>Partitions that nobody else has when their node is lost.</summary>
+    /// <summary>Partitions with replication factor 1.</summary>
     public IEnumerable<(TopicDescription Topic, PartitionDescription Partition)> SingleReplicas => Partitions.Where(each => each.Partition.Replicas.Length == 1);
 
-    /// <summary>Partitions that shall have more replicas, and are on every node that could take one.</summary>
+    /// <summary>Partitions that should have more replicas, but are already on every usable node.</summary>
     public IEnumerable<(TopicDescription Topic, PartitionDescription Partition)> LackingNodes
     {
         get
@@ -43,12 +43,12 @@ internal sealed record ClusterState(ClusterDescription Cluster, IReadOnlyList<To
         }
     }
 
-    /// <summary>Those that can be given partitions.</summary>
+    /// <summary>The nodes that can receive partitions.</summary>
     public IEnumerable<NodeId> UsableNodes => Cluster.Nodes.Where(node => !node.IsFenced && !Draining.Contains(node.Id)).Select(node => node.Id);
 
     public static Task<ClusterState> ReadAsync(BrokerAdmin admin, CancellationToken cancellationToken) => ReadAsync(admin, isPartEnough: false, cancellationToken);
 
-    /// <param name="isPartEnough">Moves and drains are left out for who may not see them.</param>
+    /// <param name="isPartEnough">Omits reassignments and draining nodes, instead of failing, if they cannot be read.</param>
     public static async Task<ClusterState> ReadAsync(BrokerAdmin admin, bool isPartEnough, CancellationToken cancellationToken)
     {
         var topics = await admin.ListTopicsAsync(withInternal: true, ct: cancellationToken);

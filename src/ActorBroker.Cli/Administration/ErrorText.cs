@@ -5,7 +5,7 @@ using ActorBroker.Kafka;
 
 namespace ActorBroker.Cli.Administration;
 
-/// <summary>Words for the protocol's error codes.</summary>
+/// <summary>Turns errors into messages for the user.</summary>
 internal static class ErrorText
 {
     /// <summary>What went wrong, in one line that says what to do.</summary>
@@ -37,14 +37,14 @@ internal static class ErrorText
     /// <param name="reason">See <see cref="BrokerException.Reason"/>.</param>
     public static string OfReason(string reason) => Refusal.Parse(reason) is { } error ? Of(error.Code, error.Message) : reason;
 
-    /// <summary>The broker's own sentence if it sent one, else ours, with the code's protocol name behind it.</summary>
+    /// <summary>The broker's message, or a default one, followed by the error code's protocol name.</summary>
     public static string Of(ErrorCode error, string? detail = null)
     {
         var text = string.IsNullOrWhiteSpace(detail) ? Sentence(error) : detail.ReplaceLineEndings(" ").TrimEnd('.');
         return text is null ? NameOf(error) : $"{text} ({NameOf(error)})";
     }
 
-    /// <summary><c>NOT_LEADER_OR_FOLLOWER</c>, as the protocol's documents write it; the number for a code of a newer broker.</summary>
+    /// <summary>The name in the protocol specification, such as <c>NOT_LEADER_OR_FOLLOWER</c>, or the number of an unknown code.</summary>
     public static string NameOf(ErrorCode error) =>
         Enum.IsDefined(error) ? JsonNamingPolicy.SnakeCaseUpper.ConvertName(error.ToString()) : $"error code {(short)error}";
 
@@ -54,7 +54,7 @@ internal static class ErrorText
             ? ". Connectors also need Alter on the cluster"
             : "";
 
-    /// <summary>The client's sentences begin with a word of their own, and something follows them.</summary>
+    /// <summary>Turns a sentence of the client into a clause: lower-case first letter, no final period.</summary>
     private static string Begin(string sentence) => $"{char.ToLowerInvariant(sentence[0])}{sentence.AsSpan(1).TrimEnd('.')}";
 
     private static string? Sentence(ErrorCode error) => error switch

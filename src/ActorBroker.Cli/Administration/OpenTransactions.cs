@@ -5,8 +5,8 @@ using ActorBroker.Messages;
 namespace ActorBroker.Cli.Administration;
 
 /// <summary>Transactions that are open in partitions.</summary>
-/// <param name="Count">All of them.</param>
-/// <param name="Hanging">Those whose producer has no transaction under way at a coordinator, or one without the partition.</param>
+/// <param name="Count">The number of open transactions.</param>
+/// <param name="Hanging">Those for which no coordinator has an ongoing transaction that includes the partition.</param>
 internal sealed record OpenTransactions(int Count, IReadOnlyList<ActiveProducer> Hanging)
 {
     public static async Task<OpenTransactions> ReadAsync(BrokerAdmin admin, TopicPartition[] partitions, CancellationToken ct)
@@ -21,7 +21,7 @@ internal sealed record OpenTransactions(int Count, IReadOnlyList<ActiveProducer>
             foreach (var partition in described?.Partitions ?? []) coordinated.Add((transaction.ProducerId, partition));
         }
 
-        // One that has ended between the questions is unknown to its coordinator, too.
+        // A transaction that ended between the requests is also unknown to its coordinator, so check again.
         ActiveProducer[] suspects = [.. open.Where(producer => !coordinated.Contains((producer.ProducerId, producer.Partition)))];
         var still = suspects.Length == 0 ? [] : (await OpenAsync()).Select(IdentityOf).ToHashSet();
         return new OpenTransactions(open.Length, [.. suspects.Where(producer => still.Contains(IdentityOf(producer)))]);

@@ -5,7 +5,7 @@ namespace ActorBroker.Cli.Administration;
 /// <summary>Requests whose response the caller can do without.</summary>
 internal static class OptionalAnswers
 {
-    /// <summary>The answer; null where the broker does not know the question.</summary>
+    /// <summary>Returns the response, or null if the broker does not support the request.</summary>
     public static async Task<T?> IfServedAsync<T>(this Task<T> answer)
         where T : class
     {
@@ -19,7 +19,7 @@ internal static class OptionalAnswers
         }
     }
 
-    /// <summary>The answer; null where there is none, for who shows what can be known.</summary>
+    /// <summary>Returns the response, or null on any broker error, for callers that show partial results.</summary>
     public static async Task<T?> OrNothingAsync<T>(this Task<T> answer)
         where T : class?
     {

@@ -3,10 +3,10 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Cli.Administration;
 
-/// <summary>What commands ask about one topic.</summary>
+/// <summary>Admin requests about one topic that several commands share.</summary>
 internal static class Questions
 {
-    /// <summary>For partitions to say where they begin and end. Who looks at a topic may do so because one of them does not answer.</summary>
+    /// <summary>The timeout for ListOffsets. It is short because the operator may be investigating an unresponsive partition.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
 
     /// <exception cref="CliException">There is no such topic.</exception>
@@ -38,7 +38,7 @@ internal static class Questions
             + $"{admin.Options.RequestTimeout.TotalSeconds} s, or it was deleted meanwhile: see `actorbroker topics describe {name}`");
     }
 
-    /// <summary>Offsets by partition; −1 where every record is older than the time that was asked for.</summary>
+    /// <summary>Offsets by partition; −1 where every record is older than the requested time.</summary>
     public static async Task<IReadOnlyDictionary<int, long>> OffsetsAsync(
         this BrokerAdmin admin, string topic, IEnumerable<int> partitions, OffsetSpec spec, CancellationToken cancellationToken, TimeSpan? timeout = null)
     {
@@ -46,7 +46,7 @@ internal static class Questions
         return found.ToDictionary(each => each.Key.Partition, each => each.Value.Offset.Value);
     }
 
-    /// <summary>Offsets of those partitions that answer.</summary>
+    /// <summary>The offsets of those partitions that respond in time.</summary>
     public static async Task<IReadOnlyDictionary<int, long>> AnsweredOffsetsAsync(
         this BrokerAdmin admin, string topic, int[] partitions, OffsetSpec spec, CancellationToken cancellationToken)
     {
@@ -76,7 +76,7 @@ internal static class Questions
         }
     }
 
-    /// <summary>The user lacks the right for it. Lists do not tell that from what is not there.</summary>
+    /// <summary>Whether the request fails authorization. Listings do not distinguish unauthorized resources from missing ones.</summary>
     public static async Task<bool> IsNotAllowedAsync(this Task answer)
     {
         try
@@ -90,14 +90,14 @@ internal static class Questions
         }
     }
 
-    /// <summary>A partition that the caller has named.</summary>
+    /// <summary>Validates a partition number that the user gave.</summary>
     /// <exception cref="UsageException">The topic does not have it.</exception>
     public static int Require(this TopicDescription topic, long partition) => partition < topic.Partitions.Length ? (int)partition
         : throw new UsageException($"topic '{topic.Name}' has no partition {partition}: it has 0 to {topic.Partitions.Length - 1}");
 
     public static IEnumerable<int> Numbers(this TopicDescription topic) => topic.Partitions.Select(partition => partition.Number);
 
-    /// <summary>Those that have a leader, who may answer.</summary>
+    /// <summary>The numbers of the partitions that have a leader.</summary>
     public static IEnumerable<int> Led(this TopicDescription topic) => topic.Partitions.Where(partition => partition.Leader != NodeId.None).Select(partition => partition.Number);
 
     public static int ReplicationFactor(this TopicDescription topic) => topic.Partitions is [var first, ..] ? first.Replicas.Length : 0;

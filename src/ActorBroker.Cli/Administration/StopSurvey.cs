@@ -11,8 +11,7 @@ internal sealed record StopSurvey(IReadOnlyList<StopObstacle> Obstacles, bool Ha
     private const string MinInSync = "min.insync.replicas";
     private static readonly TimeSpan NodeTimeout = TimeSpan.FromSeconds(3);
 
-    /// <remarks>Every node is asked for its own view. A node that has just died is in every ISR until it is missed, and one that has just
-    /// restarted may be the first to know that it has left them.</remarks>
+    /// <remarks>Every node is asked for its own view. A node that has just died stays in every ISR until its failure is detected, and one that has just restarted may be the first to know that it has left them.</remarks>
     public static async Task<StopSurvey> TakeAsync(BrokerAdmin admin, NodeId node, CancellationToken ct)
     {
         var state = await ClusterState.ReadAsync(admin, ct);

@@ -6,17 +6,14 @@ namespace ActorBroker.Cli.Backup;
 
 /// <summary>The folder of a backup, or its prefix in an object store.</summary>
 /// <remarks><code>
-/// backup.json                                     what there is: topics, settings, files with their checksums, positions of groups
+/// backup.json                                     the catalog: topics, settings, files with their checksums, committed offsets
 /// topics/orders@1/0/00000000000000000000.log      record batches of partition 0 of the first topic named orders
-/// topics/orders@1/0/00000000000005242880.log      those from the cluster's offset 5242880 on
-/// topics/stock@1/0@7/00000000000000000000.log     partition 0 of a compacted topic, the seventh copy of it; older ones are deleted once backup.json names this one
-/// restore-CLUSTER.json                            how far a restore into that cluster has come
-/// in-use                                          held by the command that works with the folder
+/// topics/orders@1/0/00000000000005242880.log      the batches from source offset 5242880 on
+/// topics/stock@1/0@7/00000000000000000000.log     the seventh copy of a compacted partition; it replaces the older ones
+/// restore-CLUSTER.json                            the progress of a restore into that cluster
+/// in-use                                          the lock of the command that uses the folder
 /// </code>
-/// A <c>.log</c> file is what Kafka's segment files are: record batches (magic 2) back to back, as the cluster had them, with their offsets
-/// and CRCs; tools that dump such files read it. Markers, and records of aborted transactions, are left out. <c>backup.json</c> says how many bytes of
-/// a file it speaks for. What is behind them is of a backup that was killed: whole batches count, and a half-written one is cut off by the next backup.
-/// Both kinds of JSON files end with the checksum of what is before it. Any copy of the folder is a backup.</remarks>
+/// A <c>.log</c> file has the format of a Kafka segment: record batches (magic 2) back to back, with their original offsets and CRCs, so log dump tools can read it. Transaction markers and aborted records are left out. <c>backup.json</c> records each file's length. Data beyond that length comes from a killed backup: whole batches are kept, and the next backup truncates a partial one. The JSON files end with a checksum of their content. Any copy of the folder is a valid backup.</remarks>
 internal sealed class BackupFolder : IDisposable
 {
     private const string CatalogName = "backup.json";
@@ -30,16 +27,16 @@ internal sealed class BackupFolder : IDisposable
 
     public string Path => $"{Root}";
 
-    /// <summary>Null: nothing was backed up here yet.</summary>
+    /// <summary>Null before the first backup.</summary>
     public BackupCatalog? Catalog { get; set; }
 
     /// <param name="store">Null if <paramref name="place"/> is a directory.</param>
     public static BackupPath RootOf(string place, IObjectStore? store, TimeProvider clock) =>
         store is null ? new DiskPath(place) : new BackupBucket(store, clock).Open();
 
-    /// <summary>For writing: nobody else may have it then.</summary>
-    /// <param name="mayBeNew">It is made if it is not there.</param>
-    /// <exception cref="CliException">It cannot be written, another command works with it, or it is no backup.</exception>
+    /// <summary>Opens the folder for writing, under an exclusive lock.</summary>
+    /// <param name="mayBeNew">Creates the folder if it does not exist.</param>
+    /// <exception cref="CliException">The folder is not writable, is locked by another command, or is not a backup.</exception>
     public static BackupFolder Claim(BackupPath path, bool mayBeNew)
     {
         if (!mayBeNew) Require(path);
@@ -65,7 +62,7 @@ internal sealed class BackupFolder : IDisposable
         }
     }
 
-    /// <summary>For reading.</summary>
+    /// <summary>Opens the folder for reading.</summary>
     /// <exception cref="CliException">There is no backup.</exception>
     public static BackupFolder Open(BackupPath path)
     {
@@ -84,7 +81,7 @@ internal sealed class BackupFolder : IDisposable
     public BackupPath StateOf(string cluster) =>
         Root / $"restore-{string.Concat(cluster.Select(each => char.IsAsciiLetterOrDigit(each) || each == '-' ? each : '_'))}.json";
 
-    /// <summary>Writes the catalog. What it speaks for must be on the disk.</summary>
+    /// <summary>Writes the catalog. The data that it describes must already be durable.</summary>
     public void Save() => CheckedJson.Write(Root / CatalogName, Catalog!, BackupJson.Default.BackupCatalog);
 
     /// <summary>Deletes copies of partitions that the catalog does not name: a backup was killed before it had finished or replaced them.</summary>
@@ -104,7 +101,7 @@ internal sealed class BackupFolder : IDisposable
 
     public void Dispose() => _lock?.Dispose();
 
-    /// <summary>Makes the folder, and leaves nothing in one that is somebody else's.</summary>
+    /// <summary>Creates the folder, and refuses one with unrelated files before anything is written to it.</summary>
     private static void Prepare(BackupPath path)
     {
         if (path is DiskPath { Text: "" }) throw new UsageException("FOLDER is empty: name one");
@@ -127,7 +124,7 @@ internal sealed class BackupFolder : IDisposable
         }
     }
 
-    /// <summary>Left by a backup that was killed before it had begun.</summary>
+    /// <summary>Whether a backup that was killed before its first catalog write may have left this file.</summary>
     private static bool IsOurs(string name) => name == LockName || name.StartsWith(CatalogName, StringComparison.Ordinal);
 
     private static BackupCatalog? ReadCatalog(BackupPath path)

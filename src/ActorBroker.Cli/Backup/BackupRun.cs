@@ -5,26 +5,25 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Cli.Backup;
 
-/// <summary>One backup: takes into a folder what the cluster has and the folder has not. Partitions that are compacted, and have something new, are copied anew:
-/// what is new does not tell which older keys are gone. The copy from before is deleted when the new one is complete, and was read again.</summary>
-/// <param name="admin">Waits for brokers that are away for a moment.</param>
-/// <param name="folder">Claimed.</param>
-/// <param name="patience">How long a broker may have nothing where there should be records.</param>
+/// <summary>One incremental backup. A compacted partition with new records is recopied in full, because the new records do not show which older keys were deleted. The previous copy is deleted once the new one is complete and verified.</summary>
+/// <param name="admin">Retries while brokers are briefly unavailable.</param>
+/// <param name="folder">Locked for writing.</param>
+/// <param name="patience">How long to retry when a broker returns no records where there should be some.</param>
 /// <param name="fileBytesMax">A new file of batches begins at this size.</param>
 internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io, TimeSpan patience, long fileBytesMax = BackupRun.FileBytes)
 {
-    /// <summary>Small enough to be copied again when it is damaged, and deleted when the cluster has deleted its records.</summary>
+    /// <summary>Small, because a file is the unit of pruning and of recopying after damage.</summary>
     public const long FileBytes = 256 * ByteSizes.MiB;
 
     private const int ReadBytes = 4 * ByteSizes.MiB;
     private static readonly TimeSpan SavePause = TimeSpan.FromSeconds(10);
 
-    /// <summary>A new leader may not know at once how far its partition is committed.</summary>
+    /// <summary>A new leader may not know its high watermark at once.</summary>
     private static readonly TimeSpan NewLeaderWithin = TimeSpan.FromSeconds(5);
 
     private readonly Lock _gate = new();
 
-    /// <summary>Folders of copies that the catalog names until it is saved.</summary>
+    /// <summary>The folders of replaced copies. The stored catalog refers to them until it is saved again.</summary>
     private readonly List<BackupPath> _replaced = [];
     private readonly SortedSet<string> _unreadable = new(StringComparer.Ordinal);
     private long _savedAt = io.Clock.GetTimestamp();
@@ -34,10 +33,10 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
     /// <summary>What was copied.</summary>
     public CopyProgress Progress { get; private set; } = new(io, 0);
 
-    /// <summary>Topics that were left out for want of a leader. With any, the backup counts as not finished, and nothing is pruned.</summary>
+    /// <summary>Topics skipped because a partition has no leader. With any, the backup is unfinished, and nothing is pruned.</summary>
     public IReadOnlyList<string> Offline { get; private set; } = [];
 
-    /// <summary>Topics of the folder that were left out since the user may not describe them. With any, the backup counts as not finished.</summary>
+    /// <summary>Topics in the folder that were skipped because the user may not describe them. With any, the backup is unfinished.</summary>
     public IReadOnlyList<string> Hidden { get; private set; } = [];
 
     /// <summary>Topics that the user may describe but not read. With any, the backup is not finished, and nothing is pruned.</summary>
@@ -46,9 +45,9 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
     /// <summary>False if the cluster does not serve its pending delayed records.</summary>
     public bool HasDelayed { get; private set; }
 
-    /// <summary>Comes back when the folder has all that was committed when the backup began, but for what is <see cref="Offline"/> or <see cref="Hidden"/>.</summary>
-    /// <param name="mustPrune">What the cluster has no longer is deleted from the folder, of the topics that are chosen.</param>
-    /// <returns>The entries of the topics that it was about.</returns>
+    /// <summary>Copies everything that was committed when the backup began, except <see cref="Offline"/> and <see cref="Hidden"/> topics.</summary>
+    /// <param name="mustPrune">Deletes from the selected topics' backup what the cluster no longer has.</param>
+    /// <returns>The catalog entries of the copied topics.</returns>
     public async Task<IReadOnlyList<BackedUpTopic>> RunAsync(NameFilter topics, NameFilter groups, bool mustPrune, CancellationToken cancellationToken)
     {
         string[] former = mustPrune && folder.Catalog is { } earlier ? [.. earlier.Topics.Select(topic => topic.Name)] : [];
@@ -122,7 +121,7 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
         && found.Led().ToArray() is [var partition, ..]
         && await new PartitionBatches(admin, new(topic.Name, partition)).ReadAsync(Offset.Zero, 1, ct: cancellationToken).IsNotAllowedAsync();
 
-    /// <summary>Who deletes a topic's folder has no more use for what was in it, or wants it copied anew.</summary>
+    /// <summary>Drops the topics whose folder the operator has deleted. Those that still exist in the cluster are copied again.</summary>
     private void DropDeleted(BackupCatalog catalog)
     {
         var withFiles = catalog.Topics.Where(topic => topic.Partitions.Exists(partition => partition.Files.Count > 0));
@@ -213,7 +212,7 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
         }
     }
 
-    /// <returns>False: the topic is gone, or may not be read.</returns>
+    /// <returns>False if the topic was deleted or may not be read.</returns>
     private async Task<bool> CopyAsync(Part part, CancellationToken cancellationToken)
     {
         using var writer = new PartitionWriter(folder.FolderOf(part.Topic, part.Number, part.Has.Copies), part.Has, fileBytesMax);
@@ -224,7 +223,7 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
             while (part.Has.End < part.End)
             {
                 var slice = await reading;
-                if (slice.Next.Value < part.End) reading = ReadAsync(batches, part, slice.Next.Value, cancellationToken);    // while this one is written
+                if (slice.Next.Value < part.End) reading = ReadAsync(batches, part, slice.Next.Value, cancellationToken);    // overlaps with the write
                 var (records, bytes) = await writer.WriteAsync(slice.Pieces, part.End, cancellationToken);
                 part.Has.End = Math.Min(part.End, slice.Next.Value);
                 Progress.Add(records, bytes);
@@ -253,7 +252,7 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
         }
     }
 
-    /// <summary>What there is from an offset on, at least one; the end of the partition if the cluster has deleted all before it.</summary>
+    /// <summary>Reads batches from an offset, skipping deleted records. The slice is empty if all records up to the end were deleted.</summary>
     private async Task<BatchSlice> ReadAsync(PartitionBatches batches, Part part, long from, CancellationToken cancellationToken)
     {
         for (var again = new Backoff(io.Clock, patience); from < part.End;)
@@ -286,7 +285,7 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
     private void TellDeleted(Part part, long from, long to) =>
         Tell($"{part.Name}: offsets {from} to {to - 1} are not in the backup: the cluster deleted them before they were copied");
 
-    /// <summary>Puts into the catalog what is on the disk, and writes the catalog now and then: after a kill what it does not know is read again.</summary>
+    /// <summary>Records the durable progress in the catalog, and saves it periodically. After a kill, newer data is rescanned.</summary>
     private void Keep(Part part)
     {
         lock (_gate)
@@ -296,7 +295,7 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
         }
     }
 
-    /// <summary>Writes the catalog, and then deletes what it names no longer.</summary>
+    /// <summary>Writes the catalog, and then deletes the replaced copies.</summary>
     private void Save()
     {
         folder.Save();
@@ -307,7 +306,7 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
 
     private void Tell(string line) => Progress.Tell(line);
 
-    /// <summary>A partition, and what the cluster had of it when the backup began.</summary>
+    /// <summary>A partition to copy, with its offset range when the backup began.</summary>
     private sealed class Part
     {
         public Part(BackedUpTopic topic, int number, SourceTopic source)
@@ -330,10 +329,10 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, CliIo io
 
         public long End { get; }
 
-        /// <summary>It is copied from its beginning, into a folder of its own, and the catalog learns of that when it is complete.</summary>
+        /// <summary>The partition is recopied in full into a new folder, which enters the catalog only when it is complete.</summary>
         public bool IsAnew { get; }
 
-        /// <summary>What the folder has of it, and the catalog perhaps not yet.</summary>
+        /// <summary>What the folder holds of the partition. It may be ahead of the catalog.</summary>
         public BackedUpPartition Has { get; }
     }
 }

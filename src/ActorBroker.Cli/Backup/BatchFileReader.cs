@@ -3,7 +3,7 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Cli.Backup;
 
-/// <summary>Reads the batches of one file, one after the other, and checks their CRC. Holds as much as the largest batch needs.</summary>
+/// <summary>Reads the batches of one file in order, and checks their CRCs. The buffer grows to fit the largest batch.</summary>
 internal sealed class BatchFileReader : IDisposable
 {
     private const int ReadBytes = 4 * ByteSizes.MiB;
@@ -13,7 +13,7 @@ internal sealed class BatchFileReader : IDisposable
     private int _start;
     private int _end;
 
-    /// <param name="from">Where a batch begins.</param>
+    /// <param name="from">The file position of a batch.</param>
     public BatchFileReader(BackupPath path, long from = 0)
     {
         _file = path.OpenRead();
@@ -21,16 +21,16 @@ internal sealed class BatchFileReader : IDisposable
         _file.Position = Position = from;
     }
 
-    /// <summary>Behind the last batch, in bytes.</summary>
+    /// <summary>The file position after the current batch.</summary>
     public long Position { get; private set; }
 
-    /// <summary>The last batch; valid until the next is read.</summary>
+    /// <summary>The current batch; valid until the next one is read.</summary>
     public ReadOnlyMemory<byte> Current { get; private set; }
 
     /// <summary>Why there is no further batch: <see cref="BatchError.None"/> at the end of the file, <see cref="BatchError.Incomplete"/> where it ends within one.</summary>
     public BatchError Error { get; private set; }
 
-    /// <returns>False: there is none, or it is damaged.</returns>
+    /// <returns>False at the end of the file, or if the next batch is damaged.</returns>
     public async ValueTask<bool> NextAsync(CancellationToken cancellationToken)
     {
         while (Error == BatchError.None && Position < _length)
@@ -62,7 +62,7 @@ internal sealed class BatchFileReader : IDisposable
         _buffer = [];
     }
 
-    /// <summary>Bytes that the next batch has, as far as that is known.</summary>
+    /// <summary>The size of the next batch, or of a header if that is not buffered yet.</summary>
     private int Wanted() => BatchView.ReadHeader(_buffer.AsSpan(_start.._end), int.MaxValue, out var batch) == BatchError.None ? batch.SizeInBytes : BatchView.HeaderBytes;
 
     private async ValueTask ReadAsync(int there, CancellationToken cancellationToken)

@@ -3,15 +3,14 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Cli.Backup;
 
-/// <summary>Brings a catalog up to what the cluster has now, before records are copied. Nothing that was backed up is forgotten here: a topic that the cluster
-/// has no longer, or has anew, keeps its entry and its folder.</summary>
-/// <param name="tell">Is told, in a line each, what the user might not expect.</param>
+/// <summary>Updates a catalog from the cluster's metadata before records are copied. A deleted or recreated topic keeps its entry and its folder.</summary>
+/// <param name="tell">Receives notices for the user, one line each.</param>
 internal sealed class CatalogUpdate(BackupCatalog catalog, DateTimeOffset now, Action<string> tell)
 {
-    /// <summary>Stays as it is.</summary>
+    /// <summary>Topics and groups that are left unchanged.</summary>
     public HiddenNames Hidden { get; init; } = new(new HashSet<string>(), new HashSet<string>());
 
-    /// <summary>Whether an entry that was left goes when this backup ends.</summary>
+    /// <summary>Whether a retired entry will be pruned at the end of this backup.</summary>
     public Predicate<BackedUpTopic> IsPruned { get; init; } = _ => false;
 
     /// <summary>The entry of each topic that is to be copied.</summary>
@@ -25,10 +24,10 @@ internal sealed class CatalogUpdate(BackupCatalog catalog, DateTimeOffset now, A
         return [.. cluster.Topics.Select(source => (source, EntryOf(source)))];
     }
 
-    /// <summary>A partition ends before what was copied of it. Where a new leader has just begun that may pass.</summary>
+    /// <summary>Whether a partition ends before its backed-up end. That can be temporary after a leader election.</summary>
     public bool IsShorter(SourceCluster cluster) => cluster.Topics.Any(source => LiveEntry(source.Name) is { } entry && entry.Id == source.Id && Shorter(entry, source) is not null);
 
-    /// <summary>Takes over the positions of groups in the topics that were copied. Those in other topics stay as they are.</summary>
+    /// <summary>Stores the committed offsets for the copied topics. Those for other topics are unchanged.</summary>
     public void Groups(IReadOnlyDictionary<string, IReadOnlyDictionary<TopicPartition, CommittedOffset>> positions, IReadOnlyCollection<BackedUpTopic> copied, NameFilter chosen)
     {
         var folders = copied.ToDictionary(topic => topic.Name, topic => topic.Folder, StringComparer.Ordinal);
@@ -55,7 +54,7 @@ internal sealed class CatalogUpdate(BackupCatalog catalog, DateTimeOffset now, A
 
     private BackedUpTopic? LiveEntry(string name) => catalog.Topics.Find(topic => topic.Gone is null && topic.Name == name);
 
-    /// <summary>The same topic, which a broker had not told of the last time.</summary>
+    /// <summary>Revives the entry of a topic that was only missing from a broker's metadata at an earlier backup.</summary>
     private BackedUpTopic? Returned(SourceTopic source)
     {
         var entry = catalog.Topics.FindLast(topic => topic.Name == source.Name && topic.Id == source.Id && source.Id != Guid.Empty);
@@ -91,7 +90,7 @@ internal sealed class CatalogUpdate(BackupCatalog catalog, DateTimeOffset now, A
         return entry;
     }
 
-    /// <returns>A partition that ends before what was copied of it; null: none does.</returns>
+    /// <returns>A partition that ends before its backed-up end, or null.</returns>
     private static int? Shorter(BackedUpTopic entry, SourceTopic source)
     {
         for (var partition = 0; partition < entry.Partitions.Count; partition++)

@@ -6,13 +6,13 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Cli.Backup;
 
-/// <summary>Small files of JSON that say themselves whether they are whole: the last member, <c>crc32c</c>, is the checksum of all bytes before it.</summary>
+/// <summary>Small JSON files whose last member, <c>crc32c</c>, is the checksum of all bytes before it.</summary>
 internal static class CheckedJson
 {
     private const string End = "\n}\n";
     private const string Checksum = ",\n  \"crc32c\": \"";
 
-    /// <summary>Replaces the file at once: whoever reads it, also after a loss of power, finds the old content or the new one.</summary>
+    /// <summary>Replaces the file atomically: a reader finds the old or the new content, even after a power failure.</summary>
     public static void Write<T>(BackupPath path, T value, JsonTypeInfo<T> type, bool isPrivate = false)
     {
         var body = JsonSerializer.Serialize(value, type).ReplaceLineEndings("\n")[..^"\n}".Length];
@@ -20,8 +20,8 @@ internal static class CheckedJson
         path.Replace(Encoding.UTF8.GetBytes(text), isPrivate);
     }
 
-    /// <returns>Null: there is no such file.</returns>
-    /// <exception cref="CliException">It is damaged, or somebody has changed it.</exception>
+    /// <returns>Null if the file does not exist.</returns>
+    /// <exception cref="CliException">The file is damaged or was edited.</exception>
     public static T? Read<T>(BackupPath path, JsonTypeInfo<T> type)
         where T : class
     {

@@ -2,9 +2,9 @@ using ActorBroker.Cli.Output;
 
 namespace ActorBroker.Cli.Backup;
 
-/// <summary>Counts what is copied, and shows it on the error stream while a person watches.</summary>
-/// <remarks>Any thread.</remarks>
-/// <param name="recordsTotal">As far as it is known; a part of them may not exist any more.</param>
+/// <summary>Counts the copied records and bytes, and shows the progress on standard error if that is a terminal.</summary>
+/// <remarks>Thread-safe.</remarks>
+/// <param name="recordsTotal">An estimate: some of the records may no longer exist.</param>
 internal sealed class CopyProgress(CliIo io, long recordsTotal) : IDisposable
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
@@ -18,7 +18,7 @@ internal sealed class CopyProgress(CliIo io, long recordsTotal) : IDisposable
 
     public TimeSpan Elapsed => io.Clock.GetElapsedTime(_started);
 
-    /// <summary>For the last line: records, bytes, seconds and bytes a second.</summary>
+    /// <summary>The final line: records, bytes, duration and throughput.</summary>
     public string Summary => $"{Words.Count(Records, "record")}, {Words.Size(Bytes)} in {Elapsed.TotalSeconds:0.0} s ({Words.Size(Bytes / Elapsed.TotalSeconds)}/s)";
 
     public void Add(long records, long bytes)
@@ -33,7 +33,7 @@ internal sealed class CopyProgress(CliIo io, long recordsTotal) : IDisposable
         }
     }
 
-    /// <summary>Writes a line of its own, not over the one that is shown.</summary>
+    /// <summary>Writes a message without overwriting the progress line.</summary>
     public void Tell(string line)
     {
         lock (_gate)

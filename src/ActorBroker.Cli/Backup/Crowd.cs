@@ -2,13 +2,13 @@ using System.Collections.Concurrent;
 
 namespace ActorBroker.Cli.Backup;
 
-/// <summary>Works on a few items at a time.</summary>
+/// <summary>Processes items with bounded parallelism.</summary>
 internal static class Crowd
 {
-    /// <summary>Partitions that are copied at a time: while one waits for the network another one waits for the disk.</summary>
+    /// <summary>The number of partitions copied at a time, so that network and disk waits overlap.</summary>
     public const int Size = 4;
 
-    /// <summary>Comes back when all are done. The first failure ends the others, and is thrown when they have ended.</summary>
+    /// <summary>Processes all items. The first failure cancels the others, and is thrown once they have stopped.</summary>
     public static async Task ForEachAsync<T>(IEnumerable<T> items, Func<T, CancellationToken, Task> work, CancellationToken cancellationToken)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);

@@ -3,7 +3,7 @@ namespace ActorBroker.Cli.Backup;
 /// <summary>Reads a whole backup and compares every checksum, without a cluster.</summary>
 internal static class FolderCheck
 {
-    /// <returns>What is damaged, a sentence for each partition; and what there is.</returns>
+    /// <returns>A message for each damaged partition, and the totals of what was read.</returns>
     public static async Task<(IReadOnlyList<string> Damage, CopyProgress Read)> RunAsync(BackupFolder folder, CliIo io, CancellationToken cancellationToken)
     {
         var parts = folder.Catalog!.Topics.SelectMany(topic => topic.Partitions.Select((partition, number) => (Folder: folder.FolderOf(topic, number), Partition: partition))).ToArray();

@@ -3,11 +3,11 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Cli.Backup;
 
-/// <summary>What a folder has, and the user may not describe. The cluster's lists lack it as they lack what was deleted, but the folder must keep it.</summary>
+/// <summary>Backed-up topics and groups that the user may not describe. Listings omit them as if they were deleted, but the backup must keep them.</summary>
 internal sealed record HiddenNames(IReadOnlySet<string> Topics, IReadOnlySet<string> Groups)
 {
-    /// <summary>Asks by name for what is not listed.</summary>
-    /// <param name="groups">Others are kept in any case.</param>
+    /// <summary>Describes each unlisted topic and group by name, to distinguish unauthorized from deleted.</summary>
+    /// <param name="groups">The groups to check. The others are kept in any case.</param>
     public static async Task<HiddenNames> FindAsync(BrokerAdmin admin, BackupCatalog catalog, SourceCluster source, NameFilter groups, CancellationToken cancellationToken)
     {
         HashSet<string> hiddenTopics = [], hiddenGroups = [];

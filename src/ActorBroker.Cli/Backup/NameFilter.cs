@@ -2,7 +2,7 @@ using System.IO.Enumeration;
 
 namespace ActorBroker.Cli.Backup;
 
-/// <summary>Names that the user has listed: <c>orders,pay*</c>. Without a list it takes all.</summary>
+/// <summary>A list of names and patterns from the command line, such as <c>orders,pay*</c>. Without a list, every name matches.</summary>
 internal sealed class NameFilter(string option, string? list)
 {
     private readonly string[]? _patterns = list?.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
@@ -13,23 +13,27 @@ internal sealed class NameFilter(string option, string? list)
 
     public bool Takes(string name) => _patterns is null || Array.Exists(_patterns, pattern => FileSystemName.MatchesSimpleExpression(pattern, name, ignoreCase: false));
 
-    /// <summary>The list has this name as it is, not only a pattern that fits it.</summary>
+    /// <summary>Whether the list contains this exact name, not just a matching pattern.</summary>
     public bool Names(string name) => _patterns?.Contains(name, StringComparer.Ordinal) == true;
 
-    /// <summary>A part of the list that does not begin with <c>*</c> takes it.</summary>
+    /// <summary>Whether a pattern that does not begin with <c>*</c> matches the name.</summary>
     public bool AsksFor(string name) => Array.Exists(_patterns ?? [], pattern => pattern[0] != '*' && FileSystemName.MatchesSimpleExpression(pattern, name, ignoreCase: false));
 
-    /// <summary>The items that it takes, each part of the list at least one.</summary>
-    /// <param name="what">What they are names of, and where: "topic of the cluster".</param>
-    /// <param name="others">Names that a part of the list may stand for as well.</param>
-    /// <exception cref="CliException">Nothing has such a name.</exception>
+    /// <summary>Selects the matching items. Every pattern must match at least one name.</summary>
+    /// <param name="what">Describes the items in the error message, such as "topic of the cluster".</param>
+    /// <param name="others">Further names that a pattern may match.</param>
+    /// <exception cref="CliException">A pattern matches nothing.</exception>
     public IReadOnlyList<T> Among<T>(IEnumerable<T> items, Func<T, string> nameOf, string what, IEnumerable<string>? others = null)
     {
         T[] all = [.. items];
         var names = all.Select(nameOf).Concat(others ?? []);
-        if (Array.Find(_patterns ?? [], pattern => !names.Any(name => FileSystemName.MatchesSimpleExpression(pattern, name, ignoreCase: false))) is { } wrong)
+        bool MatchesNothing(string pattern) =>
+            !names.Any(name => FileSystemName.MatchesSimpleExpression(pattern, name, ignoreCase: false));
+        if (Array.Find(_patterns ?? [], MatchesNothing) is { } wrong)
         {
-            throw new CliException($"{option} '{wrong}' is no {what}: there {(all.Length == 0 ? "is none" : $"are {string.Join(", ", all.Select(nameOf).Order(StringComparer.Ordinal).Take(20))}{(all.Length > 20 ? ", …" : "")}")}");
+            var listed = string.Join(", ", all.Select(nameOf).Order(StringComparer.Ordinal).Take(20));
+            var existing = all.Length == 0 ? "is none" : $"are {listed}{(all.Length > 20 ? ", …" : "")}";
+            throw new CliException($"{option} '{wrong}' is no {what}: there {existing}");
         }
 
         return [.. all.Where(item => Takes(nameOf(item)))];

@@ -3,7 +3,7 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Cli.Backup;
 
-/// <summary>Compares the files of one partition with what the catalog says of them, and finds what an interrupted backup has written behind that.</summary>
+/// <summary>Checks the files of one partition against the catalog, and finds what an interrupted backup wrote beyond it.</summary>
 internal static class PartitionInventory
 {
     private const string Ending = ".log";
@@ -11,12 +11,12 @@ internal static class PartitionInventory
     /// <summary>Named by the first offset, as Kafka names the files of its logs.</summary>
     public static string FileName(long from) => string.Create(CultureInfo.InvariantCulture, $"{from:d20}{Ending}");
 
-    /// <summary>Brings <paramref name="partition"/> up to date. Reads only what the catalog does not know, or all of it.</summary>
-    /// <param name="folder">Of the partition; it need not be there.</param>
-    /// <param name="isThorough">Every batch is read, and every checksum compared.</param>
-    /// <param name="tell">Is told, in a line each, of files that are none of the backup's.</param>
-    /// <returns>How many bytes are behind the last whole batch: the half-written end of an interrupted backup.</returns>
-    /// <exception cref="DamagedBackupException">What the catalog knows is not there, or not as it was written.</exception>
+    /// <summary>Brings <paramref name="partition"/> up to date with the files.</summary>
+    /// <param name="folder">The partition's folder, which need not exist.</param>
+    /// <param name="isThorough">Verifies every batch and checksum. Otherwise only data that is not in the catalog is read.</param>
+    /// <param name="tell">Receives a notice for each file that is not part of the backup.</param>
+    /// <returns>The number of bytes after the last whole batch: the torn write of an interrupted backup.</returns>
+    /// <exception cref="DamagedBackupException">Data in the catalog is missing or has changed.</exception>
     public static async Task<long> TakeAsync(
         BackupPath folder, BackedUpPartition partition, bool isThorough, Action<string> tell, CancellationToken cancellationToken)
     {
@@ -25,13 +25,13 @@ internal static class PartitionInventory
         var first = partition.Files is [var oldest, ..] ? oldest.From : 0;
         var isNewest = known.Count == 0;
         long torn = 0;
-        foreach (var from in Starts(folder).Where(from => from >= first))    // what is before was left by a backup that was to delete it
+        foreach (var from in Starts(folder).Where(from => from >= first))    // earlier files are leftovers of interrupted pruning
         {
             var path = folder / FileName(from);
             if (known.Remove(from, out var file)) isNewest = known.Count == 0;
             if (!isNewest && file is null) throw Damaged(path, 0, "it is an unexpected file between the backup's files");
             if (file is null) partition.Files.Add(file = new BackedUpFile { From = from });
-            if (torn > 0) torn += path.Length ?? 0;    // written behind a gap
+            if (torn > 0) torn += path.Length ?? 0;    // follows a torn write
             else torn = await LookAsync(path, partition, file, isThorough, cancellationToken);
             if (torn > 0 && !isNewest) throw Damaged(path, file.Bytes, "it has unexpected trailing data");
         }
@@ -41,7 +41,7 @@ internal static class PartitionInventory
         return torn;
     }
 
-    /// <summary>Cuts off what is behind the last whole batch, and deletes files that have none, empty ones too.</summary>
+    /// <summary>Truncates each file after its last whole batch, and deletes files without one.</summary>
     public static void Cut(BackupPath folder, BackedUpPartition partition)
     {
         foreach (var from in Starts(folder).ToArray())
@@ -58,8 +58,8 @@ internal static class PartitionInventory
         }
     }
 
-    /// <summary>Deletes a copy of a partition. Files that are none of the backup's stay, and their folder with them.</summary>
-    /// <param name="folder">It need not be there.</param>
+    /// <summary>Deletes a copy of a partition. Unrelated files are kept, and so is their folder.</summary>
+    /// <param name="folder">The copy's folder, which need not exist.</param>
     public static void Delete(BackupPath folder)
     {
         foreach (var from in Starts(folder).ToArray()) (folder / FileName(from)).Delete();
@@ -70,7 +70,7 @@ internal static class PartitionInventory
 
     private static IEnumerable<BackupPath> Files(BackupPath folder) => folder.Children().Where(child => !child.IsFolder);
 
-    /// <returns>Null: no backup has named a file so.</returns>
+    /// <returns>The file's first offset, or null if this is not the name of a backup file.</returns>
     private static long? StartOf(BackupPath path) =>
         long.TryParse(Path.GetFileNameWithoutExtension(path.Name), NumberStyles.None, CultureInfo.InvariantCulture, out var from)
             && path.Name == FileName(from) ? from : null;

@@ -2,12 +2,12 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Cli.Backup;
 
-/// <summary>Writes batches behind those that a partition's folder has.</summary>
+/// <summary>Appends batches to a partition's backup files.</summary>
 /// <remarks>One call at a time. What it has written is in <paramref name="partition"/> at once,
 /// and durable after <see cref="CompleteAsync"/>.</remarks>
-/// <param name="folder">Of the partition; made when there is something to write.</param>
-/// <param name="partition">As <see cref="PartitionInventory"/> has found it.</param>
-/// <param name="fileBytesMax">A new file begins when one is as large; it may exceed this by what is written at a time.</param>
+/// <param name="folder">The partition's folder, created on the first write.</param>
+/// <param name="partition">The state that <see cref="PartitionInventory"/> found.</param>
+/// <param name="fileBytesMax">The size at which a new file begins. A file may exceed it by one write.</param>
 internal sealed class PartitionWriter(BackupPath folder, BackedUpPartition partition, long fileBytesMax) : IDisposable
 {
     private FileStream? _stream;
@@ -15,7 +15,7 @@ internal sealed class PartitionWriter(BackupPath folder, BackedUpPartition parti
 
     /// <summary>Writes the batches that begin before an offset.</summary>
     /// <param name="pieces">Whole batches, back to back in each piece.</param>
-    /// <returns>How many records and bytes these are.</returns>
+    /// <returns>The number of records and bytes written.</returns>
     public async ValueTask<(long Records, long Bytes)> WriteAsync(IReadOnlyList<ReadOnlyMemory<byte>> pieces, long end, CancellationToken cancellationToken)
     {
         long records = 0, bytes = 0;
@@ -87,7 +87,7 @@ internal sealed class PartitionWriter(BackupPath folder, BackedUpPartition parti
         return length;
     }
 
-    /// <summary>After they are written: what is noted is in the file, also when the disk is full.</summary>
+    /// <summary>Accounts for batches only after they are written, so that the catalog never exceeds the file when the disk is full.</summary>
     private static void Note(BackedUpFile file, ReadOnlySpan<byte> batches)
     {
         for (var at = 0; at < batches.Length;)

@@ -2,12 +2,11 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Cli.Backup;
 
-/// <summary>Translates positions of groups: an offset of the cluster that was backed up becomes the number of records before it. An offset that has no record,
-/// as it was deleted or never had one, means the next record; one behind the backup's end means that end.</summary>
+/// <summary>Translates source offsets into ranks. A rank is the number of backed-up records before the offset. An offset without a record maps to the next record, and one beyond the backup's end maps to that end.</summary>
 internal static class PositionRanks
 {
-    /// <summary>Reads only files that have one of the offsets, and each of them once.</summary>
-    /// <param name="folder">Of the partition.</param>
+    /// <summary>Reads only the files that contain one of the offsets, each once.</summary>
+    /// <param name="folder">The partition's folder.</param>
     /// <exception cref="DamagedBackupException">A checksum is wrong.</exception>
     public static async Task<IReadOnlyDictionary<long, long>> OfAsync(
         BackupPath folder, BackedUpPartition partition, IEnumerable<long> offsets, CancellationToken cancellationToken)

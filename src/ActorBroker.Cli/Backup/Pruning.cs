@@ -1,11 +1,11 @@
 namespace ActorBroker.Cli.Backup;
 
-/// <summary>Deletes from a backup what the cluster has no longer, so that it grows no larger than that.</summary>
+/// <summary>Deletes from a backup what the cluster no longer has, so that the backup does not grow without limit.</summary>
 internal static class Pruning
 {
-    /// <summary>Deletes files whose records the cluster has deleted, all of them, and the topics that are gone. What the cluster has lost of a topic that it still has stays.</summary>
-    /// <param name="topics">Others stay as they are.</param>
-    /// <param name="copied">Topics of the last backup, and what the cluster had of them.</param>
+    /// <summary>Deletes files that lie entirely before the log start, and deleted topics. The backup of an existing topic that lost records is kept.</summary>
+    /// <param name="topics">The topics to prune.</param>
+    /// <param name="copied">The topics of the last backup, with their state in the cluster.</param>
     public static void Prune(BackupFolder folder, NameFilter topics, IReadOnlyList<(BackedUpTopic Entry, SourceTopic Source)> copied, Action<string> tell)
     {
         var catalog = folder.Catalog!;
@@ -31,15 +31,15 @@ internal static class Pruning
 
         catalog.Groups.RemoveAll(group => group.Positions.Count == 0);
         if (files.Count + gone.Length == 0) return;
-        folder.Save();    // first: a catalog that names files which are gone would be damaged
+        folder.Save();    // first: a catalog that refers to deleted files counts as damaged
         files.ForEach(file => file.Delete());
         Array.ForEach(gone, topic => folder.FolderOf(topic).Delete());
         if (files.Count > 0) tell($"deleted from the backup: {Words.Count(files.Count, "file")} of records that the cluster no longer has");
         foreach (var topic in gone) tell($"deleted from the backup: topic {topic.Folder}, which the cluster no longer has");
     }
 
-    /// <summary>Whether a topic goes as a whole.</summary>
-    /// <param name="present">What the cluster has of the chosen topics.</param>
+    /// <summary>Whether a topic is pruned entirely.</summary>
+    /// <param name="present">The selected topics that exist in the cluster.</param>
     public static bool Takes(BackedUpTopic topic, NameFilter chosen, IEnumerable<SourceTopic> present) =>
         topic.Gone is not null && chosen.Takes(topic.Name) && !present.Any(now => (now.Name, now.Id) == (topic.Name, topic.Id));
 

@@ -1,11 +1,11 @@
 namespace ActorBroker.Cli.Backup;
 
-/// <summary>What the user wants of a backup, and how.</summary>
-/// <param name="Prefix">Goes before the names of the topics.</param>
-/// <param name="Settings">Other settings for all topics; an empty value: as the cluster has it.</param>
+/// <summary>The options of a restore.</summary>
+/// <param name="Prefix">Prepended to the topic names.</param>
+/// <param name="Settings">Overrides for all topics. An empty value selects the cluster's default.</param>
 internal sealed record RestoreChoice(NameFilter Topics, NameFilter Groups, string Prefix, IReadOnlyList<KeyValuePair<string, string>> Settings)
 {
-    /// <summary>Beside their topics, restored ones are to be looked at: their groups go on where they are, unless the user names some.</summary>
+    /// <summary>With a prefix, the topics are restored for inspection, so committed offsets are restored only for groups that the user names.</summary>
     public bool HasGroups => Prefix.Length == 0 || !Groups.IsAll;
 
     /// <summary>Offsets restart at 0, as they do in a cluster without linked topics.</summary>
@@ -16,16 +16,15 @@ internal sealed record RestoreChoice(NameFilter Topics, NameFilter Groups, strin
 
     public string NameOf(BackedUpTopic topic) => Prefix + topic.Name;
 
-    /// <summary>It is restored only for who asks for it. Connectors would start, and reach the databases and addresses of the original, also in a trial;
-    /// and behind a prefix their settings, and schemas, are there for whoever may read any topic.</summary>
+    /// <summary>Whether the topic is restored only on explicit request. Connectors would start and reach the original's databases and addresses, even in a trial restore. Under a prefix, connector settings and schemas would be exposed to any user who may read all topics.</summary>
     public bool HoldsBack(BackedUpTopic topic) =>
         (NodesTopics.IsOfConnectors(topic.Name) || (topic.Name == OwnNames.Schemas && Prefix.Length > 0)) && !Topics.AsksFor(topic.Label);
 
-    /// <exception cref="CliException">The list names what the backup does not have.</exception>
+    /// <exception cref="CliException">A named group is not in the backup.</exception>
     public IReadOnlyList<BackedUpGroup> GroupsOf(BackupCatalog catalog) => HasGroups ? Groups.Among(catalog.Groups, group => group.Name, "group of the backup") : [];
 
-    /// <summary>Those that the cluster had at the last backup, or that are named. One that was gone by then has to be named as it is.</summary>
-    /// <exception cref="CliException">The list names what the backup does not have, or two topics of one name.</exception>
+    /// <summary>The selected topics. One that was already deleted at the last backup must be selected by its exact label.</summary>
+    /// <exception cref="CliException">A named topic is not in the backup, or two selected topics have the same name.</exception>
     public IReadOnlyList<BackedUpTopic> TopicsOf(BackupCatalog catalog)
     {
         var chosen = Topics.Among(catalog.Topics.Where(topic => topic.Gone is null || Topics.Names(topic.Label)), topic => topic.Label, "topic of the backup");

@@ -3,7 +3,7 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Cli.Backup;
 
-/// <summary>Writes what a backup has of one partition into a new one.</summary>
+/// <summary>Restores one partition.</summary>
 internal sealed record RestorePart(BackupPath Folder, BackedUpPartition Stored, TargetPartition Target, ProducerIdentity Producer)
 {
     private const int WindowBytes = 4 * ByteSizes.MiB;
@@ -16,8 +16,8 @@ internal sealed record RestorePart(BackupPath Folder, BackedUpPartition Stored, 
 
     public Task ResumeAsync(CancellationToken ct) => SameOffsets?.ResumeAsync(ct) ?? Target.LookAsync(ct);
 
-    /// <summary>Goes on behind what the partition has already.</summary>
-    /// <param name="copied">Is told how many records and bytes were written.</param>
+    /// <summary>Writes the records that the target partition does not have yet.</summary>
+    /// <param name="copied">Called with the number of records and bytes written.</param>
     public Task WriteAsync(Action<long, long> copied, CancellationToken ct) =>
         SameOffsets?.WriteAsync(copied, ct) ?? (Stored.Records > Target.Records ? RenumberAsync(copied, ct) : Task.CompletedTask);
 
@@ -33,9 +33,9 @@ internal sealed record RestorePart(BackupPath Folder, BackedUpPartition Stored, 
         var sending = Task.CompletedTask;
         while (true)
         {
-            var (window, records) = await NextAsync(batches, cancellationToken);    // while those before are on their way
+            var (window, records) = await NextAsync(batches, cancellationToken);    // overlaps with sending the previous window
             await sending;
-            sent.ForEach(batch => batch.Dispose());    // only what has arrived: what has not may still be sent from there
+            sent.ForEach(batch => batch.Dispose());    // only after the acknowledgement: a retry needs the buffers
             if (window.Count == 0) return;
             sending = SendAsync(window, records, copied, cancellationToken);
             sent = window;

@@ -6,9 +6,9 @@ using ActorBroker.Messages.Delivery;
 
 namespace ActorBroker.Cli.Backup;
 
-/// <summary>One restore: writes what a backup has into topics that the cluster does not have yet, or goes on where an earlier run was interrupted.</summary>
-/// <param name="admin">Waits for brokers that are away for a moment.</param>
-/// <param name="folder">Claimed: the state is kept there.</param>
+/// <summary>One restore: writes a backup into topics that do not exist yet, or resumes an interrupted restore.</summary>
+/// <param name="admin">Retries while brokers are briefly unavailable.</param>
+/// <param name="folder">Locked for writing, because the restore's state is kept there.</param>
 internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, CliIo io, RestoreChoice choice)
 {
     private RestoreState _state = null!;
@@ -17,8 +17,8 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, CliIo i
     /// <summary>What was copied.</summary>
     public CopyProgress Progress { get; private set; } = new(io, 0);
 
-    /// <summary>Comes back when records, positions and settings are there.</summary>
-    /// <returns>How many topics were restored, and how many groups have positions in them.</returns>
+    /// <summary>Restores records, committed offsets and settings.</summary>
+    /// <returns>The number of restored topics, and of groups with committed offsets in them.</returns>
     public async Task<(int Topics, int Groups)> RunAsync(CancellationToken cancellationToken)
     {
         var cluster = await admin.DescribeClusterAsync(ct: cancellationToken);
@@ -53,7 +53,7 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, CliIo i
         return (topics.Count, groupsSet);
     }
 
-    /// <summary>Brings records and positions.</summary>
+    /// <summary>Restores records and committed offsets.</summary>
     private async Task<int> RestoreAsync(IReadOnlyList<RestoreTopic> topics, IReadOnlyList<BackedUpGroup> groups, CancellationToken cancellationToken)
     {
         if (topics.Count == 0) return 0;
@@ -73,13 +73,13 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, CliIo i
 
         var count = await new RestoredPositions(admin, groups).SetAsync(topics, cancellationToken);
         foreach (var topic in topics) topic.State.IsWritten = true;
-        Save();    // before the first retention is set: what it deletes would be missed by the next run
+        Save();    // before retention is set: the next run would treat deleted records as missing
         foreach (var topic in topics.Where(topic => topic.State.KeepsOffsets)) await topic.OpenAsync(admin, cancellationToken);
-        await RestoredMarks.WriteAsync(admin, topics, cancellationToken);    // behind that: a next run would take them for records of the backup
+        await RestoredMarks.WriteAsync(admin, topics, cancellationToken);    // after the save: the next run would mistake the marks for restored records
         return count;
     }
 
-    /// <returns>In the order in which they are made.</returns>
+    /// <returns>The topics in the order of their creation.</returns>
     private IReadOnlyList<BackedUpTopic> WithoutHeldBack(IReadOnlyList<BackedUpTopic> chosen)
     {
         if (chosen.Any(choice.HoldsBack))
@@ -92,7 +92,7 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, CliIo i
         return [.. chosen.Where(topic => !choice.HoldsBack(topic)).OrderBy(topic => NodesTopics.StartsConnectors(topic.Name))];
     }
 
-    /// <summary>A cluster with an audit log has that topic from the first login on, and again as soon as it is deleted.</summary>
+    /// <summary>A cluster with an audit log creates that topic at the first authentication, and recreates it when it is deleted.</summary>
     private async Task<IReadOnlyList<BackedUpTopic>> WithoutAuditLogAsync(IReadOnlyList<BackedUpTopic> chosen, ClusterDescription cluster, CancellationToken cancellationToken)
     {
         var nodes = await admin.DescribeConfigsAsync([.. cluster.Nodes.Select(node => node.Id)], ct: cancellationToken).OrNothingAsync();
@@ -112,8 +112,8 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, CliIo i
         return new RestoreState { Cluster = cluster, ProducerId = producer.Id, ProducerEpoch = producer.Epoch };
     }
 
-    /// <summary>Those that are still to be restored, or to be finished.</summary>
-    /// <exception cref="CliException">The cluster has topics of such names that no restore has begun.</exception>
+    /// <summary>The topics that are still to be restored or finished.</summary>
+    /// <exception cref="CliException">A topic of the same name exists, and no restore created it.</exception>
     private async Task<IReadOnlyList<RestoreTopic>> OpenAsync(IReadOnlyList<BackedUpTopic> chosen, ClusterDescription cluster, CancellationToken cancellationToken)
     {
         var there = (await admin.ListTopicsAsync(withInternal: true, ct: cancellationToken)).ToDictionary(topic => topic.Name, StringComparer.Ordinal);
@@ -125,7 +125,7 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, CliIo i
             var begun = _state.Topics.Find(topic => topic.Name == name);
             if (!there.TryGetValue(name, out var existing))
             {
-                _state.Topics.RemoveAll(topic => topic.Name == name);    // somebody has deleted it since: from the beginning
+                _state.Topics.RemoveAll(topic => topic.Name == name);    // deleted since the last run: start again
                 begun = null;
             }
             else if (begun is null || begun.Folder != entry.Folder || (begun.Id is { } id && id != existing.Id))
@@ -154,7 +154,7 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, CliIo i
         return topics;
     }
 
-    /// <summary>The cluster would say it only in the end, when a retry topic gets its settings.</summary>
+    /// <summary>Checks early that each retry topic has its dead-letter topic. The cluster would object only at the end, when the settings are applied.</summary>
     private static void RequirePartners(IEnumerable<RestoreTopic> topics, HashSet<string> names)
     {
         foreach (var topic in topics.Where(topic => topic.Settings.Own.ContainsKey(DeliverySettingNames.RetryDelays)))
@@ -166,13 +166,13 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, CliIo i
         }
     }
 
-    /// <summary>An interrupted backup may have left more than the catalog knows. Nothing is changed in the folder.</summary>
+    /// <summary>Finds data that an interrupted backup wrote beyond the catalog, without changing the folder.</summary>
     private Task TakeInventoryAsync(IReadOnlyList<BackedUpTopic> chosen, CancellationToken cancellationToken) => Crowd.ForEachAsync(
         chosen.SelectMany(topic => topic.Partitions.Select((partition, number) => (Folder: folder.FolderOf(topic, number), partition))),
         (part, end) => PartitionInventory.TakeAsync(part.Folder, part.partition, isThorough: false, Tell, end),
         cancellationToken);
 
-    /// <summary>Reads what is to be restored, so that no topic is begun that cannot be finished.</summary>
+    /// <summary>Verifies the backup first, so that no topic is created that cannot be completed.</summary>
     private async Task CheckAsync(IReadOnlyList<RestoreTopic> topics, CancellationToken cancellationToken)
     {
         if (topics.Count > 0) Tell("verifying the backup before restoring it");
@@ -188,7 +188,7 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, CliIo i
         }
     }
 
-    /// <summary>As many as before, or as the cluster takes. Whether nodes that are away get any, only the cluster knows.</summary>
+    /// <summary>The original replication factor, or the highest that the cluster accepts. Only the cluster knows whether offline nodes count.</summary>
     private async Task<int> ReplicasAsync(string topic, int before, ClusterDescription cluster, CancellationToken cancellationToken)
     {
         var replicas = Math.Min(before, cluster.Nodes.Length);
@@ -201,7 +201,7 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, CliIo i
             }
             catch (BrokerException refused) when (refused.Error == SessionError.InvalidReplicationFactor)
             {
-                // One less, then.
+                // Try one replica fewer.
             }
         }
 
@@ -261,9 +261,9 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, CliIo i
     {
         RestoreTopic[] missing = [.. topics.Where(topic => topic.Existing is null)];
         _state.Topics.AddRange(missing.Select(topic => topic.State));
-        Save();    // first: who finds a topic that is not in the state takes it for somebody else's
+        Save();    // first: the next run refuses an existing topic that is not in the state
         foreach (var topic in missing) await admin.CreateTopicAsync(New(topic, topic.FirstSettings), ct: cancellationToken);
-        foreach (var topic in topics.Where(topic => topic.Existing?.Partitions.Length < topic.Entry.Partitions.Count))    // the backup went on meanwhile
+        foreach (var topic in topics.Where(topic => topic.Existing?.Partitions.Length < topic.Entry.Partitions.Count))    // a later backup added partitions
         {
             await admin.AddPartitionsAsync(topic.State.Name, topic.Entry.Partitions.Count, ct: cancellationToken);
         }

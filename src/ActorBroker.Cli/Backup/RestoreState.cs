@@ -3,14 +3,13 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Cli.Backup;
 
-/// <summary>What a restore has begun in a cluster, so that it can be repeated: the content of <c>restore-CLUSTER.json</c>. How far each partition has come
-/// is not here but in the partition itself, see <see cref="TargetPartition"/>.</summary>
+/// <summary>The content of <c>restore-CLUSTER.json</c>, which lets a restore resume. A partition's progress is read from the partition itself: see <see cref="TargetPartition"/>.</summary>
 internal sealed class RestoreState
 {
-    /// <summary>Id of the cluster that is restored into.</summary>
+    /// <summary>The id of the target cluster.</summary>
     public required string Cluster { get; init; }
 
-    /// <summary>Who writes the records, in all runs.</summary>
+    /// <summary>The producer that writes the records, the same in all runs.</summary>
     public required long ProducerId { get; init; }
 
     public required short ProducerEpoch { get; init; }
@@ -24,22 +23,22 @@ internal sealed class RestoreState
     public ProducerIdentity Producer => new(ProducerId, ProducerEpoch);
 }
 
-/// <summary>A topic that a restore has made, or was about to make.</summary>
+/// <summary>A topic that a restore has created, or was about to create.</summary>
 internal sealed class RestoredTopic
 {
-    /// <summary>In the cluster that is restored into.</summary>
+    /// <summary>The name in the target cluster.</summary>
     public required string Name { get; init; }
 
     /// <summary>See <see cref="BackedUpTopic.Folder"/>.</summary>
     public required string Folder { get; init; }
 
-    /// <summary>Null: it was about to be made, and may exist.</summary>
+    /// <summary>Null until the creation is confirmed. The topic may exist nevertheless.</summary>
     public Guid? Id { get; set; }
 
-    /// <summary>The first offset that the backup had of each partition, −1 where it had no record: they are counted from there.</summary>
+    /// <summary>Each partition's first backed-up offset, from which ranks are counted; −1 if it had no records.</summary>
     public List<long> Starts { get; set; } = [];
 
-    /// <summary>Which copy of each partition it is: another one has other records. See <see cref="BackedUpPartition.Copies"/>.</summary>
+    /// <summary>Which copy of each partition is restored. Another copy has other records: see <see cref="BackedUpPartition.Copies"/>.</summary>
     public List<int> Copies { get; set; } = [];
 
     /// <summary>It is written by <see cref="SameOffsetsRestore"/>; otherwise its offsets restart at 0.</summary>
@@ -51,14 +50,14 @@ internal sealed class RestoredTopic
     /// <summary>Identifies the backup's delayed records; null until the restore has begun.</summary>
     public long? DelayedChecksum { get; set; }
 
-    /// <summary>Records and positions are there; only its settings may be missing.</summary>
+    /// <summary>Records and committed offsets are restored; only the settings may be missing.</summary>
     public bool IsWritten { get; set; }
 
-    /// <summary>Records, positions and settings are there: it belongs to its users now.</summary>
+    /// <summary>Records, committed offsets and settings are restored. Later runs leave the topic alone.</summary>
     public bool IsDone { get; set; }
 
-    /// <summary>Takes note of what the backup has now.</summary>
-    /// <returns>False, and nothing is noted: records that may have been restored already are not those that it begins with.</returns>
+    /// <summary>Records the backup's current state, if the restore can resume from it.</summary>
+    /// <returns>False, without any change, if the backup no longer begins with the records that may already be restored.</returns>
     public bool GoesOnWith(BackedUpTopic entry)
     {
         for (var number = 0; number < Math.Min(Starts.Count, entry.Partitions.Count); number++)

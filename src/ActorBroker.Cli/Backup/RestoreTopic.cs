@@ -2,12 +2,12 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Cli.Backup;
 
-/// <summary>A topic in the hands of a <see cref="RestoreRun"/>.</summary>
-/// <param name="Existing">As the cluster has it from an earlier run; null: it is to be made.</param>
-/// <param name="Replicas">Of each partition: as before, or as many as there are nodes.</param>
+/// <summary>A topic that a <see cref="RestoreRun"/> is restoring.</summary>
+/// <param name="Existing">The topic as an earlier run created it, or null if it must be created.</param>
+/// <param name="Replicas">The replication factor: the original one, limited to the number of nodes.</param>
 internal sealed record RestoreTopic(BackedUpTopic Entry, RestoredTopic State, TopicDescription? Existing, RestoredSettings Settings, int Replicas)
 {
-    /// <summary>By partition; set when the topic is there.</summary>
+    /// <summary>Indexed by partition; set once the topic exists.</summary>
     public IReadOnlyList<RestorePart> Parts { get; set; } = [];
 
     /// <summary>What the topic is created with.</summary>

@@ -3,15 +3,14 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Cli.Backup;
 
-/// <summary>Makes of a stored batch one that a broker takes from a producer.</summary>
+/// <summary>Converts a stored batch into one that a broker accepts from a producer.</summary>
 internal static class RestoredBatch
 {
-    /// <summary>The records stay byte for byte, and compressed, as they are, where the broker takes them so. It does not after a compaction, which leaves gaps, nor
-    /// where a broker has dated the records: then they are written again, with the dates that consumers saw.</summary>
+    /// <summary>Keeps the compressed records byte for byte where possible. A compacted batch, or one with log append time, is re-encoded with the timestamps that consumers saw.</summary>
     /// <param name="stored">One whole batch, its CRC checked.</param>
-    /// <param name="rank">How many records of the partition are before it: their count is the sequence number.</param>
-    /// <returns>Pooled.</returns>
-    /// <exception cref="CliException">It has to be written again, and cannot be read.</exception>
+    /// <param name="rank">The number of records before the batch in its partition, which becomes its sequence number.</param>
+    /// <returns>A pooled batch.</returns>
+    /// <exception cref="CliException">The batch must be re-encoded, but cannot be decoded.</exception>
     public static BatchLease Of(ReadOnlySpan<byte> stored, ProducerIdentity producer, long rank)
     {
         Check.That(BatchView.ReadHeader(stored, int.MaxValue, out var batch) == BatchError.None);

@@ -5,10 +5,10 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Cli.Backup;
 
-/// <summary>Lets dead letters that were replayed count as such in restored topics. Their marks name the old topic's id and offsets, so they are written anew.</summary>
+/// <summary>Keeps replayed dead letters marked as replayed in restored topics. The marks refer to the old topic id and offsets, so they are rewritten.</summary>
 internal static class RestoredMarks
 {
-    /// <param name="topics">Whose records have just been written.</param>
+    /// <param name="topics">The topics whose records have just been restored.</param>
     public static async Task WriteAsync(BrokerAdmin admin, IReadOnlyList<RestoreTopic> topics, CancellationToken ct)
     {
         var names = topics.Select(topic => topic.State.Name).ToHashSet();

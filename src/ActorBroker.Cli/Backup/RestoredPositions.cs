@@ -3,11 +3,11 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Cli.Backup;
 
-/// <summary>Lets groups go on in restored topics where they were in the old ones.</summary>
+/// <summary>Restores the groups' committed offsets, translated for the restored topics.</summary>
 internal sealed class RestoredPositions(BrokerAdmin admin, IReadOnlyList<BackedUpGroup> chosen)
 {
-    /// <returns>How many groups have positions in the topics.</returns>
-    /// <exception cref="CliException">Some have members; the others are set.</exception>
+    /// <returns>The number of groups with committed offsets in the topics.</returns>
+    /// <exception cref="CliException">Some groups have active members. The offsets of the others are restored.</exception>
     public async Task<int> SetAsync(IReadOnlyList<RestoreTopic> topics, CancellationToken cancellationToken)
     {
         var groups = chosen
@@ -34,7 +34,7 @@ internal sealed class RestoredPositions(BrokerAdmin admin, IReadOnlyList<BackedU
             : throw new CliException($"all records are restored, but not the committed offsets of {string.Join(", ", busy)}: the group{(busy.Count == 1 ? " has" : "s have")} members; stop them, and repeat the command, or leave them out with --groups");
     }
 
-    /// <summary>Where offsets of the old partitions are in the new ones.</summary>
+    /// <summary>Maps source offsets to offsets in the restored partitions.</summary>
     public static async Task<Dictionary<(RestorePart, long), long>> TranslateAsync(IEnumerable<(RestorePart Part, long Offset)> positions, CancellationToken cancellationToken)
     {
         var offsets = new Dictionary<(RestorePart, long), long>();

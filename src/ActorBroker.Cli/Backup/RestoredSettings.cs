@@ -3,7 +3,7 @@ using ActorBroker.Messages.Delivery;
 
 namespace ActorBroker.Cli.Backup;
 
-/// <summary>The settings of a topic that is restored. While its records are written it takes all that the backup has, and deletes nothing; then it gets its own.</summary>
+/// <summary>The settings of a restored topic. During the restore it accepts every batch of the backup and deletes nothing; afterwards it gets its final settings.</summary>
 internal sealed class RestoredSettings
 {
     private const string InSyncMin = "min.insync.replicas";
@@ -12,17 +12,17 @@ internal sealed class RestoredSettings
     /// <summary>What every broker allows by default.</summary>
     private const int BatchBytesMaxMin = ByteSizes.MiB;
 
-    /// <summary>They name nodes of the old cluster.</summary>
+    /// <summary>Settings that refer to nodes of the source cluster.</summary>
     private static readonly string[] OfNodes = ["leader.replication.throttled.replicas", "follower.replication.throttled.replicas"];
 
-    /// <summary>They refuse, change or delete old records.</summary>
+    /// <summary>Settings that would reject, change or delete old records, and are therefore applied last.</summary>
     private static readonly string[] Later =
     [
         "cleanup.policy", "message.timestamp.type", "message.timestamp.before.max.ms", "message.timestamp.difference.max.ms", "retention.ms", "retention.bytes",
     ];
 
-    /// <param name="changes">What the user wants to be different; an empty value: as the cluster has it.</param>
-    /// <param name="replicas">Of each partition in the new cluster.</param>
+    /// <param name="changes">The user's overrides. An empty value selects the cluster's default.</param>
+    /// <param name="replicas">The replication factor in the target cluster.</param>
     public RestoredSettings(BackedUpTopic topic, IEnumerable<KeyValuePair<string, string>> changes, int replicas)
     {
         Own = topic.Settings.Where(setting => !OfNodes.Contains(setting.Key) && !LinkNames.IsSetting(setting.Key))
@@ -45,18 +45,18 @@ internal sealed class RestoredSettings
         WhileWritten[BatchBytesMax] = $"{Math.Max(largest, int.TryParse(Own.GetValueOrDefault(BatchBytesMax), NumberStyles.None, CultureInfo.InvariantCulture, out var max) ? max : 0)}";
     }
 
-    /// <summary>In the end.</summary>
+    /// <summary>The final settings.</summary>
     public Dictionary<string, string> Own { get; }
 
-    /// <summary>What the cluster can check before any topic is there: a retry topic needs its partner.</summary>
+    /// <summary>The settings that the cluster can validate before any topic exists. A retry topic's would need its dead-letter topic.</summary>
     public Dictionary<string, string> Checkable => Own.Where(setting => !DeliverySettingNames.MakesWait(setting.Key)).ToDictionary(StringComparer.Ordinal);
 
     public Dictionary<string, string> WhileWritten { get; }
 
-    /// <summary>What has to go back to the cluster's defaults in the end.</summary>
+    /// <summary>The settings that are reset to the cluster's defaults at the end.</summary>
     public IReadOnlyCollection<string> Reset => [.. WhileWritten.Keys.Where(name => !Own.ContainsKey(name))];
 
-    /// <summary>How long records are kept in the end, in ms, as far as that is known; −1: for ever.</summary>
+    /// <summary>The final retention in ms, as far as it is known; −1 for no limit.</summary>
     public long RetentionMsOf(BackedUpTopic topic) =>
         long.TryParse(Own.GetValueOrDefault("retention.ms"), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var own) ? own : topic.RetentionMs;
 }

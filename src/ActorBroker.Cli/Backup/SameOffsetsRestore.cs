@@ -35,7 +35,7 @@ internal sealed class SameOffsetsRestore(BrokerAdmin admin, BackupFolder folder,
         Resumed = (await PositionRanks.OfAsync(Folder, _stored, [End], ct))[End];
     }
 
-    /// <param name="copied">Is told how many records and bytes were written.</param>
+    /// <param name="copied">Called with the number of records and bytes written.</param>
     public async Task WriteAsync(Action<long, long> copied, CancellationToken ct)
     {
         using var data = new StoredBatches(Folder, _stored);

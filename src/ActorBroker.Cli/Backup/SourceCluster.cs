@@ -4,10 +4,10 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Cli.Backup;
 
-/// <summary>What a cluster has when a backup of it begins.</summary>
-/// <param name="Names">Of all topics, also of those that are not to be copied.</param>
-/// <param name="Topics">Those that are to be copied.</param>
-/// <param name="Groups">Where those groups go on that are to be copied, by name. They were asked before the ends: no group is ahead of the records.</param>
+/// <summary>The state of the source cluster when a backup begins.</summary>
+/// <param name="Names">The names of all topics, including those that are not copied.</param>
+/// <param name="Topics">The topics to copy.</param>
+/// <param name="Groups">The committed offsets of the groups to copy. They are read before the end offsets, so that no group is ahead of the records.</param>
 internal sealed record SourceCluster(
     string Id, IReadOnlySet<string> Names, IReadOnlyList<SourceTopic> Topics, IReadOnlyDictionary<string, IReadOnlyDictionary<TopicPartition, CommittedOffset>> Groups)
 {
@@ -16,11 +16,11 @@ internal sealed record SourceCluster(
 
     private static readonly TimeSpan NewsWithin = TimeSpan.FromSeconds(10);
 
-    /// <summary>Topics that were chosen and are not among <see cref="Topics"/>: a partition of each has had no leader for as long as a call waits.</summary>
+    /// <summary>Selected topics that are missing from <see cref="Topics"/> because a partition had no leader for a whole request timeout.</summary>
     public IReadOnlyList<string> Offline { get; private init; } = [];
 
-    /// <param name="former">Topics that may be named although the cluster has them no longer.</param>
-    /// <exception cref="CliException">A filter names what is not there, or the user may not read the settings of a topic.</exception>
+    /// <param name="former">Topics that may be named although they no longer exist.</param>
+    /// <exception cref="CliException">A filter matches nothing, or the user may not read the settings of a topic.</exception>
     public static async Task<SourceCluster> ReadAsync(BrokerAdmin admin, NameFilter topics, string[] former, NameFilter groups, TimeProvider clock, CancellationToken cancellationToken)
     {
         string[] offline = [];
@@ -30,11 +30,11 @@ internal sealed record SourceCluster(
             {
                 return await ReadAsync(admin, topics, former, offline, groups, cancellationToken);
             }
-            catch (UnknownTopicOrPartitionException)    // one was deleted since they were listed
+            catch (UnknownTopicOrPartitionException)    // a topic was deleted after the listing
             {
                 if (!await again.WaitAsync(cancellationToken)) throw;
             }
-            catch (BrokerTimeoutException) when (offline.Length == 0)    // what the others have is wanted all the more
+            catch (BrokerTimeoutException) when (offline.Length == 0)    // still back up the available topics
             {
                 var all = await admin.ListTopicsAsync(ct: cancellationToken);
                 offline = [.. all.Where(topic => topics.Takes(topic.Name) && topic.Led().Count() < topic.Partitions.Length).Select(topic => topic.Name)];
@@ -98,16 +98,16 @@ internal sealed record SourceCluster(
 }
 
 /// <summary>A topic of the cluster.</summary>
-/// <param name="Partitions">The first offset of each, and the one behind the last committed record.</param>
+/// <param name="Partitions">Each partition's log start offset and last stable offset.</param>
 internal sealed record SourceTopic(string Name, Guid Id, int ReplicationFactor, IReadOnlyList<(long Start, long End)> Partitions)
 {
     /// <inheritdoc cref="BackedUpTopic.Settings"/>
     public SortedDictionary<string, string> Settings { get; init; } = [];
 
-    /// <summary>Records go when their key has a later one, and keys that were deleted without a trace in the end.</summary>
+    /// <summary>The cleanup policy includes compaction.</summary>
     public bool IsCompacted { get; init; }
 
-    /// <summary>For so long, in ms, who reads a compacted log from its beginning may take to learn of all deleted keys (delete.retention.ms).</summary>
+    /// <summary><c>delete.retention.ms</c>: a reader must get through the log within this time to see every tombstone.</summary>
     public long TombstonesKeptMs { get; init; } = long.MaxValue;
 
     /// <inheritdoc cref="BackedUpTopic.RetentionMs"/>

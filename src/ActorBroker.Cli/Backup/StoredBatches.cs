@@ -2,9 +2,9 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Cli.Backup;
 
-/// <summary>Reads the batches that a backup has of one partition, through all its files.</summary>
-/// <param name="folder">Of the partition.</param>
-/// <param name="partition">As <see cref="PartitionInventory"/> has found it.</param>
+/// <summary>Reads the backed-up batches of one partition, across its files.</summary>
+/// <param name="folder">The partition's folder.</param>
+/// <param name="partition">The state that <see cref="PartitionInventory"/> found.</param>
 internal sealed class StoredBatches(BackupPath folder, BackedUpPartition partition) : IDisposable
 {
     private BatchFileReader? _file;
@@ -12,20 +12,20 @@ internal sealed class StoredBatches(BackupPath folder, BackedUpPartition partiti
     private int _next;
     private int _count;
 
-    /// <summary>Time of the youngest record in the last batch, in ms since 1970.</summary>
+    /// <summary>The current batch's maximum timestamp, in ms since the Unix epoch.</summary>
     public long NewestMs { get; private set; }
 
-    /// <summary>The last batch; valid until the next is read.</summary>
+    /// <summary>The current batch; valid until the next one is read.</summary>
     public ReadOnlyMemory<byte> Current => _file!.Current;
 
-    /// <summary>How many records are before it.</summary>
+    /// <summary>The number of records before the current batch.</summary>
     public long Rank { get; private set; }
 
-    /// <summary>How many records are up to the end of it.</summary>
+    /// <summary>The number of records up to the end of the current batch.</summary>
     public long RankAfter => Rank + _count;
 
-    /// <summary>Goes on behind so many records, without a look into the files before them.</summary>
-    /// <returns>False: no batch ends there.</returns>
+    /// <summary>Skips a number of records, without reading the files that are skipped entirely.</summary>
+    /// <returns>False if that is not a batch boundary.</returns>
     public async ValueTask<bool> SkipAsync(long records, CancellationToken cancellationToken)
     {
         Check.That(_file is null);
@@ -34,8 +34,8 @@ internal sealed class StoredBatches(BackupPath folder, BackedUpPartition partiti
         return RankAfter == records;
     }
 
-    /// <returns>False: there is none.</returns>
-    /// <exception cref="DamagedBackupException">A checksum is wrong: the batch's own, or with the last batch of a file that of the file, which covers offsets as well.</exception>
+    /// <returns>False after the last batch.</returns>
+    /// <exception cref="DamagedBackupException">The batch's CRC is wrong, or, at a file's last batch, the file's checksum, which also covers the offsets.</exception>
     public async ValueTask<bool> NextAsync(CancellationToken cancellationToken)
     {
         (Rank, _count) = (RankAfter, 0);
@@ -53,8 +53,8 @@ internal sealed class StoredBatches(BackupPath folder, BackedUpPartition partiti
         return true;
     }
 
-    /// <summary>Reads the rest of the last batch's file, so that its checksum is known to be right.</summary>
-    /// <exception cref="DamagedBackupException">It is wrong.</exception>
+    /// <summary>Reads the rest of the current file, to verify its checksum.</summary>
+    /// <exception cref="DamagedBackupException">The checksum is wrong.</exception>
     public async ValueTask FinishFileAsync(CancellationToken cancellationToken)
     {
         while (_file is not null && _file.Position < partition.Files[_next - 1].Bytes) await NextAsync(cancellationToken);

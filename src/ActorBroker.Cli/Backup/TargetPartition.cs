@@ -4,32 +4,29 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Cli.Backup;
 
-/// <summary>A partition that is restored. It says itself how far that has come, whatever became of the process that wrote: the sequence number of each batch
-/// is the number of records before it. So a restore that is repeated goes on behind the last batch, and what of the earlier one is still on its way
-/// to the broker is a duplicate there. A state file could not know of that.</summary>
-/// <remarks>Offsets differ from these numbers where replicas write records of their own, as each new leader does.</remarks>
+/// <summary>A partition being restored. It records its own progress: each batch's sequence number is the number of records before it. A repeated restore therefore resumes after the last batch, and the broker deduplicates batches that are still in flight from the earlier run. A state file could not account for those.</summary>
+/// <remarks>Offsets differ from sequence numbers by the control records that replicas write, as each new leader does.</remarks>
 internal sealed class TargetPartition(BrokerAdmin admin, TopicPartition name, ProducerIdentity producer)
 {
-    private const int OneBatch = 1;    // brokers send at least one, whatever its size
+    private const int OneBatch = 1;    // brokers return at least one batch, whatever its size
     private long? _shift;
 
-    /// <summary>For writing.</summary>
     public PartitionBatches Batches { get; } = new(admin, name);
 
-    /// <summary>The records that it has.</summary>
+    /// <summary>The number of records restored so far.</summary>
     public long Records { get; private set; }
 
-    /// <summary>Behind the last of them.</summary>
+    /// <summary>The offset after the last restored record.</summary>
     public Offset End { get; private set; }
 
-    /// <summary>Finds out how many records it has.</summary>
-    /// <exception cref="CliException">They are not only those of the restore.</exception>
+    /// <summary>Reads the restore's progress from the partition.</summary>
+    /// <exception cref="CliException">The partition has records from another producer, or has lost restored ones.</exception>
     public async Task LookAsync(CancellationToken cancellationToken)
     {
         (Records, End) = (0, Offset.Zero);
         var start = (await admin.OffsetsAsync([name], OffsetSpec.Earliest, ct: cancellationToken))[name].Offset;
         var end = (await admin.OffsetsAsync([name], OffsetSpec.ConfirmedLatest, ct: cancellationToken))[name].Offset;
-        for (var at = end.Value - 1; at >= start.Value; at--)    // past what replicas have written behind the last record
+        for (var at = end.Value - 1; at >= start.Value; at--)    // skips trailing control records
         {
             if (await ReadAsync(at, last: true, cancellationToken) is not { } batch) continue;
             (Records, End) = (batch.End.Value - batch.Shift, batch.End);
@@ -39,8 +36,8 @@ internal sealed class TargetPartition(BrokerAdmin admin, TopicPartition name, Pr
         if (start > Offset.Zero) throw new CliException($"{name} has lost the records that were restored: delete the topic, and repeat the command");
     }
 
-    /// <summary>The offset of the record that has so many before it.</summary>
-    /// <param name="rank">At most <see cref="Records"/>, as <see cref="LookAsync"/> has found them; then it is the end.</param>
+    /// <summary>The offset of the record with this rank.</summary>
+    /// <param name="rank">At most <see cref="Records"/> as of <see cref="LookAsync"/>, which gives the end offset.</param>
     public async Task<long> OffsetOfAsync(long rank, CancellationToken cancellationToken)
     {
         if (rank == Records) return End.Value;
@@ -49,7 +46,7 @@ internal sealed class TargetPartition(BrokerAdmin admin, TopicPartition name, Pr
         return rank + (_shift == lastShift ? lastShift : (await FindAsync(rank, cancellationToken)).Shift);
     }
 
-    /// <summary>Finds the batch of a record. Each look that misses it tells of more of the replicas' own records before it, of which there are few.</summary>
+    /// <summary>Finds the batch of a record. Each miss reveals more of the control records before it, and those are few.</summary>
     private async Task<Found> FindAsync(long rank, CancellationToken cancellationToken)
     {
         for (var at = rank; ;)
@@ -65,7 +62,7 @@ internal sealed class TargetPartition(BrokerAdmin admin, TopicPartition name, Pr
         }
     }
 
-    /// <returns>Null: no record of a user is there.</returns>
+    /// <returns>Null if no data batch is at this offset.</returns>
     private async Task<Found?> ReadAsync(long at, bool last, CancellationToken cancellationToken)
     {
         var slice = await Batches.ReadAsync(new Offset(at), OneBatch, ct: cancellationToken);
@@ -87,7 +84,7 @@ internal sealed class TargetPartition(BrokerAdmin admin, TopicPartition name, Pr
         }
     }
 
-    /// <summary>A batch of the restore.</summary>
-    /// <param name="Shift">How many records of the replicas' own are before it.</param>
+    /// <summary>A restored batch.</summary>
+    /// <param name="Shift">The number of control records before it.</param>
     private readonly record struct Found(Offset End, long Shift);
 }

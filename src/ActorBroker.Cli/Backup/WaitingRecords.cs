@@ -4,8 +4,8 @@ using ActorBroker.Messages;
 namespace ActorBroker.Cli.Backup;
 
 /// <summary>Counts the pending delayed records that a backup lacks, because the cluster is too old or denies them.</summary>
-/// <param name="ByTopic">Where there are any; null: not all leaders tell it.</param>
-/// <param name="Failure">Why a leader that was asked does not; null: all do, or brokers have no such figures.</param>
+/// <param name="ByTopic">The counts of the topics that have any; null if not every leader reports them.</param>
+/// <param name="Failure">Why a leader did not report them; null if all did, or if the brokers have no such metric.</param>
 internal sealed record WaitingRecords(IReadOnlyDictionary<string, long>? ByTopic, BrokerException? Failure = null)
 {
     public static async Task<WaitingRecords> CountAsync(BrokerAdmin admin, CancellationToken ct)

@@ -2,7 +2,7 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Cli.Bench;
 
-/// <summary>A whole batch that is sent as often as wanted: no key, values of one size, the time of its making.</summary>
+/// <summary>A prebuilt batch that is sent repeatedly. Its records have no keys, equally sized values and its creation time.</summary>
 internal sealed record BenchBatch(ReadOnlyMemory<byte> Bytes, int Records)
 {
     private const int RecordFrameBytesMax = 20;   // lengths, deltas and attributes around a value
@@ -16,7 +16,7 @@ internal sealed record BenchBatch(ReadOnlyMemory<byte> Bytes, int Records)
     public static BenchBatch OfSize(int recordBytes, int batchBytes, DateTimeOffset time, CompressionCodec codec = CompressionCodec.None) =>
         Of(recordBytes, Math.Max((batchBytes - BatchView.HeaderBytes) / (recordBytes + RecordFrameBytesMax), 1), time, codec);
 
-    /// <summary>The values are words in any order, which get smaller as text does.</summary>
+    /// <summary>The values are random words, so they compress like text.</summary>
     /// <param name="recordBytes">Size of each value.</param>
     public static BenchBatch Of(int recordBytes, int records, DateTimeOffset time, CompressionCodec codec = CompressionCodec.None)
     {
@@ -52,7 +52,7 @@ internal sealed record BenchBatch(ReadOnlyMemory<byte> Bytes, int Records)
         }
     }
 
-    /// <summary>The same numbers each time: a linear congruence, of which the upper bits are good enough.</summary>
+    /// <summary>A deterministic linear congruential generator. Only its upper bits are random enough.</summary>
     private static int Next(ref uint chance, int below)
     {
         chance = unchecked((chance * 1_664_525) + 1_013_904_223);

@@ -4,7 +4,7 @@ using ActorBroker.Messages;
 namespace ActorBroker.Cli.Bench;
 
 /// <summary>One connection of a run, with the partitions that its broker leads.</summary>
-/// <param name="Number">Among those to the same broker, from 0.</param>
+/// <param name="Number">Its index among the connections to the same broker.</param>
 internal sealed record BenchLink(RawConnection Connection, int Number, IReadOnlyList<int> Partitions);
 
 /// <summary>The connections of one run to the leaders of a topic's partitions.</summary>
@@ -14,7 +14,7 @@ internal sealed class BenchLinks : IDisposable
 
     public IReadOnlyList<BenchLink> All => _all;
 
-    /// <param name="perLeader">How many to each broker that leads a partition.</param>
+    /// <param name="perLeader">The number of connections to each leader.</param>
     public static async Task<BenchLinks> OpenAsync(BrokerAdmin admin, TopicDescription topic, int perLeader, CancellationToken cancellationToken)
     {
         var links = new BenchLinks();

@@ -4,7 +4,7 @@ using ActorBroker.Kafka;
 
 namespace ActorBroker.Cli.Bench;
 
-/// <summary>The topic of a run: one that is there, or a temporary one that goes with this object.</summary>
+/// <summary>The topic of a run: an existing one, or a temporary one that is deleted on disposal.</summary>
 internal sealed class BenchTopic : IAsyncDisposable
 {
     private static readonly TimeSpan GoneWithin = TimeSpan.FromSeconds(10);
@@ -25,12 +25,11 @@ internal sealed class BenchTopic : IAsyncDisposable
         return new BenchTopic(admin, name, isTemporary: false, mustDelete: false, warnings);
     }
 
-    /// <summary>Creates a topic and waits until its leaders serve it. Where the broker serves no CreateTopics it is asked for until it
-    /// appears, which brokers do that create topics by themselves.</summary>
-    /// <param name="partitions">Where the broker creates by itself, it decides.</param>
-    /// <param name="mustKeep">It stays when this object goes.</param>
-    /// <param name="warnings">Told what the broker cannot do, and when the topic could not be deleted.</param>
-    /// <param name="replicas">Null: the broker's default.</param>
+    /// <summary>Creates a topic and waits until its leaders serve it. If the broker does not support CreateTopics, metadata requests trigger auto-creation.</summary>
+    /// <param name="partitions">Ignored with auto-creation.</param>
+    /// <param name="mustKeep">Keeps the topic on disposal.</param>
+    /// <param name="warnings">Receives warnings about unsupported requests and failed deletions.</param>
+    /// <param name="replicas">Null for the broker's default.</param>
     public static async Task<BenchTopic> CreateAsync(
         BrokerAdmin admin, int partitions, bool mustKeep, TextWriter warnings, CancellationToken cancellationToken, int? replicas = null)
     {
@@ -53,7 +52,7 @@ internal sealed class BenchTopic : IAsyncDisposable
         }
     }
 
-    /// <summary>Deletes a temporary topic, and waits until the broker does not know it any more: the next run finds a broker at rest.</summary>
+    /// <summary>Deletes a temporary topic, and waits until it is gone from the metadata, so that the next run finds an idle broker.</summary>
     public async ValueTask DisposeAsync()
     {
         if (!_mustDelete) return;
@@ -99,7 +98,7 @@ internal sealed class BenchTopic : IAsyncDisposable
 
     private async Task<bool> IsGoneAsync()
     {
-        const short AsksWithoutCreating = 4;   // before, a broker that creates topics by itself would make it again
+        const short AsksWithoutCreating = 4;    // older Metadata versions would auto-create the topic again
         if ((await _admin.Brokers.ToAnyAsync(CancellationToken.None)).Versions.Choose(ApiKey.Metadata) < AsksWithoutCreating) return true;
         var answer = (await _admin.Brokers.MetadataAsync([Name], CancellationToken.None)).Topics.Single();
         return (ErrorCode)answer.ErrorCode == ErrorCode.UnknownTopicOrPartition;

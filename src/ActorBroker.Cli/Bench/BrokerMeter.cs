@@ -1,7 +1,7 @@
 namespace ActorBroker.Cli.Bench;
 
 /// <summary>Measures the CPU time of a run, summed over the brokers' processes, and the memory of the largest one.</summary>
-/// <param name="processes">Empty: nothing is metered.</param>
+/// <param name="processes">If empty, nothing is measured.</param>
 internal sealed class BrokerMeter(IReadOnlyList<BrokerProcess> processes, TimeProvider clock) : IDisposable
 {
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(50);
@@ -11,7 +11,7 @@ internal sealed class BrokerMeter(IReadOnlyList<BrokerProcess> processes, TimePr
     private long _bytesFrom;
     private long _peakBytes;
 
-    /// <summary>Makes a run meter from where its load begins.</summary>
+    /// <summary>Wraps a workload factory so that measuring starts with the workload.</summary>
     public Func<Workload> Start(Func<Workload> load) => () =>
     {
         if (processes.Count > 0)
@@ -25,7 +25,7 @@ internal sealed class BrokerMeter(IReadOnlyList<BrokerProcess> processes, TimePr
         return load();
     };
 
-    /// <summary>The load has ended: the run's figures, with those of the process behind them.</summary>
+    /// <summary>Stops measuring, and appends the processes' CPU and memory usage to the run's results.</summary>
     public RunResult Stop(RunResult result)
     {
         if (_sampling is null) return result;
@@ -63,7 +63,7 @@ internal sealed class BrokerMeter(IReadOnlyList<BrokerProcess> processes, TimePr
         }
         catch (CliException)
         {
-            _sampling?.Dispose();   // it has ended, which the run finds out by itself
+            _sampling?.Dispose();    // the process has exited, which the run notices itself
         }
     }
 }

@@ -2,11 +2,11 @@ using System.Globalization;
 
 namespace ActorBroker.Cli.Bench;
 
-/// <summary>The broker's process, on this machine, as Linux tells of it below /proc.</summary>
+/// <summary>Reads the CPU and memory usage of a local broker process from Linux's /proc.</summary>
 internal sealed class BrokerProcess
 {
     private const double TicksPerSecond = 100;   // USER_HZ, the same on every Linux that .NET runs on
-    private const int UserTimeAt = 11;           // fields of stat behind the name in brackets: proc(5) has them as 14 and 15
+    private const int UserTimeAt = 11;    // counted from after the parenthesized name; proc(5) numbers them 14 and 15
     private const int SystemTimeAt = 12;
     private readonly string _folder;
     private readonly string _option;
@@ -16,7 +16,7 @@ internal sealed class BrokerProcess
     public int Id { get; }
 
     /// <param name="option">Precedes the ID in errors.</param>
-    /// <exception cref="CliException">It cannot be read.</exception>
+    /// <exception cref="CliException">The process's files cannot be read.</exception>
     public static BrokerProcess Open(int id, string option = "--pid")
     {
         var process = new BrokerProcess(id, option);
@@ -25,7 +25,7 @@ internal sealed class BrokerProcess
         return process;
     }
 
-    /// <summary>Of all its threads since its start, in steps of 10 ms.</summary>
+    /// <summary>The total of all its threads since its start, with a resolution of 10 ms.</summary>
     public TimeSpan CpuTime()
     {
         var stat = Read("stat");

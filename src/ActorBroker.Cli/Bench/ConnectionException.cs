@@ -2,7 +2,7 @@ using ActorBroker.Client.Wire;
 
 namespace ActorBroker.Cli.Bench;
 
-/// <summary>A broker cannot be reached, or a connection to it ended before the answer came. The request may have been carried out.</summary>
+/// <summary>A broker is unreachable, or the connection closed before the response arrived. The request may have been executed.</summary>
 internal sealed class ConnectionException(BrokerAddress broker, string reason, Exception? cause = null)
     : CliException($"broker {broker}: {reason}", cause)
 {

@@ -3,20 +3,20 @@ using ActorBroker.Client.Wire;
 
 namespace ActorBroker.Cli.Bench;
 
-/// <summary>Opens connections, asks for the API versions on each, holds them, closes them.</summary>
-/// <param name="count">How many.</param>
-/// <param name="opening">How many are being opened at a time.</param>
-/// <param name="hold">For how long all are held.</param>
+/// <summary>Opens connections, sends ApiVersions on each, holds them open, and closes them.</summary>
+/// <param name="count">The number of connections.</param>
+/// <param name="opening">The number of concurrent connection attempts.</param>
+/// <param name="hold">How long the connections stay open.</param>
 internal sealed class ConnectionsRun(BrokerAdmin admin, int count, int opening, TimeSpan hold)
 {
     private readonly List<KafkaConnection> _open = [];
     private readonly LatencyHistogram _times = new();
     private int _failures;
 
-    /// <summary>Why the first of those that failed did; null when none has.</summary>
+    /// <summary>The error of the first failed connection, or null.</summary>
     public string? FirstFailure { get; private set; }
 
-    /// <param name="start">Called when all is ready; each connection is a record of the load.</param>
+    /// <param name="start">Called after the setup. Each connection counts as one record of the workload.</param>
     public async Task<RunResult> RunAsync(Func<Workload> start, CancellationToken cancellationToken)
     {
         var broker = (await admin.Brokers.ToAnyAsync(cancellationToken)).Address;
@@ -72,7 +72,7 @@ internal sealed class ConnectionsRun(BrokerAdmin admin, int count, int opening, 
         }
     }
 
-    /// <summary>TCP, which notes when it was connected: what is measured is the answer.</summary>
+    /// <summary>Records when the TCP connection was established, so that the measured latency starts there.</summary>
     private sealed class TimedNetwork(TimeProvider clock) : IBrokerNetwork
     {
         public long ConnectedAt { get; private set; }

@@ -4,14 +4,13 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Cli.Bench;
 
-/// <summary>Reads partitions on one connection and looks at nothing but the batches' headers, where they were received. Each group of
-/// partitions has one fetch on its way.</summary>
-/// <param name="groups">None is empty.</param>
-/// <remarks>One thread.</remarks>
+/// <summary>Fetches partitions on one connection, and parses only the batch headers, in the receive buffer. Each group of partitions has one fetch in flight.</summary>
+/// <param name="groups">Non-empty groups of partitions.</param>
+/// <remarks>Not thread-safe.</remarks>
 internal sealed class ConsumeLane(
     RawConnection connection, string topic, ConsumeSettings settings, IEnumerable<List<FetchPosition>> groups, Workload load, Func<bool> isEnough)
 {
-    private const int AnswerBytesMax = 16 * ByteSizes.MiB;   // however many partitions it is about
+    private const int AnswerBytesMax = 16 * ByteSizes.MiB;    // for all partitions together
     private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(500);
     private readonly Queue<FetchGroup> _asked = new(groups.Select(positions => new FetchGroup(positions)));
     private readonly short _version = connection.VersionOf(ApiKey.Fetch);
@@ -23,7 +22,7 @@ internal sealed class ConsumeLane(
 
     public long Bytes { get; private set; }
 
-    /// <summary>Reads everything, or until it is enough.</summary>
+    /// <summary>Reads to the end, or until the record or time limit is reached.</summary>
     public void Run(CancellationToken cancellationToken)
     {
         foreach (var group in _asked) Ask(group);
@@ -36,7 +35,7 @@ internal sealed class ConsumeLane(
             group.Positions.RemoveAll(position => position.IsDone);
             if (group.Positions.Count > 0 && !load.IsTimeUp && !isEnough())
             {
-                Ask(group);   // before the CRCs of this answer are looked at
+                Ask(group);    // before this response's CRCs are checked
                 _asked.Enqueue(group);
             }
 
@@ -88,7 +87,7 @@ internal sealed class ConsumeLane(
         }
     }
 
-    /// <summary>Partitions that are asked for together.</summary>
+    /// <summary>Partitions that are fetched in one request.</summary>
     private sealed class FetchGroup(List<FetchPosition> positions)
     {
         public List<FetchPosition> Positions { get; } = positions;

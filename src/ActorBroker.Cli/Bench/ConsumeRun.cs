@@ -3,10 +3,10 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Cli.Bench;
 
-/// <summary>Reads a topic from its beginning to where it ended at the start, and counts by the batches' headers.</summary>
+/// <summary>Reads a topic from its beginning to its end offsets at the start of the run, and counts records from the batch headers.</summary>
 internal sealed class ConsumeRun(BrokerAdmin admin, string topic, ConsumeSettings settings)
 {
-    /// <summary>The first offset, and the one behind the last, of each partition.</summary>
+    /// <summary>The start and end offset of each partition.</summary>
     public async Task<IReadOnlyList<FetchPosition>> PositionsAsync(CancellationToken cancellationToken)
     {
         int[] partitions = [.. (await admin.TopicAsync(topic, cancellationToken)).Numbers()];
@@ -15,8 +15,8 @@ internal sealed class ConsumeRun(BrokerAdmin admin, string topic, ConsumeSetting
         return [.. partitions.Select(partition => new FetchPosition(partition, starts[partition], ends[partition]))];
     }
 
-    /// <param name="start">Called when all is ready.</param>
-    /// <param name="recordsMax">Reading stops once there are so many; null: at the end.</param>
+    /// <param name="start">Called after the setup.</param>
+    /// <param name="recordsMax">Stops after this many records; null reads to the end.</param>
     public async Task<RunResult> RunAsync(Func<Workload> start, long? recordsMax, CancellationToken cancellationToken)
     {
         var positions = (await PositionsAsync(cancellationToken)).ToDictionary(position => position.Partition);
@@ -34,7 +34,7 @@ internal sealed class ConsumeRun(BrokerAdmin admin, string topic, ConsumeSetting
         bool IsEnough() => lanes.Sum(lane => lane.Records) >= recordsMax;
     }
 
-    /// <summary>Deals the partitions of a leader out to the slots of its connections: all connections get one before any gets two.</summary>
+    /// <summary>Distributes a leader's partitions over the in-flight slots of its connections. Every connection gets one before any gets two.</summary>
     private IEnumerable<List<FetchPosition>> Groups(BenchLink link, int perLeader, Dictionary<int, FetchPosition> positions) =>
         from slot in Enumerable.Range(0, settings.InFlight)
         let lane = (slot * perLeader) + link.Number

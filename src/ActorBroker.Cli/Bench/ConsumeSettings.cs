@@ -1,8 +1,8 @@
 namespace ActorBroker.Cli.Bench;
 
-/// <summary>How records are read.</summary>
-/// <param name="Connections">To each leader, at most one for each of its partitions.</param>
-/// <param name="InFlight">Fetches on their way on each connection, each for partitions of its own.</param>
-/// <param name="FetchBytes">Of one partition in an answer; a single batch may be larger.</param>
-/// <param name="MustCheck">Each batch's CRC is computed.</param>
+/// <summary>The settings of a consume benchmark.</summary>
+/// <param name="Connections">Per leader, and at most one per partition.</param>
+/// <param name="InFlight">Fetches in flight per connection, each for different partitions.</param>
+/// <param name="FetchBytes">The limit per partition in a response; a single batch may be larger.</param>
+/// <param name="MustCheck">Verifies each batch's CRC.</param>
 internal sealed record ConsumeSettings(int Connections, int InFlight, int FetchBytes, bool MustCheck);

@@ -1,16 +1,16 @@
 namespace ActorBroker.Cli.Bench;
 
-/// <summary>Workers of one run.</summary>
+/// <summary>Runs the workers of one benchmark run.</summary>
 internal static class Crew
 {
-    /// <summary>Runs all of them to their end. The first that fails stops the others, and its failure is thrown.</summary>
+    /// <summary>Runs all workers to completion. The first failure cancels the others, and is thrown.</summary>
     public static async Task RunAsync(IEnumerable<Func<CancellationToken, Task>> workers, CancellationToken cancellationToken)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         await Task.WhenAll([.. workers.Select(worker => WorkAsync(worker, stop))]);
     }
 
-    /// <summary>Work for a thread of its own, which may block on its connection: that is closed when it has to stop.</summary>
+    /// <summary>Runs work on a dedicated thread. The work may block on its connection, which is closed on cancellation.</summary>
     public static Func<CancellationToken, Task> OnThread(RawConnection connection, Action<CancellationToken> work) => async token =>
     {
         await using var closing = token.Register(connection.Dispose);
@@ -28,7 +28,7 @@ internal static class Crew
 
     private static async Task WorkAsync(Func<CancellationToken, Task> worker, CancellationTokenSource stop)
     {
-        await Task.Yield();   // one that never waits does not keep the next from starting
+        await Task.Yield();    // a worker that never awaits must not delay the next one's start
         try
         {
             await worker(stop.Token);

@@ -7,12 +7,12 @@ using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Cli.Bench;
 
-/// <summary>What a broker says to a fetch.</summary>
+/// <summary>Decodes fetch responses.</summary>
 internal static class FetchAnswer
 {
-    /// <summary>Reads the answer; the records in it stay in the frame.</summary>
-    /// <exception cref="ConnectionException">It is no answer to that request.</exception>
-    /// <exception cref="BrokerException">The answer, or a partition in it, is an error.</exception>
+    /// <summary>Decodes a response. Its records refer to the frame, and are not copied.</summary>
+    /// <exception cref="ConnectionException">The frame is not a valid response to that request.</exception>
+    /// <exception cref="BrokerException">The response, or one of its partitions, has an error.</exception>
     public static FetchResponse Read(ReadOnlyMemory<byte> frame, short version, int correlationId, string topic, BrokerAddress broker)
     {
         var reader = new WireReader(frame);

@@ -10,7 +10,7 @@ internal sealed class FetchPosition(int partition, long next, long? end)
     /// <summary>The offset that is read next.</summary>
     public long Next { get; set; } = next;
 
-    /// <summary>Where reading ends, exclusive; null: never.</summary>
+    /// <summary>The offset at which reading ends, exclusive; null to read without end.</summary>
     public long? End { get; } = end;
 
     public bool IsDone => Next >= End;

@@ -2,13 +2,13 @@ using ActorBroker.Kafka.Messages;
 
 namespace ActorBroker.Cli.Bench;
 
-/// <summary>What one leader is asked for.</summary>
+/// <summary>Builds the fetch request for one leader.</summary>
 internal static class FetchRequests
 {
-    /// <summary>Asks for what follows these positions; the broker answers as soon as there is anything.</summary>
-    /// <param name="maxWait">After this time it answers with nothing.</param>
-    /// <param name="answerBytesMax">Of all partitions together; a single batch may be larger.</param>
-    /// <param name="partitionBytesMax">Of each partition; a single batch may be larger.</param>
+    /// <summary>A fetch from these positions, which completes as soon as any data is available.</summary>
+    /// <param name="maxWait">After this time, the broker returns an empty response.</param>
+    /// <param name="answerBytesMax">The limit for all partitions together; a single batch may be larger.</param>
+    /// <param name="partitionBytesMax">The limit per partition; a single batch may be larger.</param>
     public static FetchRequest From(string topic, IEnumerable<FetchPosition> positions, TimeSpan maxWait, int answerBytesMax, int partitionBytesMax) => new()
     {
         MaxWaitMs = (int)maxWait.TotalMilliseconds,

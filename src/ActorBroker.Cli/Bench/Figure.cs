@@ -2,21 +2,21 @@ using System.Globalization;
 
 namespace ActorBroker.Cli.Bench;
 
-/// <summary>One number of a run.</summary>
-/// <param name="Head">Over its column in a table, with the unit.</param>
-/// <param name="Name">Its member in JSON, with the unit.</param>
-/// <param name="Decimals">How many are shown.</param>
+/// <summary>One measured value of a run.</summary>
+/// <param name="Head">The column heading in a table, with the unit.</param>
+/// <param name="Name">The JSON member name, with the unit.</param>
+/// <param name="Decimals">The number of decimals shown.</param>
 internal readonly record struct Figure(string Head, string Name, double Value, int Decimals)
 {
-    /// <summary>The middle one; of an even number the mean of the two in the middle.</summary>
+    /// <summary>The median; for an even count, the mean of the two middle values.</summary>
     public static double Median(IEnumerable<double> values)
     {
         double[] sorted = [.. values.Order()];
         return (sorted[(sorted.Length - 1) / 2] + sorted[sorted.Length / 2]) / 2;
     }
 
-    /// <summary>What was moved in which time.</summary>
-    /// <param name="bytes">Of whole batches, with their headers.</param>
+    /// <summary>The throughput measurements of a run.</summary>
+    /// <param name="bytes">The size of the batches, including their headers.</param>
     public static IEnumerable<Figure> OfThroughput(long records, long bytes, long requests, TimeSpan took)
     {
         var seconds = Math.Max(took.TotalSeconds, 1e-6);
@@ -27,7 +27,7 @@ internal readonly record struct Figure(string Head, string Name, double Value, i
         yield return new Figure("MB/S", "megabytesPerSecond", bytes / seconds / 1e6, 2);
     }
 
-    /// <param name="percents">Such as 50 or 99.9. The largest value comes behind them.</param>
+    /// <param name="percents">Percentiles, such as 50 or 99.9. The maximum follows them.</param>
     public static IEnumerable<Figure> OfTimes(LatencyHistogram times, params double[] percents)
     {
         foreach (var percent in percents)

@@ -3,11 +3,11 @@ using System.Numerics;
 namespace ActorBroker.Cli.Bench;
 
 /// <summary>Counts durations in buckets of at most 1.6 % width. Adding allocates nothing.</summary>
-/// <remarks>Any thread. Read it when nobody adds any more.</remarks>
+/// <remarks>Adding is thread-safe. Read it only after all adding has finished.</remarks>
 internal sealed class LatencyHistogram
 {
     private const int PartBits = 6;
-    private const int Parts = 1 << PartBits;   // buckets of each power of two
+    private const int Parts = 1 << PartBits;    // buckets per power of two
     private readonly long[] _counts = new long[(64 - PartBits) * Parts];
     private long _total;
     private long _max;
@@ -25,7 +25,7 @@ internal sealed class LatencyHistogram
         while (ticks > max && Interlocked.CompareExchange(ref _max, ticks, max) is var seen && seen != max) max = seen;
     }
 
-    /// <summary>The duration that so many percent do not exceed; zero when there is none. Up to 1.6 % too long, never above <see cref="Max"/>.</summary>
+    /// <summary>The given percentile, or zero without samples. It is up to 1.6 % too high, but never above <see cref="Max"/>.</summary>
     public TimeSpan AtPercent(double percent)
     {
         var left = Math.Max((long)Math.Ceiling(_total * percent / 100), 1);

@@ -5,10 +5,10 @@ using ActorBroker.Log;
 namespace ActorBroker.Cli.Bench;
 
 /// <summary>Waits on one connection for the marked records of its partitions.</summary>
-/// <param name="ends">Where each partition ended before the first of them.</param>
-/// <param name="came">Called with the time that each took.</param>
-/// <param name="isOver">Asked after each answer.</param>
-/// <remarks>One thread.</remarks>
+/// <param name="ends">Each partition's end offset before the run.</param>
+/// <param name="came">Called with each record's latency.</param>
+/// <param name="isOver">Checked after each response.</param>
+/// <remarks>Not thread-safe.</remarks>
 internal sealed class LatencyReceiver(
     BenchLink link, TimeProvider clock, string topic, byte[] mark, IReadOnlyDictionary<int, long> ends, Action<TimeSpan> came, Func<bool> isOver)
 {
@@ -44,7 +44,7 @@ internal sealed class LatencyReceiver(
             while (records.MoveNext())
             {
                 var value = records.Current.Value.Span;
-                if (value.Length < LatencyRun.RecordBytesMin || !value.StartsWith(mark)) continue;   // somebody else's
+                if (value.Length < LatencyRun.RecordBytesMin || !value.StartsWith(mark)) continue;    // not from this run
                 came(clock.GetElapsedTime(BinaryPrimitives.ReadInt64BigEndian(value[mark.Length..]), now));
             }
 

@@ -3,7 +3,7 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Cli.Bench;
 
-/// <summary>Sends single records at a rate and takes the time until a fetch that waits at the broker brings each of them back.</summary>
+/// <summary>Sends single records at a fixed rate, and measures the time until a long-polling fetch returns each one.</summary>
 internal sealed class LatencyRun(BrokerAdmin admin, string topic, LatencySettings settings)
 {
     /// <summary>A value begins with the run's mark and the timestamp of the clock at which the record was due.</summary>
@@ -16,7 +16,7 @@ internal sealed class LatencyRun(BrokerAdmin admin, string topic, LatencySetting
     private long _sent = long.MaxValue;   // known at the end
     private long _back;
 
-    /// <param name="start">Called when all is ready.</param>
+    /// <param name="start">Called after the setup.</param>
     public async Task<RunResult> RunAsync(Func<Workload> start, CancellationToken cancellationToken)
     {
         var info = await admin.TopicAsync(topic, cancellationToken);

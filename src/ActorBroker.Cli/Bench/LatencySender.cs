@@ -5,7 +5,7 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Cli.Bench;
 
-/// <summary>Sends single records that say when they were due, to the partitions of one connection in turns.</summary>
+/// <summary>Sends single records, stamped with their due time, round-robin to the partitions of one connection.</summary>
 internal sealed class LatencySender(BenchLink link, BrokerAdmin admin, string topic, LatencySettings settings, byte[] mark, Workload load)
     : RequestLane(link.Connection, admin.Options.Clock, load, settings.InFlight, new LatencyHistogram())
 {
@@ -27,7 +27,7 @@ internal sealed class LatencySender(BenchLink link, BrokerAdmin admin, string to
         Connection.Send(frame.AimedAt((int)(number & int.MaxValue), link.Partitions[(int)(number % link.Partitions.Count)]));
     }
 
-    /// <summary>Each has left when it was staged: the next one must not hold it up.</summary>
+    /// <summary>Does nothing: each request is sent when it is staged, so that the next one cannot delay it.</summary>
     protected override void Send()
     {
     }

@@ -1,7 +1,7 @@
 namespace ActorBroker.Cli.Bench;
 
-/// <summary>How single records travel.</summary>
-/// <param name="Acks">0: nobody answers. 1: the leader has it. −1: all replicas in sync have it.</param>
+/// <summary>The settings of a latency benchmark.</summary>
+/// <param name="Acks">Kafka's acks: 0, 1, or −1 for all.</param>
 /// <param name="RecordBytes">Size of each value, at least <see cref="LatencyRun.RecordBytesMin"/>.</param>
-/// <param name="InFlight">Produce requests on their way.</param>
+/// <param name="InFlight">Produce requests in flight.</param>
 internal sealed record LatencySettings(short Acks, int RecordBytes, int InFlight);

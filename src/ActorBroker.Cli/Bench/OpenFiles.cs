@@ -5,7 +5,7 @@ namespace ActorBroker.Cli.Bench;
 /// <summary>How many files and connections this process may have open.</summary>
 internal static class OpenFiles
 {
-    /// <summary>The hard limit, to which the runtime raises the soft one; null where it is not told, or there is none.</summary>
+    /// <summary>The hard limit, to which the runtime raises the soft one; null if it is unknown or unlimited.</summary>
     public static long? Limit
     {
         get

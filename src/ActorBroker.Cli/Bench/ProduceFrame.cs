@@ -8,14 +8,14 @@ using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Cli.Bench;
 
-/// <summary>A whole Produce request with one batch, encoded once: what changes from one to the next is written over.</summary>
+/// <summary>A Produce request with one batch, encoded once. The correlation id and partition are patched for each send.</summary>
 internal sealed class ProduceFrame
 {
-    private const int CorrelationAt = 8;   // behind length, API and version
+    private const int CorrelationAt = 8;    // after length, API key and version
     private readonly byte[] _bytes;
     private readonly int _partitionAt;
 
-    /// <param name="timeout">For the broker to get its acknowledgements.</param>
+    /// <param name="timeout">How long the broker may wait for replication.</param>
     public ProduceFrame(short version, string topic, short acks, TimeSpan timeout, ReadOnlyMemory<byte> batch)
     {
         _bytes = Encode(version, Request(0));
@@ -35,21 +35,21 @@ internal sealed class ProduceFrame
     /// <summary>Writes a copy of the frame.</summary>
     public void WriteTo(Span<byte> target) => _bytes.CopyTo(target);
 
-    /// <summary>Makes a copy the request of this number and partition.</summary>
+    /// <summary>Patches the correlation id and partition in a copy of the frame.</summary>
     public void Aim(Span<byte> copy, int correlationId, int partition)
     {
         BinaryPrimitives.WriteInt32BigEndian(copy[CorrelationAt..], correlationId);
         BinaryPrimitives.WriteInt32BigEndian(copy[_partitionAt..], partition);
     }
 
-    /// <summary>The frame as the only request of this number and partition.</summary>
+    /// <summary>Patches the frame in place and returns it. It is valid until the next call.</summary>
     public byte[] AimedAt(int correlationId, int partition)
     {
         Aim(_bytes, correlationId, partition);
         return _bytes;
     }
 
-    /// <summary>Any request as the bytes of a frame.</summary>
+    /// <summary>Encodes any request as a frame.</summary>
     public static byte[] Encode(short version, IRequest request, int correlationId = 0)
     {
         using var writer = new WireWriter();
@@ -57,9 +57,9 @@ internal sealed class ProduceFrame
         return writer.ToArray();
     }
 
-    /// <summary>Looks at the answer to a request with one batch; allocates nothing when it was written.</summary>
+    /// <summary>Checks the response to a request with one batch. Allocates nothing on success.</summary>
     /// <exception cref="BrokerException">The batch was refused.</exception>
-    /// <exception cref="ConnectionException">It is no such answer.</exception>
+    /// <exception cref="ConnectionException">The frame is not a valid response to that request.</exception>
     public static void ThrowIfRefused(ReadOnlyMemory<byte> answer, short version, int correlationId, string topic, BrokerAddress broker)
     {
         var isFlexible = ApiVersions.IsFlexible(ApiKey.Produce, version);

@@ -4,11 +4,10 @@ using ActorBroker.Kafka.Messages;
 
 namespace ActorBroker.Cli.Bench;
 
-/// <summary>Sends one batch again and again on one connection, to the partitions in turns. Its frames lie side by side in memory, so that
-/// those that leave together are one send.</summary>
+/// <summary>Sends one batch repeatedly on one connection, round-robin to the partitions. The frames are adjacent in memory, so that those that are due together take one send.</summary>
 internal sealed class ProduceLane : RequestLane
 {
-    private const int RingBytesMax = 256 * ByteSizes.KiB;   // stays in a core's cache; a larger frame is alone
+    private const int RingBytesMax = 256 * ByteSizes.KiB;    // fits a core's cache; a larger frame fills the ring alone
     private readonly BenchLink _link;
     private readonly TimeProvider _clock;
     private readonly string _topic;
@@ -18,7 +17,7 @@ internal sealed class ProduceLane : RequestLane
     private readonly ProduceFrame _frame;
     private readonly byte[] _ring;
     private readonly int _ringFrames;
-    private int _stagedFrom;   // frames of the ring, from here to before _stagedTo
+    private int _stagedFrom;    // the staged frames of the ring: from here up to _stagedTo, exclusive
     private int _stagedTo;
     private long _turn;
 
@@ -45,7 +44,7 @@ internal sealed class ProduceLane : RequestLane
 
     private int BatchBytes { get; }
 
-    /// <summary>Waits until the broker has read everything, which with acks 0 nothing else tells: it answers in order.</summary>
+    /// <summary>With acks=0, waits until the broker has read everything, by sending one more request: responses come in order.</summary>
     public void SayGoodbye()
     {
         if (HasAnswers) return;

@@ -3,11 +3,11 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Cli.Bench;
 
-/// <summary>Sends one ready-made batch again and again to the leaders of a topic's partitions, in turns.</summary>
+/// <summary>Sends one prebuilt batch repeatedly, round-robin to the partitions of a topic.</summary>
 internal sealed class ProduceRun(BrokerAdmin admin, string topic, ProduceSettings settings)
 {
-    /// <param name="start">Called when all is ready.</param>
-    /// <returns>Throughput, and the time from sending a request to its answer; with acks 0 to the end of sending.</returns>
+    /// <param name="start">Called after the setup.</param>
+    /// <returns>Throughput and request latency. With acks=0, the latency ends when the send completes.</returns>
     public async Task<RunResult> RunAsync(Func<Workload> start, CancellationToken cancellationToken)
     {
         var info = await admin.TopicAsync(topic, cancellationToken);

@@ -11,22 +11,21 @@ using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Cli.Bench;
 
-/// <summary>A connection on which one thread sends and then blocks for the answers: no task, and no wake-up of a pool for an answer.
-/// What is received stays in one buffer, which grows to the largest frame.</summary>
-/// <remarks>One thread. Any other may dispose it, which ends what blocks with a <see cref="ConnectionException"/>.</remarks>
+/// <summary>A blocking connection: one thread sends and then waits for the responses, without tasks or thread pool wake-ups. Received data stays in one buffer, which grows to the largest frame.</summary>
+/// <remarks>Not thread-safe, except for disposal, which ends a blocked call with a <see cref="ConnectionException"/>.</remarks>
 internal sealed class RawConnection : IDisposable
 {
-    /// <summary>Far above any answer that is asked for.</summary>
+    /// <summary>Far above the size of any requested response.</summary>
     public const int FrameBytesMax = 512 * ByteSizes.MiB;
 
     private const int FirstBufferBytes = 64 * ByteSizes.KiB;
-    private static readonly TimeSpan PollMax = TimeSpan.FromMilliseconds(100);   // so soon is a disposal seen
+    private static readonly TimeSpan PollMax = TimeSpan.FromMilliseconds(100);    // bounds the time to notice a disposal
     private readonly Socket _socket;
     private readonly BrokerVersions _versions;
     private readonly TimeSpan _timeout;
     private SslStream? _tls;
     private byte[] _buffer = new byte[FirstBufferBytes];
-    private int _begin;   // what was received and not yet taken
+    private int _begin;    // start of the received data that is not consumed yet
     private int _end;
     private volatile bool _isDisposed;
 
@@ -36,7 +35,7 @@ internal sealed class RawConnection : IDisposable
     public BrokerAddress Broker { get; }
 
     /// <summary>Connects. Versions are those that another connection to this broker agreed on.</summary>
-    /// <exception cref="ConnectionException">Nobody listens there.</exception>
+    /// <exception cref="ConnectionException">The connection fails or times out.</exception>
     public static RawConnection Open(BrokerAddress broker, BrokerVersions versions, AdminOptions options, CancellationToken cancellationToken)
     {
 #pragma warning disable RS0030 // a load generator blocks on its connections
@@ -52,7 +51,7 @@ internal sealed class RawConnection : IDisposable
         using var closing = limit.Token.Register(socket.Dispose);
         try
         {
-            socket.Connect(broker.Host, broker.Port);   // an asynchronous one would end the blocking mode of the socket
+            socket.Connect(broker.Host, broker.Port);    // an asynchronous connect would take the socket out of blocking mode
             return new RawConnection(broker, versions, socket, options.RequestTimeout);
         }
         catch (Exception failure) when (failure is SocketException or ObjectDisposedException)
@@ -63,8 +62,8 @@ internal sealed class RawConnection : IDisposable
         }
     }
 
-    /// <summary>Shakes hands and logs in, where the broker wants that. Before anything else.</summary>
-    /// <exception cref="ConnectionException">It is not let in.</exception>
+    /// <summary>Performs the TLS handshake and SASL authentication, if configured. Call it first.</summary>
+    /// <exception cref="ConnectionException">The handshake or the authentication fails.</exception>
     public async Task ComeInAsync(ClientSecurity security, CancellationToken cancellationToken)
     {
         try
@@ -78,7 +77,7 @@ internal sealed class RawConnection : IDisposable
         }
     }
 
-    /// <exception cref="CliException">The broker does not serve it.</exception>
+    /// <exception cref="CliException">The broker does not support the API.</exception>
     public short VersionOf(ApiKey key) => _versions.Choose(key) ?? throw new CliException($"broker {Broker} does not serve {key} in a version known here");
 
     /// <summary>Sends whole frames.</summary>
@@ -96,7 +95,7 @@ internal sealed class RawConnection : IDisposable
     }
 
     /// <summary>Waits until something can be received, or the connection has ended.</summary>
-    /// <param name="atMost">Whole milliseconds are waited, at least one, and no more than <see cref="PollMax"/>: call again.</param>
+    /// <param name="atMost">Rounded up to whole milliseconds, and limited to <see cref="PollMax"/>, so callers must loop.</param>
     public bool WaitForAnswer(TimeSpan atMost)
     {
         if (_end > _begin) return true;
@@ -111,7 +110,7 @@ internal sealed class RawConnection : IDisposable
         }
     }
 
-    /// <summary>The next answer, without its length, when all of it is here. Valid until <see cref="Receive"/>.</summary>
+    /// <summary>Takes the next response, without its length prefix, if it is completely buffered. Valid until <see cref="Receive"/>.</summary>
     public bool TryTake(out ReadOnlyMemory<byte> frame)
     {
         frame = default;
@@ -128,8 +127,8 @@ internal sealed class RawConnection : IDisposable
         }
     }
 
-    /// <summary>Blocks until an answer is here, and takes it. Valid until the next call.</summary>
-    /// <exception cref="ConnectionException">None came.</exception>
+    /// <summary>Blocks until a response arrives, and returns it. Valid until the next call.</summary>
+    /// <exception cref="ConnectionException">The connection closed or timed out.</exception>
     public ReadOnlyMemory<byte> Receive()
     {
         ReadOnlyMemory<byte> frame;
@@ -177,7 +176,7 @@ internal sealed class RawConnection : IDisposable
         }
     }
 
-    /// <summary>Room for the frame that has begun: bytes move only when they are in its way.</summary>
+    /// <summary>Makes room for the rest of the current frame. Buffered bytes are moved only if it would not fit otherwise.</summary>
     private void MakeRoom()
     {
         var waiting = _end - _begin;
@@ -196,7 +195,7 @@ internal sealed class RawConnection : IDisposable
         _ when _isDisposed => new ConnectionException(Broker, "the connection was closed", failure),
         IOException { InnerException: SocketException cause } => Failed(cause),
         SocketException { SocketErrorCode: SocketError.TimedOut or SocketError.WouldBlock } =>
-            new ConnectionException(Broker, $"no answer within {_timeout.TotalSeconds} s: raise --timeout, or look at the broker's log", failure),
+            new ConnectionException(Broker, $"no response within {_timeout.TotalSeconds} s: raise --timeout, or look at the broker's log", failure),
         _ => new ConnectionException(Broker, failure.Message, failure),
     };
 }

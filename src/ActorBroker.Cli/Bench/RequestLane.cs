@@ -1,14 +1,13 @@
 namespace ActorBroker.Cli.Bench;
 
-/// <summary>Keeps requests on their way on one connection: as many as may be and are due leave together, then it blocks for the
-/// answers, which come in order.</summary>
-/// <param name="inFlight">How many may be on their way.</param>
-/// <param name="times">Takes the time of each request, from its sending to its answer; with acks 0 to the end of sending.</param>
-/// <remarks>One thread. It allocates nothing for a request.</remarks>
+/// <summary>Pipelines requests on one connection. It sends all due requests together, up to the in-flight limit, and then blocks for the responses, which come in order.</summary>
+/// <param name="inFlight">The maximum number of requests in flight.</param>
+/// <param name="times">Records each request's latency. With acks=0, it ends when the send completes.</param>
+/// <remarks>Not thread-safe. It allocates nothing per request.</remarks>
 internal abstract class RequestLane(RawConnection connection, TimeProvider clock, Workload load, int inFlight, LatencyHistogram times)
 {
     private readonly (long Sent, int Records)[] _requests = new (long, int)[inFlight];
-    private int _share;   // records that were taken from the load and wait until they are due
+    private int _share;    // records taken from the workload that are not due yet
     private TimeSpan _due;
     private bool _hasWaited;
     private bool _isOver;
@@ -25,10 +24,10 @@ internal abstract class RequestLane(RawConnection connection, TimeProvider clock
     /// <summary>False with acks 0.</summary>
     protected abstract bool HasAnswers { get; }
 
-    /// <summary>In each request but the last.</summary>
+    /// <summary>The number of records in each request but the last.</summary>
     protected abstract int RecordsPerRequest { get; }
 
-    /// <summary>Sends until the load is used up, and waits for the last answer.</summary>
+    /// <summary>Sends until the workload is exhausted, and waits for the last response.</summary>
     public void Run(CancellationToken cancellationToken)
     {
         while (true)
@@ -42,16 +41,16 @@ internal abstract class RequestLane(RawConnection connection, TimeProvider clock
         }
     }
 
-    /// <summary>Puts one more request behind those that leave next, or sends it.</summary>
-    /// <param name="number">How many were staged before.</param>
-    /// <param name="late">Since when it is due, but had to wait for earlier ones.</param>
+    /// <summary>Adds a request to the next send, or sends it at once.</summary>
+    /// <param name="number">The number of requests staged before.</param>
+    /// <param name="late">How long the request has been overdue, waiting for earlier ones.</param>
     protected abstract void Stage(long number, int records, TimeSpan late);
 
     /// <summary>Sends what is staged.</summary>
     protected abstract void Send();
 
-    /// <summary>Looks at an answer.</summary>
-    /// <param name="number">Of its request.</param>
+    /// <summary>Checks a response.</summary>
+    /// <param name="number">The number of its request.</param>
     protected abstract void Look(long number, ReadOnlyMemory<byte> frame);
 
     private void SendWhatIsDue()

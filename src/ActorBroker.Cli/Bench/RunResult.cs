@@ -1,6 +1,6 @@
 namespace ActorBroker.Cli.Bench;
 
-/// <summary>What one run gave.</summary>
-/// <param name="Requests">Produce or fetch requests, or connections, that were answered.</param>
-/// <param name="Bytes">Of whole batches that were moved.</param>
+/// <summary>The results of one run.</summary>
+/// <param name="Requests">The number of completed produce requests, fetch requests or connections.</param>
+/// <param name="Bytes">The size of the batches that were transferred.</param>
 internal sealed record RunResult(IReadOnlyList<Figure> Figures, long Requests, long Bytes);

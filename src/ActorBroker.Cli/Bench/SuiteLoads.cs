@@ -1,13 +1,12 @@
 namespace ActorBroker.Cli.Bench;
 
-/// <summary>The loads of the suite, in their order. At scale 1 each moves at most about 1 GB, whatever the broker: page cache that is
-/// touched for the first time alone can halve a figure.</summary>
+/// <summary>The loads of the suite, in order. At scale 1, each transfers at most about 1 GB, because touching fresh page cache alone can halve a result.</summary>
 internal static class SuiteLoads
 {
     private const int SmallBytes = 100;
     private const int RecordBytes = ByteSizes.KiB;
     private const int BatchBytes = 16 * ByteSizes.KiB;
-    private const int LargeBatchBytes = 1_000_000;   // brokers take a little over 1 MiB if nothing is said
+    private const int LargeBatchBytes = 1_000_000;    // brokers accept a little over 1 MiB by default
     private static readonly (string, string)[] Moved = [("megabytesPerSecond", "MB/s"), ("brokerCpuSecondsPerGigabyte", "CPU s per GB"), Peak];
     private static readonly (string, string)[] Waited = [("p50Ms", "p50 ms"), ("p99Ms", "p99 ms")];
     private static readonly (string, string)[] Served = [("requestsPerSecond", "requests/s"), Cpu, ("p999Ms", "p99.9 ms"), Peak];
@@ -32,7 +31,7 @@ internal static class SuiteLoads
         new("one-in-flight", "produce, 1 KB, one in flight",
             Waited,
             stage => stage.ProduceAsync(RecordBytes, batchBytes: 1, inFlight: 1, records: 50_000)),
-        new("end-to-end", "1,000 records/s, there and back",
+        new("end-to-end", "1,000 records/s, end to end",
             Waited,
             stage => stage.EndToEndAsync()),
         new("many-clients", "produce, 1 KB, 64 connections, one in flight each",
@@ -56,8 +55,8 @@ internal static class SuiteLoads
 
     private static (string, string) Peak => ("brokerPeakResidentMegabytes", "resident MB");
 
-    /// <summary>Those of these names, in the suite's order; all when none is named.</summary>
-    /// <exception cref="UsageException">One is not known.</exception>
+    /// <summary>The named loads in the suite's order, or all if none is named.</summary>
+    /// <exception cref="UsageException">A name is unknown.</exception>
     public static IReadOnlyList<SuiteLoad> Named(IReadOnlyCollection<string> names)
     {
         var unknown = names.FirstOrDefault(name => All.All(load => load.Name != name));

@@ -5,12 +5,12 @@ using ActorBroker.Client;
 namespace ActorBroker.Cli.Bench;
 
 /// <summary>A broker that the suite measures.</summary>
-/// <param name="Name">Over its column.</param>
+/// <param name="Name">The heading of its column.</param>
 /// <param name="Processes">Its nodes on this machine, if they were named.</param>
 internal sealed record SuitePeer(string Name, BrokerAdmin Admin, IReadOnlyList<BrokerProcess> Processes) : IDisposable
 {
     /// <summary>Reads <c>NAME=HOST:PORT[,HOST:PORT…]</c>, followed by <c>,PID</c> or <c>,PID+PID</c> for nodes on this machine.</summary>
-    /// <exception cref="UsageException">It is something else.</exception>
+    /// <exception cref="UsageException">The text has another format.</exception>
     /// <exception cref="CliException">The process cannot be read.</exception>
     public static SuitePeer Parse(string text, AdminOptions options)
     {

@@ -2,9 +2,9 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Cli.Bench;
 
-/// <summary>Where a load of the suite runs: one broker, with a fresh topic for each that wants one.</summary>
-/// <param name="scale">What the sizes of the loads are multiplied with.</param>
-/// <param name="durationMax">When a run ends that has not moved its records.</param>
+/// <summary>Runs the suite's loads against one broker, each with a fresh topic if it needs one.</summary>
+/// <param name="scale">The factor for the loads' sizes.</param>
+/// <param name="durationMax">The time limit of a run.</param>
 internal sealed class SuiteStage(BrokerAdmin admin, BrokerMeter meter, double scale, TimeSpan durationMax, TextWriter warnings, CancellationToken cancellationToken)
 {
     private const long BytesToRead = 1_000_000_000;
@@ -12,10 +12,10 @@ internal sealed class SuiteStage(BrokerAdmin admin, BrokerMeter meter, double sc
     private const int ReplicasMax = 3;
     private const short AllAcks = -1;
     private const int RecordBytes = ByteSizes.KiB;
-    private const int LargeBatchBytes = 1_000_000;   // brokers take a little over 1 MiB if nothing is said
+    private const int LargeBatchBytes = 1_000_000;    // brokers accept a little over 1 MiB by default
     private static readonly TimeSpan Hold = TimeSpan.FromSeconds(1);
 
-    /// <summary>Sends batches with acks 1, as much as the scale says or as long as it may take.</summary>
+    /// <summary>Sends batches with acks=1, up to the scaled record count or the time limit.</summary>
     public async Task<RunResult> ProduceAsync(int recordBytes, int batchBytes, int inFlight, long records)
     {
         await using var topic = await NewTopicAsync();
@@ -45,7 +45,7 @@ internal sealed class SuiteStage(BrokerAdmin admin, BrokerMeter meter, double sc
             .RunAsync(meter.Start(() => Load(records: null, durationMax)), recordsMax: null, cancellationToken));
     }
 
-    /// <summary>Single records at a rate, there and back.</summary>
+    /// <summary>Measures the end-to-end latency of single records at a fixed rate.</summary>
     public async Task<RunResult> EndToEndAsync()
     {
         await using var topic = await NewTopicAsync();
@@ -60,7 +60,7 @@ internal sealed class SuiteStage(BrokerAdmin admin, BrokerMeter meter, double sc
         return await EndToEndAsync(topic, new LatencySettings(AllAcks, RecordBytes, InFlight: 100), rate);
     }
 
-    /// <summary>Connections that ask for the versions and then nothing.</summary>
+    /// <summary>Opens connections that send ApiVersions and then stay idle.</summary>
     /// <exception cref="CliException">This process may not open so many files.</exception>
     public async Task<RunResult> IdleAsync(int connections)
     {

@@ -1,11 +1,10 @@
 namespace ActorBroker.Cli.Bench;
 
-/// <summary>What one run may do: hands out shares of it until the records or the time are used up, no faster than its rate. Its time
-/// starts with it.</summary>
-/// <param name="records">Null: no bound.</param>
-/// <param name="duration">Null: no bound.</param>
-/// <param name="rate">A second; 0: as fast as possible.</param>
-/// <remarks>Any thread.</remarks>
+/// <summary>The budget of one run. It hands out shares, no faster than its rate, until the records or the time are used up. The clock starts at construction.</summary>
+/// <param name="records">Null for no limit.</param>
+/// <param name="duration">Null for no limit.</param>
+/// <param name="rate">Records per second; 0 for no limit.</param>
+/// <remarks>Thread-safe.</remarks>
 internal sealed class Workload(TimeProvider clock, long? records, TimeSpan? duration, long rate)
 {
     private readonly long _started = clock.GetTimestamp();
@@ -16,7 +15,7 @@ internal sealed class Workload(TimeProvider clock, long? records, TimeSpan? dura
     public bool IsTimeUp => Elapsed >= duration;
 
     /// <summary>Takes the next share without waiting for it.</summary>
-    /// <param name="due">When it may leave, since the start; zero without a rate.</param>
+    /// <param name="due">When the share may be sent, relative to the start; zero without a rate.</param>
     /// <returns>Its records, fewer for the last one; 0 when nothing is left.</returns>
     public int Take(int atMost, out TimeSpan due)
     {

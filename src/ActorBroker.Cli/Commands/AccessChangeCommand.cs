@@ -4,7 +4,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Cli.Commands;
 
-/// <summary><c>access allow|deny|remove USER WHAT [--topic NAME] [--group NAME] …</c></summary>
+/// <summary><c>acls allow|deny|remove USER WHAT [--topic NAME] [--group NAME] …</c></summary>
 internal static class AccessChangeCommand
 {
     public static Command Allow(CliIo io) => Create(io, "allow", "Add ACLs that allow a role or operation.", isAllowed: true, AddAsync);

@@ -5,7 +5,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Cli.Commands;
 
-/// <summary><c>access list [--user USER]</c></summary>
+/// <summary><c>acls list [--user USER]</c></summary>
 internal static class AccessListCommand
 {
     public static Command Create(CliIo io)

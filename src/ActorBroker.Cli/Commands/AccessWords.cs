@@ -2,7 +2,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Cli.Commands;
 
-/// <summary>Rules in the words of the command line: operations, and roles that stand for several.</summary>
+/// <summary>The command line's names for ACL operations, and the roles that stand for several of them.</summary>
 internal static class AccessWords
 {
     private static readonly Dictionary<string, Dictionary<ResourceKind, AccessOperation[]>> Roles = new()
@@ -10,7 +10,7 @@ internal static class AccessWords
         ["reader"] = new() { [ResourceKind.Topic] = [AccessOperation.Read], [ResourceKind.Group] = [AccessOperation.Read] },
         ["writer"] = new() { [ResourceKind.Topic] = [AccessOperation.Write], [ResourceKind.TransactionalId] = [AccessOperation.Write] },
 
-        // Not Alter on the cluster, which gives rights: with it an operator could become anybody.
+        // Without Alter on the cluster, which manages ACLs and users: an operator could use it to gain any permission.
         ["operator"] = new()
         {
             [ResourceKind.Topic] =
@@ -32,8 +32,8 @@ internal static class AccessWords
 
     public static string NameOf(ResourceKind resource) => Kebab(resource.ToString());
 
-    /// <param name="resources">What a person has named; for operators and administrators, who name none, all that there is.</param>
-    /// <exception cref="UsageException">A word is unknown, or does not go with a resource.</exception>
+    /// <param name="resources">The resources that the user named. If there are none, the roles operator and administrator apply to all.</param>
+    /// <exception cref="UsageException">The role or operation is unknown, or does not apply to a resource.</exception>
     public static IReadOnlyList<AccessRule> Read(string user, string word, IReadOnlyList<(ResourceKind Kind, string Name)> resources, string host, bool isAllowed)
     {
         var operations = Roles.GetValueOrDefault(word)

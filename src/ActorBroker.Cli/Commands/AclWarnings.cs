@@ -4,10 +4,10 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Cli.Commands;
 
-/// <summary>Warns about ACLs that are stored and do not do what they seem to. What the caller may not look up is not checked.</summary>
+/// <summary>Warns about stored ACLs that do not do what they seem to. Checks that the user is not authorized for are skipped.</summary>
 internal static class AclWarnings
 {
-    /// <summary>Why no request can ever match the ACL; null: one can.</summary>
+    /// <summary>Why no request can ever match the ACL, or null.</summary>
     public static string? WhyUnmatchable(AccessRule acl) => acl.FindProblem()
         ?? (acl is { Resource: ResourceKind.Topic, Name: not (AccessRule.Everything or "." or "..") } && TopicNameRule.ProblemWith(acl.Name) is { } why
             ? $"no topic can match '{acl.Name}': {why}. Repeat --topic for several topics; * is a wildcard only at the end"

@@ -55,7 +55,7 @@ internal sealed class BackupCommand
 
     private async Task BackUpAsync(CommandContext context)
     {
-        await context.Admin.DescribeClusterAsync(ct: context.Cancellation);    // nothing is made for a cluster that cannot be reached
+        await context.Admin.DescribeClusterAsync(ct: context.Cancellation);    // fails before creating the folder if the cluster is unreachable
         using var store = StoreUrl.OpenIfUrl(context.Get(_folder), context.Io);
         using var folder = BackupFolder.Claim(BackupFolder.RootOf(context.Get(_folder), store, context.Io.Clock), mayBeNew: true);
         var waiting = await WaitingRecords.CountAsync(context.Admin, context.Cancellation);
@@ -88,7 +88,7 @@ internal sealed class BackupCommand
 
         if (topics.Count == 0 && context.Get(_topics) is null)
         {
-            // Describe on the cluster tells the operator of an empty cluster from a user whose ACLs are missing.
+            // Describe on the cluster distinguishes the operator of an empty cluster from a user whose ACLs are missing.
             const string Nothing = "no topic is backed up: the cluster has none, or none that this user may describe";
             if (await context.Admin.ListMovesAsync(ct: context.Cancellation).IsNotAllowedAsync())
             {
@@ -114,7 +114,7 @@ internal sealed class BackupCommand
             });
     }
 
-    /// <returns>How many records of these topics wait; null: it is not known.</returns>
+    /// <returns>The number of pending delayed records in these topics, or null if it is unknown.</returns>
     private static async Task<long?> WarnOfWaitingAsync(CommandContext context, IReadOnlyList<BackedUpTopic> topics, WaitingRecords counted)
     {
         var waiting = counted.ByTopic;

@@ -3,7 +3,7 @@ using ActorBroker.Cli.Bench;
 
 namespace ActorBroker.Cli.Commands;
 
-/// <summary>What the benchmarks take; each adds those of its own to its command.</summary>
+/// <summary>The options that the benchmarks share.</summary>
 internal sealed class BenchOptions
 {
     private const long DefaultSeconds = 10;
@@ -36,7 +36,7 @@ internal sealed class BenchOptions
 
     public short AcksOf(CommandContext context) => context.Get(Acks) switch { "0" => 0, "1" => 1, _ => -1 };
 
-    /// <summary>The end that was asked for, or that of <see cref="DefaultSeconds"/>.</summary>
+    /// <summary>The run's record or time limit; by default <see cref="DefaultSeconds"/>.</summary>
     public (long? Records, TimeSpan? Duration) EndOf(CommandContext context)
     {
         var (records, seconds) = (context.Get(Records), context.Get(Duration));
@@ -45,15 +45,14 @@ internal sealed class BenchOptions
         return (records, records is null ? TimeSpan.FromSeconds(seconds ?? DefaultSeconds) : null);
     }
 
-    /// <summary>Measures as often as asked, each time with a fresh temporary topic unless one was named, and shows the runs that came to
-    /// their end, also when a later one did not.</summary>
+    /// <summary>Repeats the benchmark, with a fresh temporary topic each time unless one was named. Completed runs are reported even if a later one fails.</summary>
     public Task RepeatAsync(CommandContext context, string bench, Func<BenchTopic, BrokerMeter, Task<RunResult>> run) => RepeatAsync(context, bench, async meter =>
     {
         await using var topic = await OpenTopicAsync(context);
         return (topic.Name, await run(topic, meter));
     });
 
-    /// <summary>As the other one, without a topic.</summary>
+    /// <summary>Repeats a benchmark that needs no topic.</summary>
     /// <param name="run">Starts the meter.</param>
     public async Task RepeatAsync(CommandContext context, string bench, Func<BrokerMeter, Task<(string? Topic, RunResult Result)>> run)
     {

@@ -4,16 +4,15 @@ using ActorBroker.Cli.Output;
 
 namespace ActorBroker.Cli.Commands;
 
-/// <summary>What the runs of a benchmark gave.</summary>
-/// <param name="runs">At least one; all have the same figures in the same order.</param>
+/// <summary>Prints the results of a benchmark's runs.</summary>
+/// <param name="runs">At least one. All have the same measurements in the same order.</param>
 internal sealed class BenchReport(string bench, IReadOnlyList<BenchReport.Row> runs)
 {
-    /// <summary>A run.</summary>
-    /// <param name="Topic">Null where there is none.</param>
+    /// <summary>The results of one run.</summary>
+    /// <param name="Topic">Null if the benchmark uses none.</param>
     public sealed record Row(string? Topic, IReadOnlyList<Figure> Figures);
 
-    /// <summary>A row for each run; with several also median, least and most of each figure. As JSON a line for each run, and one for
-    /// the three.</summary>
+    /// <summary>Prints a row for each run and, for several runs, the median, minimum and maximum. JSON has a line for each run, and one for these statistics.</summary>
     public void Write(CommandContext context)
     {
         if (context.IsJson) WriteJson(context.Json);

@@ -87,7 +87,7 @@ internal sealed class BenchSuiteCommand
         }
     }
 
-    /// <returns>Null when the broker cannot do it: the other loads and brokers go on.</returns>
+    /// <returns>Null if the run fails. The other loads and brokers continue.</returns>
     private async Task<RunResult?> MeasureAsync(CommandContext context, SuiteLoad load, SuitePeer peer)
     {
         using var meter = new BrokerMeter(peer.Processes, context.Io.Clock);

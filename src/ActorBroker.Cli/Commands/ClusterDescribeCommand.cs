@@ -10,7 +10,7 @@ namespace ActorBroker.Cli.Commands;
 /// <summary><c>cluster describe</c></summary>
 internal static class ClusterDescribeCommand
 {
-    /// <summary>Of each list that has a row for a partition.</summary>
+    /// <summary>The row limit of each table of partitions.</summary>
     private const int RowsMax = 20;
 
     public static Command Create(CliIo io) => new Command("describe", "Show the metadata quorum, unhealthy partitions and reassignments.").Does(io, async context =>
@@ -21,7 +21,7 @@ internal static class ClusterDescribeCommand
         else WriteText(context.Output, state, quorum);
     });
 
-    /// <summary>The question about the quorum waits for a leader: when that is another one afterwards, or none, what was read before is past.</summary>
+    /// <summary>DescribeQuorum waits for a leader. If the leader has changed or is gone by then, the state is stale and is read again.</summary>
     private static async Task<(ClusterState State, MetadataQuorum? Quorum)> ReadAsync(BrokerAdmin admin, CancellationToken ct)
     {
         var state = await ClusterState.ReadAsync(admin, ct);
@@ -73,7 +73,7 @@ internal static class ClusterDescribeCommand
         WriteSome(output, moves, moving.Length);
     }
 
-    /// <summary>What moves, or will when it is its turn.</summary>
+    /// <summary>The reassignments that are running or queued, without those that wait for another node.</summary>
     private static PartitionMove[] Moving(ClusterState state, (TopicDescription Topic, PartitionDescription Partition)[] lacking)
     {
         var waiting = lacking.Select(each => new TopicPartition(each.Topic.Name, each.Partition.Number)).ToHashSet();
@@ -84,16 +84,30 @@ internal static class ClusterDescribeCommand
         $"{Words.Count(count, "partition")} with one replica: offline while its node is down"
         + (state.UsableNodes.Count() < 3 ? "" : "; `actorbroker topics alter TOPIC --replication-factor 3` gives a topic more");
 
-    /// <summary>About a majority that lacks, or partitions that are offline; null: nothing that a person has to do.</summary>
+    /// <summary>Advice for a lost quorum or offline partitions, or null if no action is needed.</summary>
     private static string? WhatToDo(ClusterState state)
     {
-        var away = state.Cluster.Nodes.Where(node => node.IsFenced).Select(node => node.Id).Where(node => state.Offline.Any(each => each.Partition.Replicas.Contains(node))).ToArray();
-        return state.Cluster.Controller == NodeId.None ? "start the nodes that are down: `actorbroker doctor` names those that do not answer, and what is offline with them"
-            : state.LostTopics.Count > 0 ? $"{string.Join(", ", state.LostTopics.Select(topic => topic.Key).Take(RowsMax))} may have lost "
-                + "committed records with a node's data: `actorbroker topics elect --accept-loss` continues with the records that are left"
-            : away.Length > 0 ? $"start {Words.Nodes(away)}; if one does not come back, "
-                + $"`actorbroker cluster decommission {away[0]}` reassigns its replicas, and discards data only with --accept-loss"
-            : state.Offline.Any() ? "their nodes are online: one that has just started has to catch up first, so look again. Only if it "
+        if (state.Cluster.Controller == NodeId.None)
+        {
+            return "start the nodes that are down: `actorbroker doctor` names those that do not respond, and their offline partitions";
+        }
+
+        if (state.LostTopics.Count > 0)
+        {
+            return $"{string.Join(", ", state.LostTopics.Select(topic => topic.Key).Take(RowsMax))} may have lost "
+                + "committed records with a node's data: `actorbroker topics elect --accept-loss` continues with the records that are left";
+        }
+
+        var down = state.Cluster.Nodes.Where(node => node.IsFenced).Select(node => node.Id)
+            .Where(node => state.Offline.Any(each => each.Partition.Replicas.Contains(node))).ToArray();
+        if (down.Length > 0)
+        {
+            return $"start {Words.Nodes(down)}; if one does not come back, "
+                + $"`actorbroker cluster decommission {down[0]}` reassigns its replicas, and discards data only with --accept-loss";
+        }
+
+        return state.Offline.Any()
+            ? "their nodes are online: one that has just started has to catch up first, so check again. Only if it "
                 + "persists, and some came back without their data, run `actorbroker topics elect --accept-loss`"
             : null;
     }
@@ -138,7 +152,7 @@ internal static class ClusterDescribeCommand
 
     private static JsonObject ToJson(MetadataQuorum quorum, QuorumMember member) => new() { ["node"] = member.Node.Value, ["logEnd"] = member.LogEnd.Value, ["lag"] = LagOf(quorum, member) };
 
-    /// <summary>How far its log ends behind the leader's.</summary>
+    /// <summary>How far the member's log end is behind the leader's.</summary>
     private static long LagOf(MetadataQuorum quorum, QuorumMember member) =>
         Math.Max(0, (quorum.Members.FirstOrDefault(other => other.IsVoter && other.Node == quorum.Leader)?.LogEnd ?? quorum.HighWatermark).Value - member.LogEnd.Value);
 }

@@ -27,7 +27,7 @@ internal static class ClusterDrainCommand
         });
     }
 
-    /// <returns>How many partitions stay on the node, as there is none that could take their replicas.</returns>
+    /// <returns>The number of partitions that stay on the node because no other node can take their replicas.</returns>
     private static async Task<int> WaitAsync(CommandContext context, NodeId node)
     {
         var backoff = new Backoff(context.Io.Clock, Timeout.InfiniteTimeSpan);

@@ -65,7 +65,7 @@ internal static class ClusterImageCommand
         }),
     };
 
-    /// <summary>Those that were set for the topic.</summary>
+    /// <summary>The topic's overrides.</summary>
     private static IEnumerable<KeyValuePair<string, string?>> Own(Settings settings, TopicDescription topic) =>
         (settings.GetValueOrDefault(topic.Name) ?? []).Where(setting => !setting.IsDefault).Select(setting => KeyValuePair.Create(setting.Name, setting.Value));
 }

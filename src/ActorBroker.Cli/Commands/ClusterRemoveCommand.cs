@@ -24,7 +24,7 @@ internal static class ClusterRemoveCommand
         });
     }
 
-    /// <returns>Whether the node is forgotten.</returns>
+    /// <returns>True, once the node is gone from the metadata.</returns>
     private static async Task<bool> WaitAsync(CommandContext context, NodeId node)
     {
         var backoff = new Backoff(context.Io.Clock, Timeout.InfiniteTimeSpan);

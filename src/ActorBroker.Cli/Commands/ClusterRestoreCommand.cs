@@ -6,13 +6,12 @@ using ActorBroker.Objects;
 
 namespace ActorBroker.Cli.Commands;
 
-/// <summary><c>cluster restore URL</c>. The request travels through the store, so only those who control the store can have it taken
-/// over, and only by a cluster that is configured with it.</summary>
+/// <summary><c>cluster restore URL</c>. The request is written to the store, so a takeover requires write access to it, and a cluster that is configured with it.</summary>
 internal sealed class ClusterRestoreCommand
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>The metadata leader looks for a request every few seconds, and then reads all snapshots.</summary>
+    /// <summary>The metadata leader polls for a request every few seconds, and then reads all snapshots.</summary>
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromMinutes(1);
 
     private readonly Argument<string> _url = new("URL") { Description = "The object store, as in the nodes' broker.object-store.url." };

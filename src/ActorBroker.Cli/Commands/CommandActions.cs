@@ -11,7 +11,7 @@ internal static class CommandActions
         return command;
     }
 
-    /// <summary>Gives a command what it does. Its output is flushed when it is done.</summary>
+    /// <summary>Sets a command's action. Its output is flushed when it completes.</summary>
     /// <param name="isOffline">The command contacts no broker, so it does not read the client config.</param>
     public static Command Does(this Command command, CliIo io, Func<CommandContext, Task> run, bool isOffline = false)
     {

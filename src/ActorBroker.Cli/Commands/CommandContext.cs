@@ -7,7 +7,7 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Cli.Commands;
 
-/// <summary>What a command works with while it runs.</summary>
+/// <summary>The arguments, clients and output of a running command.</summary>
 internal sealed class CommandContext : IDisposable
 {
     private JsonLines? _json;
@@ -27,7 +27,7 @@ internal sealed class CommandContext : IDisposable
             Security = security,
             RequestTimeout = TimeSpan.FromSeconds(parsed.GetValue(SharedOptions.Timeout)),
 
-            // Only a part of the timeout, so that the other bootstrap addresses get their turn.
+            // A fraction of the timeout, so that the other bootstrap addresses can be tried.
             ConnectTimeout = TimeSpan.FromSeconds(Math.Max(5, parsed.GetValue(SharedOptions.Timeout) / 6)),
             WaitsForBrokers = false,
             Clock = io.Clock,
@@ -46,27 +46,27 @@ internal sealed class CommandContext : IDisposable
 
     public bool IsJson => Parsed.GetValue(SharedOptions.Json);
 
-    /// <summary>For a command that has done its work, and whose answer is no.</summary>
+    /// <summary>Set by a command that completes normally but has a negative result, such as a failed check.</summary>
     public int ExitCode { get; set; } = CommandLine.Ok;
 
     /// <summary>Ctrl-C.</summary>
     public CancellationToken Cancellation { get; }
 
-    /// <summary>For commands that move records. Ask for it early: it takes a moment, which other questions can use.</summary>
+    /// <summary>The client for producing and consuming. Call this early, so that its startup overlaps with other requests.</summary>
     public Task<BrokerClient> ClientAsync() => _client ??= ClientSystem.StartAsync(Admin.Options);
 
     public T Get<T>(Option<T> option) => Parsed.GetValue(option)!;
 
     public T Get<T>(Argument<T> argument) => Parsed.GetValue(argument)!;
 
-    /// <summary>Tells what was done, as a sentence for people or an object for scripts.</summary>
+    /// <summary>Prints a result as a sentence, or as an object with <c>--json</c>.</summary>
     public void Report(string sentence, JsonObject json)
     {
         if (IsJson) Json.Write(json);
         else Output.WriteLine(sentence);
     }
 
-    /// <summary>Tells what there is, as a table for people or an object a line for scripts.</summary>
+    /// <summary>Prints items as a table, or as one object per line with <c>--json</c>.</summary>
     public void List<T>(TextTable table, IEnumerable<T> items, Func<T, JsonObject> toJson)
     {
         if (!IsJson) table.WriteTo(Output);
@@ -75,7 +75,7 @@ internal sealed class CommandContext : IDisposable
 
     public void Dispose()
     {
-        if (_client is not null) _ = EndAsync(_client);    // nothing is left to do: the program need not wait for it
+        if (_client is not null) _ = EndAsync(_client);    // not awaited: nothing depends on a clean shutdown
         Admin.Dispose();
         _json?.Dispose();
     }

@@ -58,7 +58,7 @@ internal sealed class ConsumeCommand
             IsolationLevel = isolation,
             OffsetReset = OffsetReset.Error,
         });
-        consumer.Assign(partitions);    // what has to be committed is by the end of the next line: it ends with the client
+        consumer.Assign(partitions);    // not disposed: the next line commits, and the consumer ends with the client
         await new RecordPrinter(context, consumer, topic, writer, context.Get(_count), group) { Decoder = decoder }.RunAsync();
     }
 

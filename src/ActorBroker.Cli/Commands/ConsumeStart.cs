@@ -10,8 +10,8 @@ internal sealed record ConsumeStart(ConsumeStart.Kind From, long Value = 0)
 {
     public enum Kind { Beginning, End, Offset, Time }
 
-    /// <param name="option">That <paramref name="from"/> was given with.</param>
-    /// <exception cref="UsageException">Neither a word known nor a number.</exception>
+    /// <param name="option">The name of the option that gave <paramref name="from"/>, for errors.</param>
+    /// <exception cref="UsageException">The value is neither a known word nor an offset, or several options are given.</exception>
     public static ConsumeStart Parse(string? from, long? offset, string? timestamp, DateTimeOffset now, string option = "--from")
     {
         var given = (from is null ? 0 : 1) + (offset is null ? 0 : 1) + (timestamp is null ? 0 : 1);
@@ -27,7 +27,7 @@ internal sealed record ConsumeStart(ConsumeStart.Kind From, long Value = 0)
         };
     }
 
-    /// <summary>The first offset of each partition. An offset outside a partition means its nearer end, unless it is the only one.</summary>
+    /// <summary>The start offset of each partition. An offset out of range is clamped, or is an error if there is only one partition.</summary>
     /// <param name="ends">Where each partition ends now.</param>
     public async Task<IReadOnlyDictionary<int, long>> FindAsync(
         BrokerAdmin admin, string topic, IReadOnlyDictionary<int, long> ends, CancellationToken cancellationToken)

@@ -3,14 +3,14 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Cli.Commands;
 
-/// <summary>What <c>backup</c> and <c>restore</c> share.</summary>
+/// <summary>Helpers for long-running commands, such as <c>backup</c> and <c>restore</c>.</summary>
 internal static class CopyOutcomes
 {
-    /// <summary>For a long run: a broker that is away for a moment is waited for. The caller disposes of it.</summary>
+    /// <summary>An admin client that retries while brokers are briefly unavailable. The caller disposes of it.</summary>
     public static BrokerAdmin PatientAdmin(this CommandContext context) => new(context.Admin.Options with { WaitsForBrokers = true });
 
-    /// <summary>Adds to what ends a run how the user gets on.</summary>
-    /// <param name="advice">Follows on the reason.</param>
+    /// <summary>Adds advice on how to continue to an interruption, a retriable error or an I/O error.</summary>
+    /// <param name="advice">Appended to the reason.</param>
     public static async Task<T> OrSay<T>(this Task<T> run, string advice)
     {
         try

@@ -10,9 +10,9 @@ namespace ActorBroker.Cli.Commands;
 /// <summary><c>groups describe GROUP</c></summary>
 internal static class GroupsDescribeCommand
 {
-    /// <param name="Committed">Null: nothing yet.</param>
-    /// <param name="End">Null when the topic is gone, or the partition does not answer.</param>
-    /// <param name="Member">That reads the partition; null: none does.</param>
+    /// <param name="Committed">Null if no offset is committed.</param>
+    /// <param name="End">Null if the topic was deleted, or the partition does not respond.</param>
+    /// <param name="Member">The member that the partition is assigned to, or null.</param>
     private sealed record Progress(string Topic, int Partition, long? Committed, long? End, GroupMember? Member)
     {
         public long? Lag => End - Committed is { } lag ? Math.Max(0, lag) : null;
@@ -80,7 +80,7 @@ internal static class GroupsDescribeCommand
         table.WriteTo(output);
     }
 
-    /// <summary>Static members have one that people know.</summary>
+    /// <summary>Prefers a static member's instance id, which the operator recognizes.</summary>
     private static string? Name(GroupMember? member) => member is { InstanceId.Length: > 0 } ? $"{member.InstanceId} (static)" : member?.MemberId;
 
     private static JsonObject ToJson(GroupDescription group, IReadOnlyList<Progress> progress) => new()

@@ -12,7 +12,7 @@ namespace ActorBroker.Cli.Commands;
 /// <summary><c>groups reset-offsets GROUP</c></summary>
 internal static class GroupsResetCommand
 {
-    /// <param name="From">Null: the group has committed nothing there.</param>
+    /// <param name="From">Null if the group has no committed offset in the partition.</param>
     private sealed record Step(TopicPartition Partition, long? From, long To);
 
     public static Command Create(CliIo io)
@@ -54,7 +54,11 @@ internal static class GroupsResetCommand
 
             if (!context.IsJson)
             {
-                context.Output.WriteLine(context.Get(execute) ? $"group {group} was reset to:" : $"group {group} would be reset to these offsets; --execute applies them{(members.Length > 0 ? $", once its {Words.Count(members.Length, "member")} {(members.Length == 1 ? "is" : "are")} stopped" : "")}:");
+                var verb = members.Length == 1 ? "is" : "are";
+                var condition = members.Length > 0 ? $", once its {Words.Count(members.Length, "member")} {verb} stopped" : "";
+                context.Output.WriteLine(context.Get(execute)
+                    ? $"group {group} was reset to:"
+                    : $"group {group} would be reset to these offsets; --execute applies them{condition}:");
             }
 
             var table = new TextTable("TOPIC", "PARTITION", "COMMITTED", "NEW");
@@ -75,14 +79,14 @@ internal static class GroupsResetCommand
         }
     }
 
-    /// <summary>Static members that are stopped already may be what is in the way.</summary>
+    /// <summary>Explains that static members block the reset even after they have stopped.</summary>
     private static string Lasting(GroupMember[] members)
     {
         var names = members.Where(member => member.InstanceId.Length > 0).Select(member => member.InstanceId).Order(StringComparer.Ordinal).ToArray();
         return names.Length == 0 ? "" : $". Static members count until their session times out, also when they are stopped: {string.Join(", ", names)}";
     }
 
-    /// <summary>Partitions that do not answer stay as they are.</summary>
+    /// <summary>Partitions that do not respond are left unchanged.</summary>
     private static async Task<IEnumerable<Step>> PlanAsync(
         CommandContext context, string topic, ConsumeStart start, long? shift, IReadOnlyDictionary<TopicPartition, CommittedOffset> committed)
     {
@@ -91,7 +95,7 @@ internal static class GroupsResetCommand
         int[] partitions = [.. ends.Keys.Order()];
         foreach (var silent in info.Numbers().Except(partitions))
         {
-            await context.Io.WarnAsync($"{topic}/{silent} does not answer: its offset stays as it is");
+            await context.Io.WarnAsync($"{topic}/{silent} does not respond: its offset is unchanged");
         }
 
         if (shift is not { } by)

@@ -5,7 +5,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Cli.Commands;
 
-/// <summary>What several commands put into their JSON.</summary>
+/// <summary>JSON conversions that several commands share.</summary>
 internal static class JsonNodes
 {
     public static JsonArray ToJson<T>(this IEnumerable<T> items, Func<T, JsonNode?> toNode) => new([.. items.Select(toNode)]);

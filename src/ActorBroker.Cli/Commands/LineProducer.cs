@@ -4,16 +4,16 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Cli.Commands;
 
-/// <summary>Sends lines to one topic, as fast as they are taken.</summary>
-/// <param name="partition">All go there; null: by key, or in turns without one.</param>
-/// <remarks>One caller.</remarks>
+/// <summary>Sends lines to one topic, as fast as the producer accepts them.</summary>
+/// <param name="partition">The target partition, or null to partition by key, or round-robin without one.</param>
+/// <remarks>Not thread-safe.</remarks>
 internal sealed class LineProducer(
     Producer<LineProducer.Slice, LineProducer.Slice> producer, ProduceOutcomes outcomes, string topic, int? partition, IReadOnlyList<RecordHeader> headers)
 {
     private readonly Slice _key = new();
     private readonly Slice _value = new();
 
-    /// <summary>Done when the bytes are copied: it waits while the buffer is full.</summary>
+    /// <summary>Completes when the bytes are copied, which waits while the producer's buffer is full.</summary>
     public ValueTask SendAsync(ReadOnlyMemory<byte>? key, ReadOnlyMemory<byte>? value, CancellationToken cancellationToken)
     {
         var sender = producer.Sender;
@@ -21,15 +21,15 @@ internal sealed class LineProducer(
         return sender.Shared.Waiting == 0 ? ValueTask.CompletedTask : new ValueTask(sender.WhenNoneWaits().WaitAsync(cancellationToken));
     }
 
-    /// <summary>Done when all records have their outcome.</summary>
+    /// <summary>Completes when every record is acknowledged or has failed.</summary>
     public Task FlushAsync(CancellationToken cancellationToken) => producer.FlushAsync(cancellationToken);
 
-    /// <summary>Part of a line, until it is copied.</summary>
+    /// <summary>A reusable reference to part of a line, valid until the producer has copied it.</summary>
     public sealed class Slice : ISerializer<Slice>
     {
         private ReadOnlyMemory<byte> _bytes;
 
-        /// <summary>This one with other bytes; null for null.</summary>
+        /// <summary>Points this instance at other bytes and returns it, or returns null for null.</summary>
         public Slice? Of(ReadOnlyMemory<byte>? bytes)
         {
             _bytes = bytes.GetValueOrDefault();

@@ -4,14 +4,14 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Cli.Commands;
 
-/// <summary>What <c>--wait</c> does after partitions have been told to move.</summary>
+/// <summary>Implements <c>--wait</c> for reassignments.</summary>
 internal static class MoveWaiting
 {
     private static readonly TimeSpan NewsPatience = TimeSpan.FromSeconds(2);
 
-    /// <summary>Comes back when none of the partitions moves any more.</summary>
-    /// <param name="isThere">Whether a partition is as it was asked for.</param>
-    /// <returns>Those that are not: somebody has ended their moves.</returns>
+    /// <summary>Waits until none of the partitions is being reassigned.</summary>
+    /// <param name="isThere">Whether a partition has reached its target.</param>
+    /// <returns>The partitions that have not, because their reassignment was cancelled or replaced.</returns>
     public static Task<PartitionDescription[]> UntilMovedAsync(this CommandContext context, string topic, int[] partitions, Predicate<PartitionDescription> isThere) =>
         WaitAsync(context, topic, partitions, isThere).OrSay("the reassignment continues: see `actorbroker cluster describe`, "
             + $"or cancel it with `actorbroker topics reassign {topic} --cancel`");
@@ -29,7 +29,7 @@ internal static class MoveWaiting
             await backoff.WaitAsync(context.Cancellation);
         }
 
-        // The node that tells of topics may hear of the end of a move later than the one that decides on moves.
+        // The node that serves the metadata may learn that a reassignment has ended later than the metadata leader.
         var patience = new Backoff(context.Io.Clock, NewsPatience);
         PartitionDescription[] elsewhere;
         do

@@ -44,7 +44,7 @@ internal static class Opt
     public static Option<long> Number(string name, string help, string argument, long min, long max, long byDefault) =>
         WithDefault(name, help, argument, Plain, min, max, byDefault);
 
-    /// <summary>One node, or several with commas between them.</summary>
+    /// <summary>A node ID, or a comma-separated list of them.</summary>
     public static Option<NodeId[]> Nodes(string name, string help) => new(name)
     {
         Description = help,
@@ -59,7 +59,7 @@ internal static class Opt
         },
     };
 
-    /// <summary>A size: bytes, or a number with k, m or g behind it for KiB, MiB, GiB.</summary>
+    /// <summary>A size in bytes, with an optional suffix k, m or g for KiB, MiB or GiB.</summary>
     public static Option<long> Bytes(string name, string help, long min, long max, long byDefault) => WithDefault(name, help, "BYTES", Size, min, max, byDefault);
 
     /// <summary>Reads <c>k=v</c> pairs.</summary>

@@ -121,7 +121,7 @@ internal sealed class ProduceCommand
             ? await InputEncoder.OpenAsync(context, context.Get(_registry), context.Get(_topic), part, schema)
             : null;
 
-    /// <summary>A line of JSON for each run of records that the broker has by now.</summary>
+    /// <summary>Prints a JSON line for each run of records acknowledged since the last call.</summary>
     private static async ValueTask TellAsync(CommandContext context, string topic, ProduceOutcomes outcomes)
     {
         if (outcomes.Take() is not [_, ..] runs) return;
@@ -133,7 +133,7 @@ internal sealed class ProduceCommand
         await context.Output.FlushAsync(CancellationToken.None);
     }
 
-    /// <summary>The producer would create a topic that is missing, and find out later that a partition is.</summary>
+    /// <summary>Checks that the topic and partition exist. The producer would auto-create the topic, and notice a missing partition only later.</summary>
     private async Task<int?> CheckPartitionAsync(CommandContext context, string topic)
     {
         var info = await context.Admin.TopicAsync(topic, context.Cancellation);
@@ -153,7 +153,7 @@ internal sealed class ProduceCommand
         BufferBytes = BufferBytes,
         Linger = TimeSpan.FromMilliseconds(context.Get(_linger)),
         DeliveryTimeout = DeliveryTimeout(context),
-        MaxBlock = TimeSpan.FromDays(1),    // what is in the buffer is out of it after the delivery timeout
+        MaxBlock = TimeSpan.FromDays(1),    // the delivery timeout already bounds the wait for buffer space
         Clock = context.Io.Clock,
     };
 

@@ -6,7 +6,7 @@ using Connect::ActorBroker.Connect.Text;
 
 namespace ActorBroker.Cli.Commands;
 
-/// <summary>The options of <c>produce</c> that say how its input is written.</summary>
+/// <summary>The options of <c>produce</c> that describe the input's format.</summary>
 internal sealed class ProduceInput
 {
     private readonly Option<string> _input = Opt.Choice(

@@ -3,8 +3,8 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Cli.Commands;
 
-/// <summary>Counts what has become of the records of one call: one for all of them, as nobody asks for a single one.</summary>
-/// <remarks>Any thread.</remarks>
+/// <summary>Collects the send results of one command. All records share this object, because no individual result is awaited.</summary>
+/// <remarks>Thread-safe.</remarks>
 internal sealed class ProduceOutcomes(TimeSpan deliveryTimeout) : ISendOutcome
 {
     private readonly Lock _gate = new();
@@ -12,15 +12,15 @@ internal sealed class ProduceOutcomes(TimeSpan deliveryTimeout) : ISendOutcome
     private Exception? _failure;
     private int _failed;
 
-    /// <summary>Of the last record, which is of no interest.</summary>
+    /// <summary>Required by the interface, and not used.</summary>
     public long TimestampMs { get; set; }
 
-    /// <summary>Records that the broker has; with acks 0, that were sent.</summary>
+    /// <summary>The number of acknowledged records; with acks=0, of sent records.</summary>
     public long Acknowledged { get; private set; }
 
     public bool HasFailed => Volatile.Read(ref _failure) is not null;
 
-    /// <summary>The first that went wrong, once all records have their outcome; null: nothing.</summary>
+    /// <summary>The first failure, or null. Read it once all sends have completed.</summary>
     public CliException? Failure => _failure switch
     {
         null => null,
@@ -47,11 +47,11 @@ internal sealed class ProduceOutcomes(TimeSpan deliveryTimeout) : ISendOutcome
         lock (_gate)
         {
             _failure ??= error;
-            if (ReferenceEquals(_failure, error)) _failed++;    // those of a batch fail with the same one
+            if (ReferenceEquals(_failure, error)) _failed++;    // the records of a batch fail with the same exception
         }
     }
 
-    /// <summary>What was acknowledged since the last call, in its order.</summary>
+    /// <summary>The runs acknowledged since the last call, in order.</summary>
     public IReadOnlyList<AcknowledgedRun> Take()
     {
         lock (_gate)
@@ -67,8 +67,8 @@ internal sealed class ProduceOutcomes(TimeSpan deliveryTimeout) : ISendOutcome
         failure.Reason.Length > 0 ? ErrorText.OfReason(failure.Reason) : ifNone;
 }
 
-/// <summary>Records of one partition without a gap.</summary>
-/// <param name="baseOffset">−1 where the broker does not tell.</param>
+/// <summary>Consecutive records of one partition.</summary>
+/// <param name="baseOffset">−1 if the broker does not report it.</param>
 internal sealed class AcknowledgedRun(int partition, long baseOffset)
 {
     public int Partition { get; } = partition;

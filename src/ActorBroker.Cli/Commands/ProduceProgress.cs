@@ -2,7 +2,7 @@ using ActorBroker.Cli.Output;
 
 namespace ActorBroker.Cli.Commands;
 
-/// <summary>Shows on the error stream how much of a file is read, while it is sent and a person watches.</summary>
+/// <summary>Shows on the terminal how much of a file has been sent.</summary>
 /// <param name="total">Size of the file in bytes.</param>
 internal sealed class ProduceProgress(CliIo io, long total) : IDisposable
 {
@@ -10,7 +10,7 @@ internal sealed class ProduceProgress(CliIo io, long total) : IDisposable
     private readonly long _started = io.Clock.GetTimestamp();
     private TimeSpan _shown;
 
-    /// <summary>Writes over the last line, ten times a second at most.</summary>
+    /// <summary>Redraws the progress line, at most ten times a second.</summary>
     public void Show(long bytes)
     {
         var now = io.Clock.GetElapsedTime(_started);

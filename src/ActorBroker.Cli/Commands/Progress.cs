@@ -1,6 +1,6 @@
 namespace ActorBroker.Cli.Commands;
 
-/// <summary>What is left to do, for people who watch: a line on the error stream when it has changed, one a second at most.</summary>
+/// <summary>Prints a status line to standard error, if that is a terminal, when the status changes, and at most once a second.</summary>
 internal sealed class Progress(CliIo io)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);

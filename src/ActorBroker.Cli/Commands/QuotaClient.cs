@@ -4,12 +4,12 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Cli.Commands;
 
-/// <summary>How the <c>quotas</c> commands name whom a quota is for: <c>client-id=etl</c>, or <c>client-id</c> for all that have none of their own.</summary>
+/// <summary>The syntax of quota entities: <c>client-id=etl</c>, or <c>client-id</c> alone for the default.</summary>
 internal static class QuotaClient
 {
     public static Argument<string> Argument() => new("CLIENT") { Description = "user=NAME, client-id=NAME, both with a comma between them, or ip=ADDRESS; without a name: the default." };
 
-    /// <summary>A comma separates only where the other type follows: a certificate's subject has commas of its own.</summary>
+    /// <summary>A comma separates only before the other entity type, because a certificate's subject contains commas.</summary>
     public static QuotaEntity[] Parse(string text)
     {
         var other = text.StartsWith("user", StringComparison.Ordinal) ? ",client-id=" : ",user=";

@@ -8,9 +8,9 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Cli.Commands;
 
-/// <summary>Prints what a consumer reads, and commits for its group how far it has come.</summary>
-/// <param name="countMax">Null: no limit.</param>
-/// <param name="group">Null: nothing is committed.</param>
+/// <summary>Prints what a consumer reads, and commits the group's offsets.</summary>
+/// <param name="countMax">Null for no limit.</param>
+/// <param name="group">Null to commit nothing.</param>
 internal sealed class RecordPrinter(CommandContext context, Consumer<Ignore?, Ignore?> consumer, string topic, IRecordWriter writer, long? countMax, string? group)
 {
     private static readonly TimeSpan CommitPause = TimeSpan.FromSeconds(1);
@@ -22,7 +22,7 @@ internal sealed class RecordPrinter(CommandContext context, Consumer<Ignore?, Ig
 
     private bool IsEnough => _count >= countMax;
 
-    /// <summary>Prints until the partitions' ends, or enough. Ctrl-C ends it as well: it is how following ends.</summary>
+    /// <summary>Prints until the end offsets or the count are reached. Ctrl-C ends it without an error, as the normal end of <c>--follow</c>.</summary>
     public async Task RunAsync()
     {
         try
@@ -30,7 +30,7 @@ internal sealed class RecordPrinter(CommandContext context, Consumer<Ignore?, Ig
             var next = _chunks.TakeAsync(null);
             while (!IsEnough && !consumer.Board.IsAtEnd && await WaitAsync(next) is { } chunk)
             {
-                next = _chunks.TakeAsync(new ReturnedChunk(chunk, ChunkState.Consumed));    // comes while this one is printed
+                next = _chunks.TakeAsync(new ReturnedChunk(chunk, ChunkState.Consumed));    // prefetches while this chunk is printed
                 if (Decoder is not null) await Decoder.PrepareAsync(chunk);
                 Print(chunk);
                 if (Decoder is not null) await Decoder.ReportAsync();
@@ -86,7 +86,7 @@ internal sealed class RecordPrinter(CommandContext context, Consumer<Ignore?, Ig
         while (!IsEnough && records.MoveNext())
         {
             var offset = records.Current.Offset;
-            if (offset < partition.Position) continue;    // a batch may begin before what was asked for
+            if (offset < partition.Position) continue;    // a batch may begin before the requested offset
             if (offset >= partition.End) return;
             writer.Write(partition.Partition.Partition, records.Current);
             partition.MoveTo(offset + 1);
@@ -103,8 +103,8 @@ internal sealed class RecordPrinter(CommandContext context, Consumer<Ignore?, Ig
     private CliException Damaged(AssignedPartition partition, BatchError error) =>
         new($"topic '{topic}' partition {partition.Partition.Partition}: the batch at offset {partition.Position} is damaged ({error}): see the broker's log");
 
-    /// <summary>The consumer itself tries for ever.</summary>
-    /// <exception cref="CliException">Nothing can come now.</exception>
+    /// <summary>Checks why no records arrive, because the consumer itself retries forever.</summary>
+    /// <exception cref="CliException">The topic was deleted, or a partition has no leader.</exception>
     private async Task CheckAsync()
     {
         var info = await context.Admin.TopicAsync(topic, context.Cancellation);

@@ -96,7 +96,7 @@ internal static class RegistryAccess
             http.MaxResponseContentBufferSize = ResponseBytesMax;
             using var response = await http.SendAsync(message, ct);
             return (int)response.StatusCode == 401
-                ? throw new CliException($"the schema registry {root} answers 401: {WhyUnauthorized(http)}")
+                ? throw new CliException($"the schema registry {root} responds with 401: {WhyUnauthorized(http)}")
                 : new((int)response.StatusCode, Encoding.UTF8.GetString(await response.Content.ReadAsByteArrayAsync(ct)));
         }
         catch (Exception cause) when (cause is HttpRequestException or OperationCanceledException)

@@ -36,7 +36,7 @@ internal sealed class RestoreCommand
             Renumbers = context.Get(_renumber),
             HasSecurity = !context.Get(_noSecurity) && context.Get(_topics) is null && context.Get(_prefix) is null,
         };
-        await context.Admin.DescribeClusterAsync(ct: context.Cancellation);    // at once, where it cannot be reached
+        await context.Admin.DescribeClusterAsync(ct: context.Cancellation);    // fails at once if the cluster is unreachable
         using var store = StoreUrl.OpenIfUrl(context.Get(_folder), context.Io);
         using var folder = BackupFolder.Claim(BackupFolder.RootOf(context.Get(_folder), store, context.Io.Clock), mayBeNew: false);
         using var admin = context.PatientAdmin();

@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace ActorBroker.Cli.Commands;
 
-/// <summary>What every command takes.</summary>
+/// <summary>The options that every command accepts.</summary>
 internal static class SharedOptions
 {
     public static readonly Option<string> Bootstrap = new("--bootstrap", "-b")

@@ -4,13 +4,12 @@ using ActorBroker.Cli.Output;
 
 namespace ActorBroker.Cli.Commands;
 
-/// <summary>What the suite measured: a column for each broker, medians in its cells. As JSON a line for each run, and one with the
-/// medians for each load of each broker.</summary>
+/// <summary>Prints the suite's results: a column of medians for each broker. JSON has a line for each run, and one with the medians for each load and broker.</summary>
 internal sealed class SuiteReport(IReadOnlyList<SuiteLoad> loads, IReadOnlyList<SuitePeer> peers)
 {
     private readonly List<(SuiteLoad Load, SuitePeer Peer, SuitePeer? Before, IReadOnlyList<Figure> Figures)> _runs = [];
 
-    /// <param name="before">Who had the machine right before this run; null: nobody.</param>
+    /// <param name="before">The broker of the preceding run, or null.</param>
     public void Add(SuiteLoad load, SuitePeer peer, SuitePeer? before, RunResult result) => _runs.Add((load, peer, before, result.Figures));
 
     public void Write(CommandContext context)
@@ -21,7 +20,7 @@ internal sealed class SuiteReport(IReadOnlyList<SuiteLoad> loads, IReadOnlyList<
 
     private TextTable Table()
     {
-        var table = new TextTable(["LOAD", "FIGURE", .. peers.Select(peer => peer.Name)]);
+        var table = new TextTable(["LOAD", "METRIC", .. peers.Select(peer => peer.Name)]);
         foreach (var load in loads)
         {
             var title = load.Title;

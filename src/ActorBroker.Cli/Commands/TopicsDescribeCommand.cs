@@ -22,7 +22,7 @@ internal static class TopicsDescribeCommand
             var configs = await context.Admin.DescribeConfigsAsync(topic.Name, ct: context.Cancellation).IfServedAsync() ?? [];
             if (ends.Count < topic.Led().Count())
             {
-                await context.Io.WarnAsync("some leaders do not answer: this is the last known state, and they may be down. `actorbroker doctor` says more");
+                await context.Io.WarnAsync("some leaders do not respond: this is the last known state, and they may be down. `actorbroker doctor` says more");
             }
 
             if (context.IsJson) context.Json.Write(ToJson(topic, starts, ends, configs));
@@ -33,8 +33,10 @@ internal static class TopicsDescribeCommand
     private static void WriteText(ByteOutput output, TopicDescription topic, Offsets starts, Offsets ends, IReadOnlyList<ConfigEntry> configs)
     {
         var records = ends.Sum(end => end.Value - starts[end.Key]);
-        var silent = topic.Partitions.Length - ends.Count;
-        output.WriteLine($"topic {topic.Name}: {Words.Count(topic.Partitions.Length, "partition")}, replication factor {topic.ReplicationFactor()}, {Words.Count(records, "offset")} in use{(silent == 0 ? "" : $" (and {Words.Count(silent, "partition")} that did not answer)")}, id {Id(topic.Id)}");
+        var unresponsive = topic.Partitions.Length - ends.Count;
+        var unknown = unresponsive == 0 ? "" : $" (and {Words.Count(unresponsive, "partition")} that did not respond)";
+        output.WriteLine($"topic {topic.Name}: {Words.Count(topic.Partitions.Length, "partition")}, "
+            + $"replication factor {topic.ReplicationFactor()}, {Words.Count(records, "offset")} in use{unknown}, id {Id(topic.Id)}");
         output.WriteLine();
         var table = new TextTable("PARTITION", "LEADER", "EPOCH", "START", "END", "REPLICAS", "IN SYNC", "OFFLINE");
         foreach (var partition in topic.Partitions)

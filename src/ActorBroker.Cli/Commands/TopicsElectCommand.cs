@@ -31,7 +31,7 @@ internal static class TopicsElectCommand
 
             if (refused.Length > 0)
             {
-                await context.Output.FlushAsync(context.Cancellation);    // what has been given up is said in any case
+                await context.Output.FlushAsync(context.Cancellation);    // unclean elections are reported even if others failed
                 throw new CliException($"{refused[0].Partition} has no new leader: {refused[0].Refusal}{(refused.Length == 1 ? "" : $"; nor have {refused.Length - 1} more")}");
             }
         });

@@ -19,7 +19,7 @@ internal static class TopicsMoveCommand
         var wait = Opt.Flag("--wait", "Wait until the reassignment completes.");
         return new Command("reassign", "Reassign partitions to other nodes.") { name, one, to, cancel, wait }.Does(io, async context =>
         {
-            var nodes = context.Get(to) is [_, ..] given ? given : null;    // a list that is not given is empty
+            var nodes = context.Get(to) is [_, ..] given ? given : null;    // an option that is not given yields an empty list
             if (nodes is null == !context.Get(cancel)) throw new UsageException("no target: give --to NODE, or --cancel");
             if (context.Get(cancel) && context.Get(wait)) throw new UsageException("there is nothing to wait for: give --cancel or --wait");
             if (await context.Admin.ListMovesAsync(ct: context.Cancellation).IfServedAsync() is null) throw new CliException("this broker does not support partition reassignment");
@@ -45,9 +45,9 @@ internal static class TopicsMoveCommand
             : $"{(isDone ? "moved" : "moving")} to {Words.Nodes(nodes)}: {names}";
     }
 
-    /// <summary>What a name means: a topic if there is one that is called so, else a partition.</summary>
-    /// <param name="wanted">The partition, when it is not in the name.</param>
-    /// <returns>Hint: how to say the other thing that the name may mean; empty when there is none.</returns>
+    /// <summary>Resolves a name to the topic of that name if it exists, and otherwise to a partition.</summary>
+    /// <param name="wanted">The value of <c>--partition</c>.</param>
+    /// <returns>The hint explains how to select the partition if the name is ambiguous, and is empty otherwise.</returns>
     private static async Task<(string Topic, IReadOnlyList<PartitionDescription> Partitions, string Hint)> FindAsync(CommandContext context, string name, int? wanted)
     {
         var topics = await context.Admin.ListTopicsAsync(withInternal: true, ct: context.Cancellation);
@@ -76,7 +76,7 @@ internal static class TopicsMoveCommand
         }
 
         var chosen = partitions.Where(partition => !partition.Replicas.SequenceEqual(nodes)).Select(partition => partition.Number).ToArray();
-        await context.Admin.MovePartitionsAsync(Names(topic, partitions), nodes, ct: context.Cancellation);    // what is there already is told to stay
+        await context.Admin.MovePartitionsAsync(Names(topic, partitions), nodes, ct: context.Cancellation);    // also pins the partitions that are already in place
         if (mustWait && chosen.Length > 0)
         {
             var elsewhere = await context.UntilMovedAsync(topic, chosen, partition => Array.TrueForAll(nodes, node => partition.Replicas.Contains(node)));

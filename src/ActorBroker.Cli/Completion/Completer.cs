@@ -7,11 +7,8 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Cli.Completion;
 
-/// <summary>
-/// <c>__complete WORD… :BEGINNING</c> prints what may come behind the words and begins so, a line each, with a tab and what it is. Nothing: let the shell
-/// offer files. Arguments and options that are called TOPIC, GROUP or NODE in the help are completed from the cluster that the words name.
-/// </summary>
-/// <remarks>The colon is there since not every shell can pass an empty word.</remarks>
+/// <summary><c>__complete WORD… :PREFIX</c> prints the completions of the prefix after the words, one per line, with a tab and a description. Without output, the shell offers files. Arguments and options named TOPIC, GROUP or NODE in the help are completed from the cluster that the words select.</summary>
+/// <remarks>The colon is needed because not every shell can pass an empty word.</remarks>
 internal static class Completer
 {
     public const string Name = "__complete";
@@ -61,16 +58,16 @@ internal static class Completer
         try
         {
             using var context = new CommandContext(root.Parse(ClusterWords(words)), io, isOffline: false, ct);
-            var patience = context.Admin.Options.RequestTimeout / 10;    // a person waits at a prompt that does not react
+            var patience = context.Admin.Options.RequestTimeout / 10;    // the prompt is blocked meanwhile
             return (await NamesAsync(kind, context.Admin, patience, ct)).Select(name => (name, (string?)null));
         }
         catch (Exception unknown) when (unknown is BrokerException or CliException or InvalidOperationException)
         {
-            return [];    // a prompt is no place for an error: the command itself will tell it
+            return [];    // the command itself will report the error
         }
     }
 
-    /// <summary>Those that say which cluster is meant: the others may be incomplete.</summary>
+    /// <summary>The words that select the cluster. The others may be incomplete.</summary>
     private static string[] ClusterWords(string[] words)
     {
         Option[] options = [SharedOptions.Bootstrap, SharedOptions.ClientConfig, SharedOptions.Timeout];

@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace ActorBroker.Cli.Completion;
 
-/// <summary><c>completion SHELL</c>: a script that asks this program, see <see cref="Completer"/>, so that it never gets out of date.</summary>
+/// <summary><c>completion SHELL</c>. The script calls this program (see <see cref="Completer"/>), so it never gets out of date.</summary>
 internal static class CompletionCommand
 {
     private const string Bash = """
@@ -12,7 +12,7 @@ internal static class CompletionCommand
             if [[ $line != *[^\\][[:space:]] ]]; then current=${words[${#words[@]}-1]}; unset "words[${#words[@]}-1]"; fi
             COMPREPLY=()
             while IFS=$'\t' read -r name _; do
-                name=${name#"${current%"${current##*[:=]}"}"}    # bash replaces only what is behind the last : or =
+                name=${name#"${current%"${current##*[:=]}"}"}    # bash replaces only the text after the last : or =
                 printf -v name %q "$name"
                 COMPREPLY+=("$name")
             done < <("$1" __complete "${words[@]:1}" ":$current" 2>/dev/null)
@@ -62,7 +62,7 @@ internal static class CompletionCommand
         var shell = new Argument<string>("SHELL") { Description = "As in: source <(actorbroker completion bash)", HelpName = string.Join('|', scripts.Keys) };
         var command = new Command("completion", "Print a shell completion script.") { shell };
 
-        // Without a context: each new shell runs this, whatever is wrong with the settings for a cluster.
+        // No context is created: every new shell runs this, and it must work with an invalid client config.
         command.SetAction(parsed => io.Output.Write(System.Text.Encoding.UTF8.GetBytes(scripts.TryGetValue(parsed.GetValue(shell)!, out var script)
             ? $"{script.ReplaceLineEndings("\n")}\n"
             : throw new UsageException($"'{parsed.GetValue(shell)}' is not one of {string.Join(", ", scripts.Keys)}"))));

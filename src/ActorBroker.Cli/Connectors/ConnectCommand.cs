@@ -5,7 +5,7 @@ using ActorBroker.Client.Connectors;
 
 namespace ActorBroker.Cli.Connectors;
 
-/// <summary><c>connect</c>, and what it does to a connector that is there.</summary>
+/// <summary><c>connect</c>, and its subcommands for existing connectors.</summary>
 internal static class ConnectCommand
 {
     public static Command Create(CliIo io)
@@ -61,7 +61,7 @@ internal static class ConnectCommand
             if (connector.Kind != "postgres") throw new CliException($"{connector} takes no snapshots: only postgres connectors do");
             if (connector.Goal != ConnectorGoal.Run) throw new CliException($"{connector} is not running: resume it first");
 
-            // The revision changes with every update, so it tells this request from earlier ones.
+            // The revision changes with every update, so it distinguishes this request from earlier ones.
             var settings = connector.Settings.ToDictionary();
             settings[$"snapshot-request.{context.Get(table)}"] = connector.Revision;
             await desk.ChangeAsync(connector with { Settings = settings });

@@ -5,7 +5,7 @@ using ActorBroker.Client.Connectors;
 
 namespace ActorBroker.Cli.Connectors;
 
-/// <summary>Changes the descriptions of connectors, and waits for what their workers say to it.</summary>
+/// <summary>Changes connector descriptions, and waits for the workers to report the result.</summary>
 internal sealed partial class ConnectorDesk(CommandContext context, ConnectorCatalog catalog)
 {
     public static readonly Option<string> Group = new("--group")
@@ -25,7 +25,7 @@ internal sealed partial class ConnectorDesk(CommandContext context, ConnectorCat
     public async Task<ConnectorDescription> FindAsync(string name) =>
         await LookAsync(name) ?? throw new CliException($"there is no connector {name}: `actorbroker connect status` lists them");
 
-    /// <summary>One that cannot start is not left behind.</summary>
+    /// <summary>Creates or replaces a connector. A new one that fails to start is deleted again.</summary>
     public async Task CreateAsync(ConnectorDescription connector, bool mayReplace)
     {
         if (await LookAsync(Checked(connector.Name)) is { } old)
@@ -49,7 +49,7 @@ internal sealed partial class ConnectorDesk(CommandContext context, ConnectorCat
         }
     }
 
-    /// <summary>Settings and a reset with which it cannot start are taken back.</summary>
+    /// <summary>Changes a connector. New settings or an offset reset are rolled back if it fails to start with them.</summary>
     public async Task ChangeAsync(ConnectorDescription connector)
     {
         var old = await FindAsync(connector.Name);
@@ -68,9 +68,9 @@ internal sealed partial class ConnectorDesk(CommandContext context, ConnectorCat
         ConnectorStatus? status = null;
         var isGone = false;
 
-        // The first tries may find the source still taken by the run that has just ended.
+        // The first attempts may fail because the stopped run still holds the source.
         await WaitAsync(async () => (isGone = await LookAsync(stored.Name) is null) || (status = await StatusAsync(stored))?.Failures > 2);
-        if (!isGone) throw new CliException($"connector {stored.Name} is deleted as soon as that can be done, or at once with --force: {status?.Error ?? "no worker has answered"}");
+        if (!isGone) throw new CliException($"connector {stored.Name} is deleted as soon as that can be done, or at once with --force: {status?.Error ?? "no worker has responded"}");
     }
 
     private static string Checked(string name) => ConnectorCatalog.ProblemWith(name) is { } problem ? throw new UsageException(problem) : name;
@@ -95,7 +95,7 @@ internal sealed partial class ConnectorDesk(CommandContext context, ConnectorCat
         return connector with { Settings = settings };
     }
 
-    /// <returns>With why it fails; null: it does not, which is reported.</returns>
+    /// <returns>The stored description, and the error if the connector fails. Success is printed.</returns>
     private async Task<(ConnectorDescription Stored, string? Error)> PutAsync(ConnectorDescription connector)
     {
         var stored = await catalog.PutAsync(connector, context.Cancellation);

@@ -7,7 +7,7 @@ using ActorBroker.Messages.Delivery;
 
 namespace ActorBroker.Cli.DeadLetters;
 
-/// <summary>By what the commands of <c>dead-letters</c> are told which letters are meant.</summary>
+/// <summary>The options with which the <c>dead-letters</c> commands select dead letters.</summary>
 internal sealed class DeadLetterOptions
 {
     public const string NameHelp = "A group, stream or connector, or its dead-letter topic.";
@@ -26,13 +26,12 @@ internal sealed class DeadLetterOptions
         Arity = arity,
     };
 
-    /// <exception cref="UsageException">It is none.</exception>
+    /// <exception cref="UsageException">The text is not a dead letter ID.</exception>
     public static DeadLetterId IdOf(string text) =>
         DeadLetterId.Parse(text) ?? throw new UsageException($"'{text}' is not a dead letter ID: write PARTITION@OFFSET, as `actorbroker dead-letters list NAME` shows it");
 
-    /// <summary>The dead-letter topic that a name stands for. A topic whose name says nothing of dead letters, as a stream's may, is only meant where there is no such one,
-    /// and if it begins with a letter.</summary>
-    /// <exception cref="CliException">There is none, or two.</exception>
+    /// <summary>Resolves a name to its dead-letter topic. If it has none, a topic of exactly that name is used, provided that its name marks it as a dead-letter topic, or that it is empty or begins with a dead letter. A stream's dead-letter topic can have any name.</summary>
+    /// <exception cref="CliException">No topic matches, or two do.</exception>
     public static async Task<string> TopicAsync(CommandContext context, string name)
     {
         var topics = (await context.Admin.ListTopicsAsync(ct: context.Cancellation)).Select(topic => topic.Name).ToHashSet(StringComparer.Ordinal);

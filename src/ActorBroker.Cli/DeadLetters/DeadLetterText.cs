@@ -7,15 +7,15 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Cli.DeadLetters;
 
-/// <summary>Dead letters for people and for scripts.</summary>
+/// <summary>Formats dead letters as text and as JSON.</summary>
 internal static class DeadLetterText
 {
     public static string? Of(DateTimeOffset? time) => time?.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
 
-    /// <summary>What is no text is shown in base64.</summary>
+    /// <summary>Bytes that are not UTF-8 are shown in base64.</summary>
     public static string? Of(byte[]? bytes) => bytes is null ? null : Utf8.IsValid(bytes) ? Encoding.UTF8.GetString(bytes) : $"base64:{Convert.ToBase64String(bytes)}";
 
-    /// <summary>Key, value and headers as <c>consume --json</c> has them.</summary>
+    /// <summary>Key, value and headers have the format of <c>consume --json</c>.</summary>
     public static JsonObject ToJson(DeadLetter letter)
     {
         var json = new JsonObject

@@ -8,7 +8,7 @@ namespace ActorBroker.Cli.DeadLetters;
 /// <summary><c>dead-letters list [NAME]</c></summary>
 internal static class DeadLettersListCommand
 {
-    /// <summary>A table is kept in memory, and read by a person.</summary>
+    /// <summary>Limited, because a table is built in memory and meant for reading.</summary>
     private const int RowsByDefault = 100;
     private const int RowsMax = 100_000;
 
@@ -38,7 +38,7 @@ internal static class DeadLettersListCommand
     private static async Task ListTopicsAsync(CommandContext context)
     {
         var topics = await context.Admin.ListDeadLetterTopicsAsync(context.Cancellation);
-        var table = new TextTable("TOPIC", "LETTERS", "REPLAYED");
+        var table = new TextTable("TOPIC", "COUNT", "REPLAYED");
         foreach (var topic in topics) table.Add(topic.Name, $"{topic.Count}{(topic.HasMore ? "+" : "")}", topic.Replayed);
         context.List(table, topics, topic => new() { ["topic"] = topic.Name, ["letters"] = topic.Count, ["replayed"] = topic.Replayed, ["hasMore"] = topic.HasMore });
     }
@@ -46,7 +46,7 @@ internal static class DeadLettersListCommand
     private static async Task ListReasonsAsync(CommandContext context, string topic, DeadLetterFilter filter)
     {
         var reasons = await context.Admin.DeadLetterReasonsAsync(topic, filter, context.Cancellation);
-        var table = new TextTable("LETTERS", "LAST", "REASON");
+        var table = new TextTable("COUNT", "LAST", "REASON");
         foreach (var reason in reasons) table.Add(reason.Count, DeadLetterText.Of(reason.Last), reason.Reason);
         context.List(table, reasons, reason => new() { ["reason"] = reason.Reason, ["letters"] = reason.Count, ["last"] = reason.Last?.ToUnixTimeMilliseconds() });
         if (reasons.Sum(reason => reason.Count) == DeadLetterAdmin.CountedMax)
@@ -66,7 +66,7 @@ internal static class DeadLettersListCommand
 
     private static async Task ListLettersAsync(CommandContext context, string topic, DeadLetterFilter filter, int count)
     {
-        var table = new TextTable("ID", "GIVEN UP", "ORIGIN", "KEY", "ATTEMPTS", "REASON");
+        var table = new TextTable("ID", "FAILED AT", "ORIGIN", "KEY", "ATTEMPTS", "REASON");
         var rows = 0;
         await foreach (var letter in context.Admin.ReadDeadLettersAsync(topic, filter, context.Cancellation))
         {

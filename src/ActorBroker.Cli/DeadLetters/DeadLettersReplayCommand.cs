@@ -56,7 +56,7 @@ internal sealed class DeadLettersReplayCommand
 
         var count = isEdited ? 1
             : await context.Admin.ReplayDeadLettersAsync(topic, filter with { Ids = ids.Length > 0 ? ids : null }, to, new Counter(context.Io), context.Cancellation);
-        context.Report($"replayed {Words.Count(count, "letter")} of {topic} to {to}", new() { ["topic"] = topic, ["to"] = to, ["replayed"] = count });
+        context.Report($"replayed {Words.Count(count, "dead letter")} of {topic} to {to}", new() { ["topic"] = topic, ["to"] = to, ["replayed"] = count });
     }
 
     private async Task<string> TargetAsync(CommandContext context, string topic)
@@ -105,6 +105,6 @@ internal sealed class DeadLettersReplayCommand
     {
         private readonly Progress _progress = new(io);
 
-        public void Report(long value) => _progress.Tell($"{Words.Count(value, "letter")} replayed");
+        public void Report(long value) => _progress.Tell($"{Words.Count(value, "dead letter")} replayed");
     }
 }

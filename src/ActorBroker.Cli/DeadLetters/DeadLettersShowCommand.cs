@@ -25,20 +25,20 @@ internal static class DeadLettersShowCommand
         });
     }
 
-    /// <exception cref="CliException">There is none.</exception>
+    /// <exception cref="CliException">The dead letter does not exist.</exception>
     public static async Task<DeadLetter> FindAsync(CommandContext context, string topic, DeadLetterId id) =>
         await context.Admin.FindDeadLetterAsync(topic, id, context.Cancellation)
         ?? throw new CliException($"{topic} has no dead letter {id}: see `actorbroker dead-letters list {topic}`");
 
     private static void WriteText(ByteOutput output, DeadLetter letter)
     {
-        Write("letter", $"{letter.Id} of {letter.Topic}{(letter.IsReplayed ? ", replayed" : "")}");
+        Write("id", $"{letter.Id} of {letter.Topic}{(letter.IsReplayed ? ", replayed" : "")}");
         Write("reason", letter.Reason);
         Write("origin", letter.Origin);
         Write("group", letter.Group);
         Write("attempts", letter.Attempts?.ToString(System.Globalization.CultureInfo.InvariantCulture));
         Write("written", letter.TimestampMs is >= 0 and < 253_402_300_800_000 ? DeadLetterText.Of(DateTimeOffset.FromUnixTimeMilliseconds(letter.TimestampMs)) : null);
-        Write("given up", DeadLetterText.Of(letter.Time));
+        Write("failed at", DeadLetterText.Of(letter.Time));
         Write("key", DeadLetterText.Of(letter.Key));
         foreach (var header in letter.Headers) Write("header", $"{header.Key}={DeadLetterText.Of(header.Value) ?? "null"}");
         Write("value", DeadLetterText.Of(letter.Value) ?? "null");

@@ -26,15 +26,15 @@ internal static class Diagnosis
                 ? Task.FromResult<IEnumerable<Finding>>([])
                 : throw new CliException("no node reports metrics to this client; an ActorBroker node does with Describe on the cluster")),
             CheckAsync("committed offsets", groups.OfPositionsAsync),
-            CheckAsync("members of groups", () => load.Silent.Count == 0 ? groups.OfMembersAsync() : throw new CliException("a node does not answer")),
-            CheckAsync("transactions", () => load.Silent.Count == 0 ? groups.OfTransactionsAsync() : throw new CliException("a node does not answer")),
+            CheckAsync("members of groups", () => load.Silent.Count == 0 ? groups.OfMembersAsync() : throw new CliException("a node does not respond")),
+            CheckAsync("transactions", () => load.Silent.Count == 0 ? groups.OfTransactionsAsync() : throw new CliException("a node does not respond")),
             CheckAsync("share groups", new ShareChecks(admin, load, ct).FindAsync),
             CheckAsync("connectors", () => ConnectorChecks.FindAsync(client, load, admin.Options.Clock, ct)),
             CheckAsync("dead letters", deadLetters ?? groups.OfDeadLettersAsync));
         return [.. NodeChecks.Of(load, admin.Options.Security), .. TopicChecks.Of(load, configs), .. found.SelectMany(each => each)];
     }
 
-    /// <summary>A check that cannot be made stops no other one, and does not pass for one that found nothing.</summary>
+    /// <summary>Reports a check that cannot run as a finding, so that it neither stops the others nor appears to have passed.</summary>
     private static async Task<IEnumerable<Finding>> CheckAsync(string what, Func<Task<IEnumerable<Finding>>> check)
     {
         try

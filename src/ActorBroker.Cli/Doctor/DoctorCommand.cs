@@ -8,7 +8,7 @@ namespace ActorBroker.Cli.Doctor;
 /// <summary><c>doctor</c></summary>
 internal static class DoctorCommand
 {
-    /// <summary>Findings of one kind that a person is shown: a node that is away makes one for each topic.</summary>
+    /// <summary>The number of findings shown per kind. An offline node causes one for every topic.</summary>
     private const int OfAKindMax = 3;
     private const string Indent = "         ";
 
@@ -32,7 +32,7 @@ internal static class DoctorCommand
         });
     }
 
-    /// <summary>Those of this call that say which cluster is meant.</summary>
+    /// <summary>The options of this call that select the cluster.</summary>
     private static IEnumerable<string> OptionsOf(CommandContext context) => new Option[] { SharedOptions.Bootstrap, SharedOptions.ClientConfig }
         .SelectMany(option => context.Parsed.GetResult(option) is { Implicit: false, Tokens: [.., var value] } ? [option.Name, value.Value] : Array.Empty<string>());
 

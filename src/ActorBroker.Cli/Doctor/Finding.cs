@@ -2,26 +2,26 @@ namespace ActorBroker.Cli.Doctor;
 
 internal enum Severity
 {
-    /// <summary>Clients are not served, or records are lost, now.</summary>
+    /// <summary>Clients are failing, or records are being lost.</summary>
     Problem,
 
-    /// <summary>One more fault, or time, makes a problem of it.</summary>
+    /// <summary>Becomes a problem with one more fault, or over time.</summary>
     Warning,
 
-    /// <summary>It may be meant so.</summary>
+    /// <summary>May be intentional.</summary>
     Advice,
 }
 
 /// <summary>Something that <c>doctor</c> would change.</summary>
-/// <param name="Check">Its kind, for scripts: <c>node-away</c>.</param>
+/// <param name="Check">The check's ID, for scripts, such as <c>node-away</c>.</param>
 /// <param name="Subject">The node, topic, group, connector or transactional id; "" for the cluster.</param>
-/// <param name="Text">What is so, and why that matters.</param>
+/// <param name="Text">The condition, and why it matters.</param>
 /// <param name="Remedy">What to do, leading to <paramref name="Command"/>.</param>
-/// <param name="Command">The words behind <c>actorbroker</c>.</param>
+/// <param name="Command">The arguments of the suggested <c>actorbroker</c> command.</param>
 internal sealed record Finding(Severity Severity, string Check, string Subject, string Text, string Remedy, params IReadOnlyList<string> Command)
 {
-    /// <summary>To be pasted into a shell. Names are what clients have sent: none of them is to be obeyed.</summary>
-    /// <param name="options">That lead to the same cluster.</param>
+    /// <summary>The command, to be pasted into a shell. Names come from clients, so they are quoted against injection.</summary>
+    /// <param name="options">The options that select the same cluster.</param>
     public string CommandLine(IEnumerable<string> options) => string.Join(' ', Command.Concat(options).Select(Quoted).Prepend("actorbroker"));
 
     private static string Quoted(string word) => word.Length > 0 && word.All(letter => char.IsAsciiLetterOrDigit(letter) || "-_.,:=/@".Contains(letter))

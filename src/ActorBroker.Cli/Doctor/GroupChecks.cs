@@ -6,12 +6,12 @@ using static ActorBroker.Cli.Doctor.Severity;
 
 namespace ActorBroker.Cli.Doctor;
 
-/// <summary>What <c>doctor</c> finds about consumers and what holds them up. Only partitions in which a group is behind are asked for more.</summary>
+/// <summary>The checks of consumer groups and what blocks them. Only partitions with consumer lag are queried further.</summary>
 internal sealed class GroupChecks(BrokerAdmin admin, ClusterLoad load, CancellationToken ct)
 {
     private const int GroupsAtOnce = 16;
 
-    /// <summary>Clients' transactions time out after a minute, unless somebody wants more.</summary>
+    /// <summary>Well above the clients' default transaction timeout of one minute.</summary>
     private static readonly TimeSpan LongTransaction = TimeSpan.FromMinutes(5);
 
     private readonly PositionFigures[] _behind = Behind(load);
@@ -30,7 +30,7 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterLoad load, Cancellat
                 findings.Add(new(Warning, "records-missed", group, $"{topic} has deleted up to {Words.Count(lost, "record")} that group {group} had not read",
                     "keep records longer, or read sooner; its retention is shown by", "topics", "describe", topic));
             }
-            else if (empty.Contains(group) && RetryTopics.GroupOf(topic) is null)    // records that wait take offsets which no position passes
+            else if (empty.Contains(group) && RetryTopics.GroupOf(topic) is null)    // delayed records occupy offsets that no committed offset passes
             {
                 findings.Add(new(Advice, "nobody-reads", group, $"group {group} has no members, and is {Words.Count(positions.Sum(load.LagOf) ?? 0, "record")} behind in {topic}",
                     "start its consumers; if it is not needed any more", "groups", "delete", group));
@@ -98,7 +98,7 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterLoad load, Cancellat
             .All(topic => topic.Partitions.All(each => reachable.Contains(new TopicPartition(topic.Name, each.Number))));
         return (isWhole ? await admin.ListDeadLetterTopicsAsync(ct) : throw new CliException("not all of their partitions can be reached"))
             .Where(topic => topic.Count > 0).Select(topic => new Finding(
-                Warning, "dead-letters", topic.Name, $"{topic.Name} has {(topic.HasMore ? "more than " : "")}{Words.Count(topic.Count, "letter")} not yet replayed",
+                Warning, "dead-letters", topic.Name, $"{topic.Name} has {(topic.HasMore ? "more than " : "")}{Words.Count(topic.Count, "dead letter")} not yet replayed",
                 "see why, fix that, and replay them", "dead-letters", "list", topic.Name, "--by-reason"));
     }
 

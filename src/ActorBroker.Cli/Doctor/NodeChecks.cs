@@ -6,7 +6,7 @@ using static ActorBroker.Cli.Doctor.Severity;
 
 namespace ActorBroker.Cli.Doctor;
 
-/// <summary>What <c>doctor</c> finds about nodes. Pure.</summary>
+/// <summary>The checks of nodes. Pure.</summary>
 internal static class NodeChecks
 {
     private static readonly TimeSpan UploadLagMax = TimeSpan.FromMinutes(5);
@@ -17,8 +17,8 @@ internal static class NodeChecks
         if (cluster.Controller == NodeId.None)
         {
             yield return new(Problem, "no-metadata-leader", "", "no metadata leader: topics cannot be changed, and partitions cannot be reassigned",
-                load.Absent.ToArray() is [_, ..] absent ? $"start {Words.Nodes(absent)} (if most are gone for good, see `actorbroker-node go-on-without`), and look again"
-                : "all nodes answer: look again in a moment, and then at their logs", "doctor");
+                load.Absent.ToArray() is [_, ..] absent ? $"start {Words.Nodes(absent)} (if most are gone for good, see `actorbroker-node force-new-quorum`), and check again"
+                : "all nodes respond: check again in a moment, and then see their logs", "doctor");
         }
 
         if (cluster.Nodes.Length == 2)
@@ -42,12 +42,12 @@ internal static class NodeChecks
         var (id, name) = ($"{node.Id}", $"node {node.Id} ({node.Host}:{node.Port})");
         if (node.IsFenced)
         {
-            yield return new(Problem, "node-away", id, $"{name} is away", "start it; if it does not come back, decommission it",
+            yield return new(Problem, "node-away", id, $"{name} is offline", "start it; if it does not come back, decommission it",
                 "cluster", "decommission", id, "--wait");
         }
         else if (load.Silent.TryGetValue(node.Id, out var silence))
         {
-            yield return new(Problem, "node-silent", id, $"{name} is in the cluster, and does not answer here: {silence.TrimEnd('.')}",
+            yield return new(Problem, "node-silent", id, $"{name} is in the cluster, but does not respond to this client: {silence.TrimEnd('.')}",
                 "it has just stopped, or advertises an address that clients cannot reach; check again", "cluster", "nodes");
         }
         else if (load.State.Draining.Contains(node.Id) && !load.State.Partitions.Any(each => each.Partition.Replicas.Contains(node.Id)))
@@ -64,7 +64,7 @@ internal static class NodeChecks
 
         if (figures.ClockProblem is { } clock)
         {
-            yield return new(Warning, "clock", id, clock, "check the time synchronization (NTP) of the machines, and look again", "doctor");
+            yield return new(Warning, "clock", id, clock, "check the time synchronization (NTP) of the machines, and check again", "doctor");
         }
 
         foreach (var lost in OfLostObjects(figures))
@@ -74,7 +74,7 @@ internal static class NodeChecks
 
         if (figures.Disk?.IsFull != true && figures.Topics.Sum(topic => topic.Replicas.Count(replica => replica.IsFenced)) is > 0 and var fenced)
         {
-            yield return new(Problem, "storage-error", id, $"{name} has fenced {Words.Count(fenced, "partition")} after a storage error",
+            yield return new(Problem, "storage-error", id, $"{name} has taken {Words.Count(fenced, "partition")} offline after a storage error",
                 "its log says which; fix the disk and restart it, or drain the node", "cluster", "drain", id, "--wait");
         }
     }
@@ -108,7 +108,7 @@ internal static class NodeChecks
         var largest = figures.Topics.Where(topic => own.Contains(topic.Name)).MaxBy(topic => topic.Replicas.Sum(replica => replica.Bytes));
         var bytes = largest?.Replicas.Sum(replica => replica.Bytes) ?? 0;
 
-        // Giving up records is only worth naming where it makes room.
+        // Suggest deleting records only if that frees significant space.
         return bytes < disk.Bytes / 20
             ? new(severity, check, id, text, "no topic takes much of it: make room, or drain the node", "cluster", "drain", id, "--wait")
             : new(severity, check, id, text, $"make room; or delete the older half of {largest!.Name}, which takes {Words.Size(bytes)} there",

@@ -5,7 +5,7 @@ using ActorBroker.Messages.Delivery;
 
 namespace ActorBroker.Cli.Doctor;
 
-/// <summary>What <c>doctor</c> finds about share groups. <see cref="GroupChecks"/> covers their lag and their dead letters.</summary>
+/// <summary>The checks of share groups. <see cref="GroupChecks"/> covers their lag and their dead letters.</summary>
 internal sealed class ShareChecks(BrokerAdmin admin, ClusterLoad load, CancellationToken ct)
 {
     private const int GroupsAtOnce = 16;

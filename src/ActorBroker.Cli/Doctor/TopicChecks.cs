@@ -7,18 +7,18 @@ using static ActorBroker.Cli.Doctor.Severity;
 
 namespace ActorBroker.Cli.Doctor;
 
-/// <summary>What <c>doctor</c> finds about topics: one finding of a kind for a topic, however many partitions it is about. Pure.</summary>
+/// <summary>The checks of topics. Each reports one finding per topic, however many partitions are affected. Pure.</summary>
 internal static class TopicChecks
 {
     private const string MinInSync = "min.insync.replicas";
 
-    /// <param name="configs">By topic, as far as they were told.</param>
+    /// <param name="configs">The settings by topic, as far as they could be read.</param>
     public static IEnumerable<Finding> Of(ClusterLoad load, IReadOnlyDictionary<string, IReadOnlyList<ConfigEntry>> configs)
     {
         var state = load.State;
         if (state.Cluster.Controller == NodeId.None)
         {
-            // Nothing can be changed then, and leaders are those that were last known.
+            // Nothing can be changed without a metadata leader, and the partition leaders are only the last known ones.
             var absent = load.Absent.ToHashSet();
             foreach (var finding in state.Topics.SelectMany(topic => OfOffline(load, topic, partition => partition.Leader == NodeId.None || HasNoMajority(partition, absent)))) yield return finding;
             yield break;
@@ -61,7 +61,7 @@ internal static class TopicChecks
         else if (offline.Length > 0)
         {
             var away = load.Absent.Where(node => offline.Any(partition => partition.Replicas.Contains(node))).ToArray();
-            yield return new(Problem, "offline", topic.Name, $"nobody leads {PartOf(topic, offline.Length)}",
+            yield return new(Problem, "offline", topic.Name, $"no leader for {PartOf(topic, offline.Length)}",
                 away.Length > 0 ? $"start {Words.Nodes(away)}; the replicas are shown by" : "their nodes are online; if this persists, inspect the remaining replicas",
                 away.Length > 0 ? ["topics", "describe", topic.Name] : ["cluster", "describe"]);
         }
@@ -78,7 +78,7 @@ internal static class TopicChecks
         }
         else if (led.Count(partition => partition.InSync.Length < partition.Replicas.Length) is > 0 and var lagging)
         {
-            yield return new(isMoving ? Advice : Warning, "under-replicated", topic.Name, $"{PartOf(topic, lagging)}: a replica is {(isMoving ? "on its way" : "offline or lagging")}",
+            yield return new(isMoving ? Advice : Warning, "under-replicated", topic.Name, $"{PartOf(topic, lagging)}: a replica is {(isMoving ? "being reassigned" : "offline or lagging")}",
                 "see which, and start its node if it is down", "topics", "describe", topic.Name);
         }
 
@@ -89,7 +89,7 @@ internal static class TopicChecks
                 "elect the preferred leaders now", "topics", "elect", topic.Name);
         }
 
-        // A node whose disk is full hands its partitions over on purpose. One that has just failed is still in the ISR.
+        // A node whose disk is full transfers its leaderships on purpose. One that has just failed is still in the ISR.
         bool CouldLead(NodeId node) => !load.Absent.Contains(node) && load.Figures.GetValueOrDefault(node)?.Disk?.IsFull != true;
     }
 

@@ -7,7 +7,7 @@ internal static class BootstrapAddresses
 {
     /// <summary>Reads <c>host:port</c>, several of them separated by commas; see <see cref="BrokerAddress.Parse"/>.</summary>
     /// <param name="option">Named in the error.</param>
-    /// <exception cref="UsageException">No address, or a port that is none.</exception>
+    /// <exception cref="UsageException">The text has no address, or an invalid port.</exception>
     public static IReadOnlyList<string> Parse(string text, string option = "--bootstrap")
     {
         var addresses = text.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)

@@ -2,14 +2,14 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Cli.Input;
 
-/// <summary>A file of <c>name=value</c> lines, as kcat and other programs with librdkafka read it: one file does for all of them, and no password stands on a command line.</summary>
+/// <summary>Reads a librdkafka properties file, so that one file serves this tool, kcat and others, and no password appears on a command line.</summary>
 internal static class ClientConfigFile
 {
     private const string Variable = "ACTORBROKER_CLIENT_CONFIG";
 
     private const string Brokers = "bootstrap.servers";
 
-    /// <summary>As Kafka's own client has it (KIP-768).</summary>
+    /// <summary>The property of Kafka's Java client (KIP-768).</summary>
     private const string TokenAddress = "sasl.oauthbearer.token.endpoint.url";
 
     private static readonly string[] TlsFiles = ["ssl.ca.location", "ssl.certificate.location", "ssl.key.location"];
@@ -23,10 +23,10 @@ internal static class ClientConfigFile
         "schema.registry.basic.auth.user.info",
     ];
 
-    /// <param name="path">Null: the file that the environment names, if it does.</param>
-    /// <param name="warnings">Is told of misspelled properties. Other unknown ones are for the other programs.</param>
-    /// <exception cref="CliException">The file cannot be read, or says what does not fit together.</exception>
-    /// <returns>Also where brokers are; null: the file does not say.</returns>
+    /// <param name="path">Null for the file that the environment names, if any.</param>
+    /// <param name="warnings">Receives warnings about misspelled properties. Other unknown ones are assumed to be for other programs.</param>
+    /// <exception cref="CliException">The file cannot be read, or is inconsistent.</exception>
+    /// <returns>The security settings, and the bootstrap servers if the file has them.</returns>
     public static (ClientSecurity Security, string? Brokers) Read(string? path, TextWriter? warnings = null)
     {
         path ??= Environment.GetEnvironmentVariable(Variable);
@@ -101,7 +101,7 @@ internal static class ClientConfigFile
     private static bool IsMissing(Dictionary<string, string> settings, string name) =>
         settings.GetValueOrDefault(name) is [_, ..] file && !File.Exists(file);
 
-    /// <summary>Read for each login: whoever gets tokens writes a new one there before the old one ends.</summary>
+    /// <summary>The file is read for each authentication, because an external process replaces the token before it expires.</summary>
     private static Func<CancellationToken, Task<string>>? TokenOf(Dictionary<string, string> settings) =>
         (settings.GetValueOrDefault("sasl.mechanism") ?? settings.GetValueOrDefault("sasl.mechanisms")) != "OAUTHBEARER" ? null
         : Uri.TryCreate(settings.GetValueOrDefault(TokenAddress), UriKind.Absolute, out var address) && address.IsFile && File.Exists(address.LocalPath)

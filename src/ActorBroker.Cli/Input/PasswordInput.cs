@@ -2,12 +2,12 @@ using System.Text;
 
 namespace ActorBroker.Cli.Input;
 
-/// <summary>Reads a password: typed, without showing it, or as the first line of the standard input. It has no place on a command line, which other users see.</summary>
+/// <summary>Reads a password from the terminal without echo, or from the first line of standard input. Other users could see it on a command line.</summary>
 internal static class PasswordInput
 {
     private const int LettersMax = 1000;
 
-    /// <exception cref="CliException">There is none.</exception>
+    /// <exception cref="CliException">The password is empty.</exception>
     public static async Task<string> ReadAsync(CliIo io, string whose, CancellationToken cancellation)
     {
         if (io.IsTyped)

@@ -2,9 +2,9 @@ using System.Text;
 
 namespace ActorBroker.Cli.Input;
 
-/// <summary>Makes a key and a value of a line.</summary>
-/// <param name="keySeparator">What stands between key and value; null: the whole line is the value.</param>
-/// <param name="nullMark">A key or a value that is exactly this stands for null; null: nothing does.</param>
+/// <summary>Splits a line into key and value.</summary>
+/// <param name="keySeparator">The text between key and value; null if the whole line is the value.</param>
+/// <param name="nullMark">The text that stands for a null key or value, if any.</param>
 internal sealed class RecordParser(string? keySeparator, string? nullMark)
 {
     private readonly byte[]? _separator = keySeparator is null ? null : Encoding.UTF8.GetBytes(keySeparator);

@@ -13,13 +13,13 @@ internal static class Times
     /// <summary>March 1973. A smaller number is a duration that lacks its unit, or in seconds.</summary>
     private const long MillisecondsMin = 100_000_000_000;
 
-    /// <summary>Of <c>--since</c> and <c>--until</c>.</summary>
-    /// <exception cref="UsageException">It is no time.</exception>
+    /// <summary>Parses <c>--since</c> and <c>--until</c>.</summary>
+    /// <exception cref="UsageException">The text is not a time.</exception>
     public static DateTimeOffset? Local(string option, string? text, DateTimeOffset now) =>
         text is null ? null : Parse(option, text, now, DateTimeStyles.AssumeLocal, MillisecondsMin);
 
-    /// <summary>Of <c>--timestamp</c>, in milliseconds since 1970: a record may have any number of them.</summary>
-    /// <exception cref="UsageException">It is no time.</exception>
+    /// <summary>Parses <c>--timestamp</c> into Unix milliseconds. Small numbers are allowed, because a record may have any timestamp.</summary>
+    /// <exception cref="UsageException">The text is not a time.</exception>
     public static long Timestamp(string text, DateTimeOffset now) => Parse("--timestamp", text, now, DateTimeStyles.AssumeUniversal, 0).ToUnixTimeMilliseconds();
 
     private static DateTimeOffset Parse(string option, string text, DateTimeOffset now, DateTimeStyles zone, long millisecondsMin)

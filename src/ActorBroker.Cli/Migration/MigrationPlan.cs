@@ -6,7 +6,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Cli.Migration;
 
-/// <param name="Bytes">Of one replica; null if the source does not tell.</param>
+/// <param name="Bytes">The size of one replica; null if the source does not report it.</param>
 /// <param name="Problem">Why the topic cannot be linked, or null.</param>
 internal sealed record PlannedTopic(string Name, int Partitions, long Offsets, long? Bytes, string? Problem, List<string> Differences);
 

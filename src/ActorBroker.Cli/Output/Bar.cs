@@ -1,6 +1,6 @@
 namespace ActorBroker.Cli.Output;
 
-/// <summary>Small pictures of numbers, in characters.</summary>
+/// <summary>Progress bars and sparklines made of block characters.</summary>
 internal static class Bar
 {
     private const int Width = 20;
@@ -14,7 +14,7 @@ internal static class Bar
         return $"{palette.Paint(new string('█', filled), Tone.Good)}{palette.Paint(new string('░', Width - filled), Tone.Faint)} {(int)(share * 100),3} %";
     }
 
-    /// <summary>A character for each value, as high as it is beside the largest.</summary>
+    /// <summary>One character per value, scaled to the largest.</summary>
     public static string Sparkline(IReadOnlyCollection<double> values)
     {
         var largest = values.Append(double.Epsilon).Max();

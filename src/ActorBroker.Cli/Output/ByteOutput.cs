@@ -4,15 +4,15 @@ using System.Text;
 
 namespace ActorBroker.Cli.Output;
 
-/// <summary>Collects what is printed, as bytes, and hands it on in large pieces.</summary>
+/// <summary>Buffers the output as bytes, and writes it in large chunks.</summary>
 internal sealed class ByteOutput(Stream stream) : IBufferWriter<byte>
 {
     private readonly ArrayBufferWriter<byte> _buffer = new(64 * ByteSizes.KiB);
 
-    /// <summary>For text that people read; never for records or JSON.</summary>
+    /// <summary>For human-readable text; never for records or JSON.</summary>
     public Palette Palette { get; init; }
 
-    /// <summary>Above it, print no more before a flush.</summary>
+    /// <summary>Whether the caller should flush before it prints more.</summary>
     public bool IsLarge => _buffer.WrittenCount >= ByteSizes.MiB;
 
     public void Advance(int count) => _buffer.Advance(count);
@@ -49,7 +49,7 @@ internal sealed class ByteOutput(Stream stream) : IBufferWriter<byte>
         _buffer.ResetWrittenCount();
     }
 
-    /// <summary>Hands on what was collected in the middle of a synchronous stretch.</summary>
+    /// <summary>Writes the buffer from synchronous code.</summary>
     public void Flush()
     {
         stream.Write(_buffer.WrittenSpan);

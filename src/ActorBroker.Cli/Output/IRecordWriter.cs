@@ -2,7 +2,7 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Cli.Output;
 
-/// <summary>Prints records in one of the ways.</summary>
+/// <summary>Prints records in one output format.</summary>
 internal interface IRecordWriter
 {
     /// <summary>What is printed for a key or value; by default its bytes.</summary>

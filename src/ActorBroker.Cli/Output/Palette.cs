@@ -2,7 +2,7 @@ using System.Text;
 
 namespace ActorBroker.Cli.Output;
 
-/// <summary>What a piece of text means to who looks at it. The words say it, too: colour only leads the eye.</summary>
+/// <summary>The meaning of a piece of text, which selects its colour. The words must convey it without colour too.</summary>
 internal enum Tone
 {
     Plain,
@@ -14,7 +14,7 @@ internal enum Tone
     Command,
 }
 
-/// <summary>A cell of a <see cref="TextTable"/> that is not plain.</summary>
+/// <summary>A coloured cell of a <see cref="TextTable"/>.</summary>
 internal readonly record struct Toned(object? Value, Tone Tone)
 {
     /// <summary>The state of a node, a group or a connector.</summary>
@@ -27,17 +27,17 @@ internal readonly record struct Toned(object? Value, Tone Tone)
     });
 }
 
-/// <summary>The colours of one stream: the terminal's own eight, which fit its background, or none.</summary>
+/// <summary>The colours of one stream: none, or the terminal's eight standard ones, which suit its background.</summary>
 internal readonly record struct Palette(bool IsOn)
 {
-    /// <summary>Colours where a person looks. <c>NO_COLOR</c> takes them away there, and <c>FORCE_COLOR</c> gives them to a pipe, as to <c>less -R</c>.</summary>
-    /// <param name="isScreen">The stream is a terminal that obeys escape sequences.</param>
+    /// <summary>Enables colours on a terminal. <c>NO_COLOR</c> disables them, and <c>FORCE_COLOR</c> enables them for a pipe, such as to <c>less -R</c>.</summary>
+    /// <param name="isScreen">The stream is a terminal that supports escape sequences.</param>
     public static Palette Of(bool isScreen, Func<string, string?> environment) =>
         new(string.IsNullOrEmpty(environment("NO_COLOR")) && (isScreen || environment("FORCE_COLOR") is not (null or "" or "0")));
 
     public string Paint(string text, Tone tone) => !IsOn || tone == Tone.Plain || text.Length == 0 ? text : $"\e[{CodeOf(tone)}m{text}\e[0m";
 
-    /// <summary>The first so many characters of a painted line that can be seen.</summary>
+    /// <summary>Truncates a line to a visible width, keeping its escape sequences.</summary>
     public static string Clip(string line, int width)
     {
         var (kept, isInCode) = (new StringBuilder(), false);

@@ -60,7 +60,7 @@ internal sealed class RecordFormat : IRecordWriter
 
     private Part Bytes(params byte[] bytes) => (_, _) => _output.Write(bytes);
 
-    /// <summary>All up to the next field or escape.</summary>
+    /// <summary>The literal text up to the next field or escape.</summary>
     private Part Text(string pattern, ref int at)
     {
         var length = pattern.AsSpan(at).IndexOfAny('%', '\\');

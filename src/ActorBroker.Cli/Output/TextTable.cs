@@ -3,10 +3,10 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Cli.Output;
 
-/// <summary>Columns for people: a head in capitals, two blanks between columns, numbers to the right.</summary>
+/// <summary>A human-readable table: upper-case headings, two spaces between columns, and right-aligned numbers.</summary>
 internal sealed class TextTable(params string[] heads)
 {
-    /// <summary>Longer cells are printed whole, and push what is behind them: one long name must not widen all rows.</summary>
+    /// <summary>Longer cells are printed whole and shift the rest of their row, so that one long name does not widen all rows.</summary>
     private const int WidthMax = 100;
 
     private readonly List<(string Text, Tone Tone)[]> _rows = [];
@@ -41,7 +41,7 @@ internal sealed class TextTable(params string[] heads)
         _ => Printable($"{cell}"),
     };
 
-    /// <summary>Names are what clients have sent. A terminal would obey control characters, and a line end would look like another row.</summary>
+    /// <summary>Escapes control characters. Names come from clients: a terminal would interpret them, and a line break would look like another row.</summary>
     public static string Printable(string text) => text.Any(IsUnprintable)
         ? string.Concat(text.Select(letter => IsUnprintable(letter) ? $"\\u{(int)letter:x4}" : $"{letter}"))
         : text;
@@ -49,7 +49,7 @@ internal sealed class TextTable(params string[] heads)
     private static bool IsUnprintable(char letter) => char.GetUnicodeCategory(letter)
         is UnicodeCategory.Control or UnicodeCategory.Format or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator;
 
-    /// <summary>With its unit, if it has one: 12.5k, 3 MiB.</summary>
+    /// <summary>Whether the cell is a number, with an optional unit: 12.5k, 3 MiB.</summary>
     private static bool IsNumber(string cell) =>
         decimal.TryParse(cell.AsSpan().TrimEnd("kKMGiB+ "), NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out _);
 }

@@ -6,13 +6,13 @@ using ActorBroker.Log.Files;
 
 namespace ActorBroker.Cli.Security;
 
-/// <summary>Writes all that a cluster needs to be closed from its first start: an authority, a folder for each node, and what its first administrator logs in with.</summary>
+/// <summary>Writes the files for a cluster that is secured from its first start: a CA, a folder for each node, and the first administrator's client config.</summary>
 internal sealed class ClosedCluster(string folder, IReadOnlyList<string> hosts, string administrator, DateTimeOffset now)
 {
     private const int PasswordBytes = 18, KafkaPort = 9092, AkkaPort = 2551, HttpPort = 9644;
     private const UnixFileMode Private = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
-    /// <summary>As whom nodes are clients of their own cluster.</summary>
+    /// <summary>The user with which nodes connect to their cluster as clients.</summary>
     private const string NodesUser = "actorbroker-node";
     private readonly string _nodesPassword = NewPassword();
 
@@ -22,12 +22,12 @@ internal sealed class ClosedCluster(string folder, IReadOnlyList<string> hosts, 
 
     public string Password { get; } = NewPassword();
 
-    /// <summary>Where clients begin.</summary>
+    /// <summary>The bootstrap servers.</summary>
     public string Bootstrap => string.Join(',', hosts.Select((host, i) => Address(host, KafkaPort + Before(i))));
 
     public string NodeFile(int node) => Path.Combine(folder, string.Create(CultureInfo.InvariantCulture, $"node-{node}"), "node.hocon");
 
-    /// <exception cref="CliException">There is something already.</exception>
+    /// <exception cref="CliException">The folder is not empty, or the administrator's name is reserved.</exception>
     public void Write()
     {
         if (Directory.Exists(folder) && Directory.EnumerateFileSystemEntries(folder).Any())
@@ -95,7 +95,7 @@ internal sealed class ClosedCluster(string folder, IReadOnlyList<string> hosts, 
                 }
               }
             }
-            # The node as a client of its cluster: for connectors, schemas and records that come by HTTP.
+            # The node as a client of its cluster: for connectors, the schema registry and HTTP ingestion.
             actorbroker.client.security {
               protocol = sasl_ssl
               authorities = ${broker.security.authorities}
@@ -110,7 +110,7 @@ internal sealed class ClosedCluster(string folder, IReadOnlyList<string> hosts, 
             """);
     }
 
-    /// <summary>Nodes before this one on the same machine: their ports are taken.</summary>
+    /// <summary>The number of earlier nodes on the same host, which is added to the ports.</summary>
     private int Before(int index) => hosts.Take(index).Count(host => host == hosts[index]);
 
     private static string NewPassword() => Convert.ToBase64String(RandomNumberGenerator.GetBytes(PasswordBytes)).Replace('+', '-').Replace('/', '_');
@@ -123,7 +123,7 @@ internal sealed class ClosedCluster(string folder, IReadOnlyList<string> hosts, 
 
     private static string Quote(string text) => $"\"{text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
 
-    /// <summary>Nobody else can read it, from the first byte on.</summary>
+    /// <summary>Creates the file with owner-only permissions.</summary>
     private static void WriteSecret(string path, string text) => WriteFile(path, text, isSecret: true);
 
     private static void WriteFile(string path, string text, bool isSecret = false)

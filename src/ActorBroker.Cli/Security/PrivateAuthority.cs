@@ -4,11 +4,11 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace ActorBroker.Cli.Security;
 
-/// <summary>An authority for certificates that only one cluster and its clients believe.</summary>
+/// <summary>A certificate authority that only one cluster and its clients trust.</summary>
 internal sealed class PrivateAuthority : IDisposable
 {
     private const int SerialBytes = 16;
-    /// <summary>Of a certificate; some clients believe none that has a longer one.</summary>
+    /// <summary>The validity of an issued certificate. Some clients reject a longer one.</summary>
     public static readonly TimeSpan Life = TimeSpan.FromDays(825);
 
     private static readonly TimeSpan OwnLife = TimeSpan.FromDays(3650);
@@ -30,7 +30,7 @@ internal sealed class PrivateAuthority : IDisposable
         return new PrivateAuthority(key, request.CreateSelfSigned(now - Skew, now + OwnLife), now);
     }
 
-    /// <summary>One that there is, from its certificate and its key.</summary>
+    /// <summary>Loads an existing authority from its PEM certificate and key.</summary>
     public static PrivateAuthority Read(string certificate, string key, DateTimeOffset now)
     {
         var privateKey = ECDsa.Create();
@@ -42,9 +42,9 @@ internal sealed class PrivateAuthority : IDisposable
 
     public string KeyPem => _key.ExportPkcs8PrivateKeyPem();
 
-    /// <summary>Makes a certificate, good for both ends of a connection.</summary>
-    /// <param name="life">From now on.</param>
-    /// <param name="hosts">Names and addresses that it is for; none: it is a client's.</param>
+    /// <summary>Issues a certificate for both server and client authentication.</summary>
+    /// <param name="life">The validity, from now.</param>
+    /// <param name="hosts">The subject alternative names; none for a client certificate.</param>
     public (string Certificate, string Key) Issue(string name, TimeSpan life, params IEnumerable<string> hosts)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);

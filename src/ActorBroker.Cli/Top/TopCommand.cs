@@ -12,11 +12,11 @@ internal sealed class TopCommand(CommandContext context, TimeSpan interval, stri
     private const int HistoryMax = 60;
     private const int PipeWidth = 300;
 
-    // A screen of its own, without cursor, whose lines do not wrap; and back.
+    // Enters the alternate screen, without cursor and line wrapping; and leaves it.
     private const string Enter = "\e[?1049h\e[?25l\e[?7l";
     private const string Leave = "\e[?7h\e[?25h\e[?1049l";
 
-    /// <summary>Longer than clients take from one commit to the next.</summary>
+    /// <summary>Longer than the clients' usual commit interval.</summary>
     private static readonly TimeSpan GroupWindow = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan KeyInterval = TimeSpan.FromMilliseconds(100);
 
@@ -64,7 +64,7 @@ internal sealed class TopCommand(CommandContext context, TimeSpan interval, stri
         }
     }
 
-    /// <summary>A cluster that has answered once may be away for a while: that is when somebody watches it. Keys and a new size count also while it is asked.</summary>
+    /// <summary>After the first sample, errors are shown and do not end the display, because an outage is when it is watched. Keys and resizes are handled while a request is pending.</summary>
     private async Task DrawAsync(Screen screen)
     {
         var view = await LookAsync(context.Cancellation);
@@ -104,7 +104,7 @@ internal sealed class TopCommand(CommandContext context, TimeSpan interval, stri
     {
         var palette = context.Output.Palette;
         var foot = trouble is not null || age > interval + TimeSpan.FromSeconds(2)
-            ? palette.Paint($"as it was {age.TotalSeconds:0} s ago: {TextTable.Printable(trouble ?? "no answer yet")}", Tone.Bad)
+            ? palette.Paint($"as it was {age.TotalSeconds:0} s ago: {TextTable.Printable(trouble ?? "no response yet")}", Tone.Bad)
             : palette.Paint($"every {interval.TotalSeconds} s; q ends it", Tone.Faint);
         var lines = new TopText(palette, size.Width).Lines(view, _history, size.Height - 1).Take(size.Height - 1);
         return $"\e[H{string.Concat(lines.Select(line => $"\e[2K{Palette.Clip(line, size.Width)}\r\n"))}\e[J\e[{size.Height};1H{Palette.Clip(foot, size.Width)}";

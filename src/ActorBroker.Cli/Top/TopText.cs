@@ -8,13 +8,13 @@ using ActorBroker.Messages.Delivery;
 namespace ActorBroker.Cli.Top;
 
 /// <summary>A <see cref="TopView"/> as lines, or as JSON.</summary>
-/// <param name="width">Characters of a line; names are shortened so that the numbers behind them fit.</param>
+/// <param name="width">The line width. Names are shortened so that the numbers after them fit.</param>
 internal sealed class TopText(Palette palette, int width)
 {
-    /// <summary>What the numbers of a topic take, and those of a group, with their blanks.</summary>
+    /// <summary>The width of a topic's or group's numeric columns, with spacing.</summary>
     private const int NumbersWidth = 56;
 
-    /// <summary>The head of each table, and the empty line before it.</summary>
+    /// <summary>The heading of each table, and the empty line before it.</summary>
     private const int TableLines = 2;
 
     public static JsonObject ToJson(TopView view, DateTimeOffset time) => new()
@@ -42,8 +42,8 @@ internal sealed class TopText(Palette palette, int width)
         }),
     };
 
-    /// <param name="history">Records a second that came in, the newest last.</param>
-    /// <param name="height">Lines at most. Tables share them, and say how many rows they leave out.</param>
+    /// <param name="history">Incoming records per second, the newest last.</param>
+    /// <param name="height">The maximum number of lines. The tables share them, and report how many rows they omit.</param>
     public IEnumerable<string> Lines(TopView view, IReadOnlyCollection<double> history, int height)
     {
         string[] head = [Health(view), Totals(view.Total, history)];
@@ -64,7 +64,7 @@ internal sealed class TopText(Palette palette, int width)
         ];
     }
 
-    /// <summary>Each gets the same, and what one does not need goes to the others.</summary>
+    /// <summary>Divides the lines equally, and gives what one table does not need to the others.</summary>
     private static int[] Share(int lines, int[] wanted)
     {
         var given = new int[wanted.Length];
@@ -78,7 +78,7 @@ internal sealed class TopText(Palette palette, int width)
         return given;
     }
 
-    /// <summary>Names that begin alike differ at their ends.</summary>
+    /// <summary>Shortens in the middle, because similar names differ at their ends.</summary>
     private static string Short(string name, int lengthMax) =>
         name.Length <= lengthMax ? name : $"{name.AsSpan(0, lengthMax / 2)}…{name.AsSpan(name.Length - ((lengthMax - 1) / 2))}";
 
@@ -110,7 +110,7 @@ internal sealed class TopText(Palette palette, int width)
     private static Toned Disk(DiskFigures? disk) => disk is null ? default
         : new(Words.Size(disk.FreeBytes), disk.IsFull ? Tone.Bad : disk.FreeBytes < disk.Bytes / 10 ? Tone.Warning : Tone.Plain);
 
-    /// <summary>A lag of what a group does in a few seconds is that of its commits.</summary>
+    /// <summary>A lag of a few seconds' throughput is only the commit interval.</summary>
     private static Toned Trend(GroupRow row) => row switch
     {
         { Lag: 0 } => new("up to date", Tone.Good),
@@ -120,7 +120,7 @@ internal sealed class TopText(Palette palette, int width)
         { LagChange: > 0 } => new("falls behind", Tone.Warning),
         { LagChange: < 0 } => new($"done in {TimeText(row.Lag.Value / -row.LagChange.Value)}", Tone.Plain),
         { Rate: > 0 } => new("steady", Tone.Plain),
-        _ => new("stands", Tone.Warning),
+        _ => new("stalled", Tone.Warning),
     };
 
     private static string TimeText(double seconds) => seconds < 120 ? $"{seconds:0} s" : seconds < 7200 ? $"{seconds / 60:0} min" : $"{seconds / 3600:0} h";
@@ -131,7 +131,7 @@ internal sealed class TopText(Palette palette, int width)
         string?[] troubles =
         [
             state.Cluster.Controller == NodeId.None ? palette.Paint("no metadata leader", Tone.Bad) : null,
-            view.Nodes.Count(row => row.Status is "offline" or "silent") is > 0 and var away ? palette.Paint($"{Words.Count(away, "node")} away", Tone.Bad) : null,
+            view.Nodes.Count(row => row.Status is "offline" or "silent") is > 0 and var away ? palette.Paint($"{Words.Count(away, "node")} down", Tone.Bad) : null,
             state.Offline.Count() is > 0 and var offline ? palette.Paint($"{offline} offline", Tone.Bad) : null,
             state.UnderReplicated.Count() is > 0 and var lagging ? palette.Paint($"{lagging} under-replicated", Tone.Warning) : null,
         ];

@@ -4,7 +4,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Cli.Top;
 
-/// <summary>Records and bytes a second. Null: not known.</summary>
+/// <summary>Records and bytes per second; null if unknown.</summary>
 internal readonly record struct Traffic(double? RecordsIn, double? BytesIn, double? RecordsOut, double? BytesOut)
 {
     public static Traffic operator +(Traffic a, Traffic b) =>
@@ -15,25 +15,25 @@ internal readonly record struct Traffic(double? RecordsIn, double? BytesIn, doub
     private static double? Sum(double? a, double? b) => a is null ? b : a + (b ?? 0);
 }
 
-/// <param name="Status">online, draining, fenced, or silent: the cluster has it, and it does not answer here.</param>
+/// <param name="Status">online, draining, offline, or silent for a node that is in the cluster but does not respond to this client.</param>
 internal sealed record NodeRow(NodeDescription Node, string Status, int Leads, Traffic Traffic, int? Connections, DiskFigures? Disk);
 
-/// <param name="Bytes">On the disks, all replicas together.</param>
+/// <param name="Bytes">The size on disk of all replicas.</param>
 internal sealed record TopicRow(string Name, int Partitions, Traffic Traffic, long? Bytes);
 
 /// <summary>A group in one of its topics.</summary>
-/// <param name="Lag">Null: that of a partition is not known.</param>
-/// <param name="Rate">Records a second by which its positions have moved.</param>
-/// <param name="LagChange">Records a second by which the lag has grown.</param>
+/// <param name="Lag">Null if the lag of any partition is unknown.</param>
+/// <param name="Rate">How fast its committed offsets advance, in records per second.</param>
+/// <param name="LagChange">How fast the lag grows, in records per second.</param>
 internal sealed record GroupRow(string Group, string Topic, string? State, long? Lag, double? Rate, double? LagChange);
 
-/// <summary>What <c>top</c> shows: the differences between moments of a cluster. The busiest topics and the groups that are furthest behind come first. Pure.</summary>
+/// <summary>What <c>top</c> shows: the differences between samples of a cluster. The busiest topics and the groups with the most lag come first. Pure.</summary>
 internal sealed record TopView(ClusterState State, IReadOnlyList<NodeRow> Nodes, IReadOnlyList<TopicRow> Topics, IReadOnlyList<GroupRow> Groups)
 {
     public Traffic Total => Traffic.Sum(Topics.Select(topic => topic.Traffic));
 
-    /// <param name="before">For the rates of topics and nodes; null: there are none yet.</param>
-    /// <param name="longBefore">For those of groups, whose positions move in steps, when they commit.</param>
+    /// <param name="before">The previous sample, for the rates of topics and nodes; null at first.</param>
+    /// <param name="longBefore">An older sample, for the rates of groups, whose offsets advance only when they commit.</param>
     public static TopView Of(ClusterLoad now, ClusterLoad? before, ClusterLoad? longBefore, TimeProvider clock)
     {
         var seconds = SecondsSince(before);
@@ -78,7 +78,7 @@ internal sealed record TopView(ClusterState State, IReadOnlyList<NodeRow> Nodes,
             }
         }
 
-        // Counters begin anew when their node does.
+        // Counters reset when their node restarts.
         double Rate(long count, long was) => Math.Max(0, count - was) / seconds;
     }
 

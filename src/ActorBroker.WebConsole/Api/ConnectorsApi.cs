@@ -22,7 +22,7 @@ internal sealed record ConnectorView(
     [property: Description("Missing: no worker has recently reported its current state.")] ConnectorStatus? Status,
     bool MayControl);
 
-/// <summary>Connectors, as their workers tell of them. Settings are never shown: they may hold secrets.</summary>
+/// <summary>Connectors, with the status that their workers report. Settings are never shown, because they may hold secrets.</summary>
 internal static class ConnectorsApi
 {
     public static IEnumerable<string> WorkerGroups(Call call) => ConnectorReports.WorkerGroups(call.Image.Topics.Keys);

@@ -11,7 +11,7 @@ namespace ActorBroker.WebConsole.Api;
 
 internal sealed record LetterView(
     [property: Description("PARTITION@OFFSET in its topic.")] string Id,
-    [property: Description("With its own headers only.")] RecordView Record,
+    [property: Description("With its original headers only.")] RecordView Record,
     string? Reason,
     string? Exception,
     string? Origin,
@@ -23,7 +23,7 @@ internal sealed record LetterView(
 internal sealed record LettersView(
     [property: Description("The most frequent reasons among pending dead letters; <id> stands for words with digits.")]
     DeadLetterReason[] Reasons,
-    [property: Description("Not replayed, and with the reason that was asked for. Counting ends at 100,000.")] int Count,
+    [property: Description("Pending dead letters with the requested reason. Counting ends at 100,000.")] int Count,
     LetterView[] Letters,
     bool HasMore,
     [property: Description("The group's retry topic; absent if there is no group.")] string? ReplayTopic,
@@ -38,7 +38,7 @@ internal sealed record LetterEdit(
 
 internal sealed record Replayed(long Count, [property: Description("False: the request timed out. Repeat it to resume.")] bool IsDone);
 
-/// <summary>Records that groups, streams and connectors have given up.</summary>
+/// <summary>Records that groups, streams and connectors could not process.</summary>
 internal static class DeadLettersApi
 {
     private const int ShownMax = 50;
@@ -48,7 +48,7 @@ internal static class DeadLettersApi
     public static readonly Parameter[] Query =
     [
         new("reason", "Filter by one of the counted reasons."),
-        new("after", "The id of the last dead letter of the page before."),
+        new("after", "The id of the last dead letter of the previous page."),
         new("replayed", "Include replayed dead letters.", "boolean"),
     ];
 
@@ -134,7 +134,7 @@ internal static class DeadLettersApi
         static string? Cut(string? text, int letters) => text is null ? null : Words.Cut(text, letters);
     }
 
-    /// <summary>Ends a long replay when all that it has sent is marked, so that the next request sends nothing twice.</summary>
+    /// <summary>Ends a long replay at a point where every sent record is marked as replayed, so that the next request sends nothing twice.</summary>
     private sealed class ReplayProgress(Call call) : IProgress<long>
     {
         private readonly long _began = call.Services.Host.Clock.GetTimestamp();
@@ -143,7 +143,7 @@ internal static class DeadLettersApi
 
         public void Report(long value)
         {
-            (Count, call.Details) = (value, Words.Count(value, "letter"));
+            (Count, call.Details) = (value, Words.Count(value, "dead letter"));
             if (value > 0 && call.Services.Host.Clock.GetElapsedTime(_began) > ReplayTimeMax) throw new TimeoutException();
         }
     }

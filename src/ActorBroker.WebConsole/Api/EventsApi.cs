@@ -9,7 +9,7 @@ internal sealed record EventView(DateTimeOffset Time, string Kind, string Senten
 
 internal sealed record EventsView(EventView[] Events, bool HasOlder, string[] Kinds);
 
-/// <summary>What has happened and why, as far as it is about groups and topics that the caller may describe.</summary>
+/// <summary>The event history, limited to the groups and topics that the caller may describe.</summary>
 internal static class EventsApi
 {
     private const int EventsMax = 1000;
@@ -18,7 +18,7 @@ internal static class EventsApi
     public static readonly Parameter[] Query =
     [
         new("topic", "Only events about this topic."),
-        new("partition", "Of that topic.", "integer"),
+        new("partition", "Only events about this partition of the topic.", "integer"),
         new("group", "Only events about this group."),
         new("client", "A client id, a member id, a user, an address or a transactional id."),
         new("node", "Only events about this node.", "integer"),

@@ -6,7 +6,7 @@ using ActorBroker.WebConsole.Http;
 
 namespace ActorBroker.WebConsole.Api;
 
-/// <summary>A number over time.</summary>
+/// <summary>A time series.</summary>
 internal sealed record Series(
     [property: Description("Milliseconds since 1970.")] long[] Times, [property: Description("Null where unknown.")] float?[] Values);
 
@@ -25,7 +25,7 @@ internal sealed record MemberView(string Id, string? Instance, string Client, st
     [property: Description("May be truncated.")] string[] Partitions, int PartitionCount);
 
 internal sealed record GroupPartition(
-    string Topic, int Partition, long? Committed, long? End, long? Lag, [property: Description("Its id.")] string? Member,
+    string Topic, int Partition, long? Committed, long? End, long? Lag, [property: Description("The ID of the assigned member.")] string? Member,
     Series Trend, [property: Description("The lag is the last known one.")] bool IsStale);
 
 internal sealed record GroupView(
@@ -33,7 +33,7 @@ internal sealed record GroupView(
     [property: Description("The caller's permissions on it.")] AccessOperation[] May,
     [property: Description("A share group: a partition has several members, and committed is its start offset.")] bool IsShare);
 
-/// <summary>Consumer groups, without what they do in topics that the caller may not describe.</summary>
+/// <summary>Consumer groups, without their assignments and offsets in topics that the caller may not describe.</summary>
 internal static class GroupsApi
 {
     private const int NamedMax = 100;
@@ -83,7 +83,7 @@ internal static class GroupsApi
 
     public static Task DeleteAsync(Call call) => call.Admin.DeleteGroupAsync(call["group"], ct: call.Ct);
 
-    /// <summary>The one that the path names; null: there is none.</summary>
+    /// <summary>The group that the path names, or null if it does not exist.</summary>
     public static async Task<GroupDescription?> FindAsync(Call call)
     {
         try
@@ -96,7 +96,7 @@ internal static class GroupsApi
         }
     }
 
-    /// <param name="topic">Only what they do there; null: everywhere.</param>
+    /// <param name="topic">Limits the lag to this topic; null for all.</param>
     public static IEnumerable<GroupRow> Rows(Call call, Sample sample, string? topic = null) =>
         sample.Groups.Where(call.Caller.SeesGroup).Select(name => RowOf(call, sample, name, topic));
 

@@ -11,16 +11,16 @@ internal enum NodeState
 {
     Online,
 
-    /// <summary>It is to be empty, and is not yet.</summary>
+    /// <summary>The node is being drained, and still has partitions to transfer.</summary>
     Draining,
 
-    /// <summary>It leads nothing, and keeps only replicas that no other node could take.</summary>
+    /// <summary>The node leads nothing, and keeps only replicas that no other node could take.</summary>
     Drained,
 
-    /// <summary>It ends.</summary>
+    /// <summary>The node is shutting down.</summary>
     Leaving,
 
-    /// <summary>It does not answer, and nobody has found it offline yet: without a majority nobody will.</summary>
+    /// <summary>The node does not respond, but is not marked offline yet. Without a quorum, it never will be.</summary>
     Silent,
     Offline,
 }
@@ -80,7 +80,7 @@ internal sealed record DrainWish(bool IsDrained);
 
 internal sealed record MoveWish([property: Description("The preferred leader first.")] int[] Nodes);
 
-/// <summary>Nodes, and where partitions are.</summary>
+/// <summary>Nodes and replica placement.</summary>
 internal static class NodesApi
 {
     private const int MovesMax = 20;

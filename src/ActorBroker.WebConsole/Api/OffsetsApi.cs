@@ -19,16 +19,16 @@ internal sealed record ResetWish(
     ResetTarget To,
     [property: Description("For time: the first record from then on.")] DateTimeOffset? Time = null,
     [property: Description("For offset: the target. For shift: the distance, negative to rewind.")] long? Number = null,
-    [property: Description("Missing: all.")] int? Partition = null);
+    [property: Description("Omit for all partitions.")] int? Partition = null);
 
-internal sealed record ResetStep(int Partition, [property: Description("Missing: the group has committed nothing there.")] long? From, long To, long End);
+internal sealed record ResetStep(int Partition, [property: Description("Absent if the group has no committed offset.")] long? From, long To, long End);
 
 internal sealed record ResetPlan(
     ResetStep[] Steps,
     [property: Description("Active members, which must stop first.")] int Members,
     [property: Description("Partitions without a leader, which stay as they are.")] int[] Offline);
 
-/// <summary>The reset of a group's offsets in two steps: a plan, and then exactly the offsets that somebody has seen in it.</summary>
+/// <summary>Resets a group's offsets in two steps: a dry run, and then exactly the offsets that it showed.</summary>
 internal static class OffsetsApi
 {
     public static async Task<ResetPlan> PlanAsync(Call call, ResetWish wish)

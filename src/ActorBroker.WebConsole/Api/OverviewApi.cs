@@ -12,7 +12,7 @@ internal enum Severity
     Error,
 }
 
-/// <summary>Something that is not as it should be.</summary>
+/// <summary>A fault of the cluster, a node or partitions.</summary>
 internal sealed record Trouble(Severity Severity, string Text,
     [property: Description("The first few affected resources.")] string[] Topics)
 {
@@ -33,7 +33,7 @@ internal sealed record Overview(
     [property: Description("Partitions of internal topics, which partitions does not count.")] int InternalPartitions,
     [property: Description("False while a coordinator is unavailable: groups may be missing.")] bool KnowsAllGroups);
 
-/// <summary>Whether all is well, as far as the caller may see.</summary>
+/// <summary>The cluster's overview, limited to what the caller may see.</summary>
 internal static class OverviewApi
 {
     private const int NamedMax = 5;
@@ -86,8 +86,8 @@ internal static class OverviewApi
     private static IEnumerable<Trouble> TroublesOf(NodeView node)
     {
         if (node.State == NodeState.Offline) yield return new(Severity.Error, $"Node {node.Id} is offline.", []);
-        if (node.State == NodeState.Silent) yield return new(Severity.Error, $"Node {node.Id} does not answer.", []);
-        if (node.Fenced > 0) yield return new(Severity.Error, $"Node {node.Id} has fenced {Words.Count(node.Fenced, "partition")} after storage errors.", []);
+        if (node.State == NodeState.Silent) yield return new(Severity.Error, $"Node {node.Id} does not respond.", []);
+        if (node.Fenced > 0) yield return new(Severity.Error, $"Node {node.Id} has taken {Words.Count(node.Fenced, "partition")} offline after storage errors.", []);
         if (node.Disk is { IsFull: true })
         {
             yield return new(Severity.Error, $"The disk of node {node.Id} is full: producers are refused.", []);

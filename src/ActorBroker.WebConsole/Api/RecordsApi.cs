@@ -12,7 +12,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace ActorBroker.WebConsole.Api;
 
-/// <summary>A line of a search's answer: it has one of its members.</summary>
+/// <summary>A line of a search response. Exactly one member is set.</summary>
 internal sealed record SearchLine(RecordView? Record = null, SearchProgress? Progress = null, SearchEnd? End = null);
 
 internal sealed record RawRecord([property: Description("In base64.")] byte[]? Key, [property: Description("In base64.")] byte[]? Value);
@@ -21,7 +21,7 @@ internal sealed record NewHeader(string Name, GivenBytes? Value = null);
 
 internal sealed record NewRecord(
     GivenBytes? Key = null,
-    [property: Description("Missing: a tombstone.")] GivenBytes? Value = null,
+    [property: Description("Omit for a tombstone.")] GivenBytes? Value = null,
     NewHeader[]? Headers = null,
     [property: Description("Omit to partition by key.")] int? Partition = null);
 
@@ -33,7 +33,7 @@ internal static class RecordsApi
     private const int ShownMax = 500;
     private const int CopiedMax = 100_000;
 
-    /// <summary>A copy waits for the acknowledgements of so many records, or bytes, at a time.</summary>
+    /// <summary>A copy waits for acknowledgements after this many records or bytes.</summary>
     private const int UnacknowledgedMax = 2000, UnacknowledgedBytesMax = 8 * ByteSizes.MiB;
 
     private const string Decoders = "auto, text, bytes, integer, float or uuid";
@@ -95,7 +95,7 @@ internal static class RecordsApi
         return new RecordPlace(stored.TopicPartition.Partition, stored.Offset.Value);
     }
 
-    /// <summary>Keys choose the partitions anew. Progress is told when all before it is acknowledged.</summary>
+    /// <summary>Repartitions the records by key. Progress is reported only once all earlier records are acknowledged.</summary>
     public static async IAsyncEnumerable<SearchLine> CopyAsync(Call call, SearchQuery query)
     {
         var (source, target) = (call.Topic(), Writable(call, call.Topic("target")));
@@ -127,8 +127,8 @@ internal static class RecordsApi
         }
     }
 
-    /// <summary>What a broker asks of a producer besides the right to write: it would ask the node's own client, which has it all.</summary>
-    /// <exception cref="Refusal">The caller cannot write there.</exception>
+    /// <summary>Makes the broker's further checks of a producer. The broker would apply them to the node's client, which has every permission.</summary>
+    /// <exception cref="Refusal">The caller may not write to the topic.</exception>
     public static TopicImage Writable(Call call, TopicImage topic)
     {
         if (TopicNames.IsInternal(topic.Name) || ReservedNames.Has(ResourceKind.Topic, topic.Name))

@@ -7,7 +7,7 @@ using static ActorBroker.Messages.AccessOperation;
 
 namespace ActorBroker.WebConsole.Api;
 
-/// <summary>All that the JSON interface does, and the rights that each thing needs: those that the same thing needs at the Kafka port.</summary>
+/// <summary>The routes of the JSON API. Each needs the same permissions as the equivalent Kafka request.</summary>
 internal static class RouteTable
 {
     public const string Root = "/api/v1/";

@@ -28,7 +28,7 @@ internal sealed record NewSchema(string Schema, string SchemaType = "AVRO", Sche
 
 internal sealed record CompatibilityView(bool IsCompatible, string[] Problems);
 
-/// <summary>The schema registry, which applies the caller's ACLs and share of its space as it does on its own routes.</summary>
+/// <summary>The schema registry, which applies the caller's ACLs and storage quota as it does on its REST routes.</summary>
 internal static class SchemasApi
 {
     public static readonly Parameter[] ListQuery =

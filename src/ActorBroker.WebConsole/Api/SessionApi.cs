@@ -18,7 +18,7 @@ internal sealed record SessionView(
     [property: Description("The caller's permissions on the cluster.")] AccessOperation[] May,
     bool MayCreateTopics);
 
-/// <summary>Logins of the pages.</summary>
+/// <summary>Starts and ends console sessions.</summary>
 internal static class SessionApi
 {
     public static Task<SessionView> DescribeAsync(Call call) => Task.FromResult(ViewOf(call, call.Caller));

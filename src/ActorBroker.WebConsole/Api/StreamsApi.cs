@@ -6,14 +6,14 @@ using ActorBroker.WebConsole.Records;
 
 namespace ActorBroker.WebConsole.Api;
 
-/// <summary>Between a part of a topology and a topic.</summary>
+/// <summary>An edge between a sub-topology and a topic.</summary>
 internal sealed record StreamEdge(string Topic, [property: Description("Records per second over all members, as last reported.")] double Rate)
 {
     [Description("For a source topic: the lag in records.")]
     public long? Lag { get; init; }
 }
 
-/// <summary>Operators that work on a partition together.</summary>
+/// <summary>A sub-topology: operators that process a partition together.</summary>
 internal sealed record StreamPart(string[] Operators, StreamEdge[] Reads, StreamEdge[] Writes);
 
 internal sealed record StreamMember(string Name, string? Address, int Partitions, long? Lag, double ReadRate, double WriteRate);
@@ -23,18 +23,18 @@ internal sealed record StreamRow(
 
 internal sealed record StreamView(StreamRow Stream, [property: Description("Empty where no member has reported them.")] StreamPart[] Parts, StreamMember[] Members);
 
-/// <summary>Stream topologies, by what their members write to the topic NAME-members.</summary>
+/// <summary>Stream topologies, from the reports that their members write to the topic NAME-members.</summary>
 internal static class StreamsApi
 {
     private const int ReportsMax = 400;
     private const int ReportBytesMax = 256 * ByteSizes.KiB;
 
-    /// <summary>Members speak every ten seconds.</summary>
+    /// <summary>Members report every ten seconds.</summary>
     private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(35);
 
     private static readonly JsonSerializerOptions Reading = new(JsonSerializerDefaults.Web) { RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true };
 
-    /// <summary>A topology's group has its name.</summary>
+    /// <summary>A topology's consumer group has the topology's name.</summary>
     public static async Task<Page<StreamRow>> ListAsync(Call call)
     {
         var (sample, isWanted) = (await call.SampleAsync(), call.Filter());
@@ -72,7 +72,7 @@ internal static class StreamsApi
             alive.Select(each => each.Parts?.ElementAtOrDefault(part)).OfType<StreamPart>().SelectMany(edges).Where(edge => edge.Topic == of).Sum(edge => edge.Rate);
     }
 
-    /// <returns>The newest report, by which a topology is drawn also when nobody runs it; and the last one of each member that is still there.</returns>
+    /// <returns>The newest report, from which even a stopped topology is drawn, and the last report of each live member.</returns>
     private static async Task<(Report? Newest, List<Report> Alive)> ReadAsync(Call call, TopicImage topic)
     {
         var host = call.Services.Host;
@@ -94,7 +94,7 @@ internal static class StreamsApi
         return (newest, alive);
     }
 
-    /// <returns>Null: the member has gone, or it is no report. Anybody may have written it.</returns>
+    /// <returns>Null if the member has left, or the value is not a valid report. Any client with Write permission may have produced it.</returns>
     private static Report? Parse(byte[]? json)
     {
         try
@@ -109,7 +109,7 @@ internal static class StreamsApi
 
     private sealed record Report(string Member, ReportedPartition[] Partitions, double ReadRate, double WriteRate, string? Address = null, StreamPart[]? Parts = null)
     {
-        /// <summary>Items of lists may be null, whatever their type says.</summary>
+        /// <summary>List items can be null despite their nullable annotations.</summary>
         public bool IsWhole => !Partitions.Contains(null)
             && Array.TrueForAll(Parts ?? [], part => part is not null && !part.Operators.Contains(null) && !part.Reads.Concat(part.Writes).Contains(null));
     }

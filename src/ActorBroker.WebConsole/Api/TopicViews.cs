@@ -35,12 +35,12 @@ internal sealed record TopicRow(
     }
 }
 
-/// <summary>Records and bytes a second, over time.</summary>
+/// <summary>Records and bytes per second, over time.</summary>
 internal sealed record RateHistory(
     [property: Description("Milliseconds since 1970; the other lists have a value for each, or null where unknown.")] long[] Times,
     float?[] RecordsIn, float?[] BytesIn, float?[] RecordsOut, float?[] BytesOut)
 {
-    /// <summary>Of these topics together.</summary>
+    /// <summary>The sum over these topics.</summary>
     public static RateHistory Of(Call call, string[] topics)
     {
         var window = call.Services.Sampler.Rates.Now();
@@ -56,7 +56,7 @@ internal sealed record TopicView(TopicRow Topic, RateHistory Rates,
 
 internal sealed record PartitionPlace(
     int Number,
-    [property: Description("Missing: it is offline.")] int? Leader,
+    [property: Description("Absent if the partition is offline.")] int? Leader,
     [property: Description("The preferred leader first.")] int[] Replicas,
     int[] InSync,
     [property: Description("The node that is getting a replica.")] int? MovingTo)
@@ -78,8 +78,8 @@ internal sealed record SettingView(
     [property: Description("Accepted for compatibility with Kafka, without effect.")] bool IsIgnored);
 
 internal sealed record TopicToCreate(
-    [property: Description("Missing: the cluster's default.")] int? Partitions = null,
-    [property: Description("Missing: the cluster's default.")] short? Replicas = null,
+    [property: Description("Omit for the cluster's default.")] int? Partitions = null,
+    [property: Description("Omit for the cluster's default.")] short? Replicas = null,
     Dictionary<string, string>? Settings = null);
 
 internal sealed record PartitionCount([property: Description("Must exceed the current count.")] int Total);

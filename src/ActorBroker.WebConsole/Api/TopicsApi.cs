@@ -72,7 +72,7 @@ internal static class TopicsApi
         if (TopicNames.Validate(name) is { } problem) throw Refusal.BadRequest($"It is not created: {problem}.");
         call.Details = Told(wanted.Settings ?? []);
         await call.Admin.CreateTopicAsync(new NewTopic(name, wanted.Partitions ?? -1, wanted.Replicas ?? -1, wanted.Settings), ct: call.Ct);
-        await call.Services.Host.Node.AwaitTopicAsync(name, call.Ct);    // the page of the topic comes next, and asks this node
+        await call.Services.Host.Node.AwaitTopicAsync(name, call.Ct);    // the topic's page loads next, from this node
     }
 
     public static Task DeleteAsync(Call call) => call.Admin.DeleteTopicAsync(call.Topic().Name, ct: call.Ct);
@@ -115,7 +115,7 @@ internal static class TopicsApi
             topic.Partitions.Select(each => new TopicPartition(topic.Name, each.Number));
     }
 
-    /// <summary>Asks only leaders that have just reported, so that a failed node does not hold up the page.</summary>
+    /// <summary>Queries only leaders that have just reported, so that a failed node does not delay the page.</summary>
     private static Task<IReadOnlyDictionary<TopicPartition, FoundOffset>?> StartsAsync(
         Call call, Sample sample, IEnumerable<TopicPartition> partitions) => call.Admin
             .OffsetsAsync([.. partitions.Where(each => sample.Led(each) is not null)], OffsetSpec.Earliest, OffsetsPatience, call.Ct)

@@ -2,9 +2,9 @@ using System.Collections.Concurrent;
 
 namespace ActorBroker.WebConsole.Figures;
 
-/// <summary>The last values of many numbers that are taken at the same moments. One that has been 0 all the time takes no memory.</summary>
-/// <remarks>Written by one thread, read by any: the ring has a place more than is shown, which is the one that is being written.</remarks>
-/// <param name="seriesMax">Further ones are not kept, until others have ended.</param>
+/// <summary>A ring buffer of many time series that are sampled together. A series that is always 0 takes no memory.</summary>
+/// <remarks>One writer, any number of readers. The ring has one slot more than is shown: the one that is being written.</remarks>
+/// <param name="seriesMax">Further series are dropped until others have expired.</param>
 internal sealed class History<TKey>(int seriesMax)
     where TKey : notnull
 {
@@ -40,8 +40,8 @@ internal sealed class History<TKey>(int seriesMax)
         Volatile.Write(ref _count, _count + 1);
     }
 
-    /// <summary>The moments that there are now: all that is read through it belongs to the same ones.</summary>
-    /// <param name="pointsMax">The newest so many.</param>
+    /// <summary>A view of the current time range. All series that are read through it cover the same samples.</summary>
+    /// <param name="pointsMax">The maximum number of samples, counted from the newest.</param>
     public Window Now(int pointsMax = PointsMax)
     {
         var count = Volatile.Read(ref _count);

@@ -5,17 +5,17 @@ using ActorBroker.Topics;
 
 namespace ActorBroker.WebConsole.Figures;
 
-/// <summary>Records and bytes a second.</summary>
+/// <summary>Records and bytes per second.</summary>
 internal readonly record struct Rates(double RecordsIn, double BytesIn, double RecordsOut, double BytesOut)
 {
     public static Rates operator +(Rates a, Rates b) => new(a.RecordsIn + b.RecordsIn, a.BytesIn + b.BytesIn, a.RecordsOut + b.RecordsOut, a.BytesOut + b.BytesOut);
 }
 
-/// <summary>A node that has answered.</summary>
-/// <param name="Rates">Of all topics but the cluster's own; null until the node has answered twice.</param>
+/// <summary>The metrics of a node that responded.</summary>
+/// <param name="Rates">Without internal topics; null until the node has responded twice.</param>
 internal sealed record NodeSample(NodeFigures Figures, Rates? Rates, long Bytes, int Fenced);
 
-/// <summary>The numbers of all nodes at one moment. Nothing in it changes once it is made.</summary>
+/// <summary>The metrics of all nodes at one moment. Immutable.</summary>
 internal sealed class Sample
 {
     private readonly Dictionary<NodeId, NodeSample> _nodes = [];
@@ -27,9 +27,9 @@ internal sealed class Sample
     /// <summary>The last report on each partition that no leader reports now.</summary>
     private readonly Dictionary<TopicPartition, ReplicaFigures> _lost;
 
-    /// <param name="before">Rates are differences to it; null: there are none yet.</param>
+    /// <param name="before">The sample that rates are computed against; null at first.</param>
     /// <param name="since">The time since then.</param>
-    /// <param name="states">Of groups, by name; null: not all nodes have told them.</param>
+    /// <param name="states">The group states by name; null unless all nodes reported them.</param>
     /// <param name="last">The latest sample, whose lags stand in for unknown ones.</param>
     public Sample(
         ClusterImage image,
@@ -62,7 +62,7 @@ internal sealed class Sample
     /// <summary>By group.</summary>
     public ILookup<string, PartitionLag> Positions { get; }
 
-    /// <summary>Every group coordinator has answered.</summary>
+    /// <summary>Every group coordinator has responded.</summary>
     public bool KnowsAllGroups { get; }
 
     /// <summary>The rates of every online node are known.</summary>
@@ -75,16 +75,16 @@ internal sealed class Sample
 
     public IEnumerable<KeyValuePair<string, Rates>> TopicRates => _topics.Select(topic => KeyValuePair.Create(topic.Key, topic.Value.Rates));
 
-    /// <summary>Why a node that is online has no figures here; null: all have.</summary>
+    /// <summary>Why the metrics of an online node are missing, or null.</summary>
     public string? Trouble { get; init; }
 
-    /// <summary>Those that were asked, and have not answered.</summary>
+    /// <summary>The nodes that did not respond.</summary>
     public IReadOnlyCollection<NodeId> Silent { get; init; } = [];
 
-    /// <summary>What brokers, connectors and the registry keep for themselves.</summary>
+    /// <summary>Whether the topic belongs to the brokers, the connectors or the schema registry.</summary>
     public static bool IsInternal(string topic) => OwnNames.HasPrefix(topic);
 
-    /// <returns>Null: it has not answered.</returns>
+    /// <returns>Null if the node did not respond.</returns>
     public NodeSample? Node(NodeId node) => _nodes.GetValueOrDefault(node);
 
     /// <returns>Null if the rates of one of its leaders are unknown.</returns>
@@ -97,7 +97,7 @@ internal sealed class Sample
     public long? BytesOf(TopicImage topic) =>
         topic.Partitions.All(each => _led.ContainsKey(new(topic.Name, each.Number))) ? _topics[topic.Name].Bytes : null;
 
-    /// <returns>Null: no leader has told of it.</returns>
+    /// <returns>The leader's metrics of the partition, or null if no leader reported them.</returns>
     public ReplicaFigures? Led(TopicPartition partition) => _led.TryGetValue(partition, out var figures) ? figures : null;
 
     public long BytesAt(TopicPartition partition, NodeId node) => _replicaBytes.GetValueOrDefault((partition, node));
@@ -126,7 +126,7 @@ internal sealed class Sample
         _nodes[node] = new NodeSample(figures, earlier is null ? null : total, bytes, fenced);
     }
 
-    /// <summary>Counts begin anew with a node, and with a topic that is made again.</summary>
+    /// <summary>Counters reset when a node restarts or a topic is recreated.</summary>
     private static Rates RatesBetween(TopicFigures? before, TopicFigures now, double seconds)
     {
         return new(Rate(before?.RecordsIn, now.RecordsIn), Rate(before?.BytesIn, now.BytesIn), Rate(before?.RecordsOut, now.RecordsOut), Rate(before?.BytesOut, now.BytesOut));

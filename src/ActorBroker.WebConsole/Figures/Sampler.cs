@@ -12,11 +12,11 @@ internal enum Measure
     BytesOut,
 }
 
-/// <summary>Asks all nodes for their numbers, once for however many people look, and remembers rates and lags for the charts.</summary>
-/// <remarks>Any thread. It begins with the first look, is slower when nobody has looked for a while, and rests after an hour of that.</remarks>
+/// <summary>Polls the metrics of all nodes, once for all users, and keeps the history of rates and lags for the charts.</summary>
+/// <remarks>Thread-safe. Polling starts with the first request, slows down while the console is unused, and stops after an hour of that.</remarks>
 internal sealed class Sampler
 {
-    /// <summary>Stands in <see cref="Rates"/> for all topics together, but for the cluster's own.</summary>
+    /// <summary>The key in <see cref="Rates"/> for the sum of all topics except internal ones.</summary>
     public const string AllTopics = "";
 
     /// <summary>Each takes 750 bytes.</summary>
@@ -27,7 +27,7 @@ internal sealed class Sampler
     private static readonly TimeSpan RestAfter = TimeSpan.FromHours(1);
     private static readonly TimeSpan NodePatience = TimeSpan.FromSeconds(4);
 
-    /// <summary>Rates over less time are mostly chance.</summary>
+    /// <summary>Rates over a shorter time are mostly noise.</summary>
     private static readonly TimeSpan RatesOverMin = TimeSpan.FromSeconds(1);
 
     private readonly ConsoleHost _host;
@@ -37,7 +37,7 @@ internal sealed class Sampler
     private long _lookedAt;
     private long _expiredAt;
 
-    /// <summary>What rates are differences to. Owner: the loop.</summary>
+    /// <summary>The sample that rates are computed against. Only the polling loop uses it.</summary>
     private Taken? _base;
 
     public Sampler(ConsoleHost host, CancellationToken end)
@@ -54,7 +54,7 @@ internal sealed class Sampler
 
     private TimeProvider Clock => _host.Clock;
 
-    /// <summary>At once while somebody watches; the first to look waits for a new one.</summary>
+    /// <summary>The latest sample. The first request after an idle period waits for a new one.</summary>
     public Task<Sample> LatestAsync(CancellationToken ct)
     {
         var wasWatched = Clock.GetElapsedTime(Interlocked.Exchange(ref _lookedAt, Clock.GetTimestamp())) < UnwatchedInterval;
@@ -68,7 +68,7 @@ internal sealed class Sampler
         return next.WaitAsync(ct);
     }
 
-    /// <summary>Something was changed: who looks next sees it.</summary>
+    /// <summary>Makes the next request wait for a new sample, after a change.</summary>
     public void Expire() => Volatile.Write(ref _expiredAt, Clock.GetTimestamp());
 
     private async Task RunAsync(CancellationToken end)
@@ -82,7 +82,7 @@ internal sealed class Sampler
             }
             catch (Exception cause)
             {
-                Volatile.Write(ref _latest, null);    // who looks next waits for another attempt, and hears how it went
+                Volatile.Write(ref _latest, null);    // the next request waits for another attempt, and gets its result
                 waiting.SetException(cause);
             }
 
@@ -91,7 +91,7 @@ internal sealed class Sampler
         }
     }
 
-    /// <returns>False: the node ends.</returns>
+    /// <returns>False if the node is shutting down.</returns>
     private async Task<bool> PauseAsync(TimeSpan pause, CancellationToken end)
     {
         using var time = new CancellationTokenSource(pause, Clock);
@@ -153,6 +153,6 @@ internal sealed class Sampler
         }));
     }
 
-    /// <param name="At">When the nodes were asked, as a timestamp of the clock.</param>
+    /// <param name="At">The clock's timestamp when the requests were sent.</param>
     private sealed record Taken(Sample Sample, long At);
 }

@@ -5,10 +5,10 @@ using Microsoft.AspNetCore.Http;
 
 namespace ActorBroker.WebConsole.Http;
 
-/// <summary>How the interface writes and reads JSON. What is null is left out; what is unknown or missing in a request is refused.</summary>
+/// <summary>The API's JSON options. Responses omit nulls, and requests with unknown or missing fields are rejected.</summary>
 internal static class ApiJson
 {
-    /// <summary>Of answers that come piece by piece: one object in each line.</summary>
+    /// <summary>The content type of streamed responses: one object per line.</summary>
     public const string LinesType = "application/x-ndjson";
 
     public static readonly JsonSerializerOptions Options = Configure(new JsonSerializerOptions());

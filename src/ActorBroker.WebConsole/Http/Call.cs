@@ -10,15 +10,15 @@ using Microsoft.AspNetCore.Http;
 
 namespace ActorBroker.WebConsole.Http;
 
-/// <summary>One request that has the rights of its route: what it says, who has sent it, and what is needed to answer it.</summary>
-/// <remarks>One thread at a time. What cannot be read is a <see cref="Refusal"/>.</remarks>
-/// <param name="names">What stands in the path for those of the route.</param>
+/// <summary>One API request: its parameters, its caller, and the services to handle it.</summary>
+/// <remarks>Not thread-safe. Invalid input throws a <see cref="Refusal"/>.</remarks>
+/// <param name="names">The values of the route's path parameters.</param>
 /// <param name="action">The route's name.</param>
 internal sealed class Call(HttpContext context, IReadOnlyDictionary<string, string> names, HttpCaller caller, ConsoleServices services, string action, CancellationToken ct)
 {
     private const int PageSizeMax = 1000;
 
-    /// <summary>Of routes that answer with <see cref="Page{T}"/>.</summary>
+    /// <summary>The query parameters of routes that return a <see cref="Page{T}"/>.</summary>
     public static readonly Parameter[] Paging =
     [
         new("filter", "Case-insensitive name substring."),
@@ -35,16 +35,16 @@ internal sealed class Call(HttpContext context, IReadOnlyDictionary<string, stri
     /// <summary>The cluster as this node knows it now.</summary>
     public ClusterImage Image => services.Image;
 
-    /// <summary>With the rights of the node, not the caller's.</summary>
+    /// <summary>Has the node's permissions, not the caller's.</summary>
     public BrokerClient Client => services.Host.Client();
 
     /// <inheritdoc cref="Client"/>
     public BrokerAdmin Admin => Client.Admin;
 
-    /// <summary>The time is up, or the node ends; or the caller is gone, unless the call changes something.</summary>
+    /// <summary>Cancelled on timeout or shutdown, and on disconnect unless the request changes something.</summary>
     public CancellationToken Ct => ct;
 
-    /// <summary>What the audit log says of a change, besides the names in its path. Never the content of a record.</summary>
+    /// <summary>The audit log's details of a change, besides the path parameters. Never the content of a record.</summary>
     public string Details { get; set; } = "";
 
     private string What => string.Join(", ", names.Select(each => $"{each.Key} {each.Value}").Append(Details).Where(part => part.Length > 0));
@@ -53,10 +53,10 @@ internal sealed class Call(HttpContext context, IReadOnlyDictionary<string, stri
 
     public Task<Sample> SampleAsync() => services.Sampler.LatestAsync(ct);
 
-    /// <summary>The one that the path names.</summary>
+    /// <summary>The topic that the path names.</summary>
     public TopicImage Topic(string name = "topic") => Image.Topic(names[name]) ?? throw Refusal.NotFound($"There is no topic {TopicNames.Shorten(names[name])}.");
 
-    /// <summary>The one that the path names.</summary>
+    /// <summary>The partition that the path names.</summary>
     public TopicPartition Partition()
     {
         var (topic, number) = (Topic(), Number<int>("partition"));
@@ -65,21 +65,21 @@ internal sealed class Call(HttpContext context, IReadOnlyDictionary<string, stri
             : new TopicPartition(topic.Name, number);
     }
 
-    /// <summary>Of the path.</summary>
+    /// <summary>Parses a path parameter.</summary>
     public T Number<T>(string name)
         where T : struct, IParsable<T> => Parse<T>(name, names[name]);
 
-    /// <returns>Null: it is not given, or empty.</returns>
+    /// <returns>Null if the parameter is missing or empty.</returns>
     public string? Query(string name) => context.Request.Query[name] is [{ Length: > 0 } text, ..] ? text : null;
 
     /// <inheritdoc cref="Query(string)"/>
     public T? Query<T>(string name)
         where T : struct, IParsable<T> => Query(name) is { } text ? Parse<T>(name, text) : null;
 
-    /// <summary>Whether a name is one that the parameter <c>filter</c> asks for.</summary>
+    /// <summary>The predicate for the query parameter <c>filter</c>.</summary>
     public Func<string, bool> Filter() => Query("filter") is { } part ? name => name.Contains(part, StringComparison.OrdinalIgnoreCase) : _ => true;
 
-    /// <summary>The part of a list that the parameters <c>skip</c> and <c>take</c> ask for.</summary>
+    /// <summary>The page of a list that the parameters <c>skip</c> and <c>take</c> select.</summary>
     public Page<TOut> PageOf<T, TOut>(IEnumerable<T> sorted, Func<T, TOut> show)
     {
         var (skip, take, all) = (Query<int>("skip") ?? 0, Query<int>("take") ?? 50, sorted.ToList());
@@ -88,19 +88,19 @@ internal sealed class Call(HttpContext context, IReadOnlyDictionary<string, stri
             : new Page<TOut>(all.Count, skip, [.. all.Skip(skip).Take(take).Select(show)]);
     }
 
-    /// <summary>For what the route's own rights cannot know before: a topic that a record names.</summary>
+    /// <summary>Requires a permission, including one that the route cannot declare, such as on a topic that a record names.</summary>
     public void Demand(Need need)
     {
         if (!caller.Has(need)) throw new Refusal(StatusCodes.Status403Forbidden, caller.Refuse(need, action, What));
     }
 
-    /// <summary>Takes down a change that the caller may make, with what is known of it now.</summary>
-    /// <param name="outcome">Null: it is yet to be tried.</param>
+    /// <summary>Writes an authorized change to the audit log, with the details known so far.</summary>
+    /// <param name="outcome">Null before the attempt.</param>
     public void Audit(string? outcome = null) => caller.Audit(action, outcome is null ? What : $"{What}: {outcome}", refusal: null);
 
     public async Task<T> BodyAsync<T>()
     {
-        // No form of another site can send this type.
+        // A cross-site form cannot send this content type.
         if (!context.Request.HasJsonContentType())
         {
             throw new Refusal(StatusCodes.Status415UnsupportedMediaType, "Send the body with Content-Type: application/json (curl --json).");
@@ -135,7 +135,7 @@ internal sealed class Call(HttpContext context, IReadOnlyDictionary<string, stri
             await ApiJson.WriteLineAsync(context, line);
         }
 
-        // Who does not read keeps no turn for longer than a request may take.
+        // A client that does not read must not hold its search permit beyond the request timeout.
         static void AbortIfStarted(HttpContext context)
         {
             if (context.Response.HasStarted) context.Abort();
@@ -145,9 +145,9 @@ internal sealed class Call(HttpContext context, IReadOnlyDictionary<string, stri
     private static T Parse<T>(string name, string text)
         where T : struct, IParsable<T> => T.TryParse(text, CultureInfo.InvariantCulture, out var value)
             ? value
-            : throw Refusal.BadRequest($"{name}={TopicNames.Shorten(text)} is no {(value is DateTimeOffset ? "time, such as 2026-12-24T18:00:00Z" : value is bool ? "true or false" : "whole number that is possible here")}.");
+            : throw Refusal.BadRequest($"{name}={TopicNames.Shorten(text)} is not {(value is DateTimeOffset ? "a time, such as 2026-12-24T18:00:00Z" : value is bool ? "true or false" : "an integer in the allowed range")}.");
 }
 
-/// <summary>A part of a list.</summary>
-/// <param name="Total">So many there are in all parts.</param>
+/// <summary>A page of a list.</summary>
+/// <param name="Total">The number of items on all pages.</param>
 internal sealed record Page<T>(int Total, int Skip, IReadOnlyList<T> Items);

@@ -3,7 +3,7 @@ using ActorBroker.Limits;
 namespace ActorBroker.WebConsole.Http;
 
 /// <summary>Bounds each user's failed changes. A change is audited before it is tried, so the audit log's limit on denials does not.</summary>
-/// <remarks>Any thread.</remarks>
+/// <remarks>Thread-safe.</remarks>
 internal sealed class FailedChanges(TimeProvider clock)
 {
     public const string Refusal = "Too many of this user's changes have failed: the limit is 30, and then one a second. Try again in a moment.";

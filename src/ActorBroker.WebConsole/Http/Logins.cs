@@ -8,10 +8,10 @@ using Microsoft.AspNetCore.Http;
 namespace ActorBroker.WebConsole.Http;
 
 /// <summary>The console's cookie sessions.</summary>
-/// <remarks>Any thread. Sessions are in this node's memory, and hold who somebody is, never what they may do.</remarks>
+/// <remarks>Thread-safe. Sessions are kept in this node's memory, and hold the user's identity, never permissions.</remarks>
 internal sealed class Logins(ConsoleHost host)
 {
-    /// <summary>The pages send it with each request. A cookie counts only beside it: no other site can have a browser set it.</summary>
+    /// <summary>The pages send this header with every request, and a cookie is accepted only with it. Other sites cannot set it, which prevents CSRF.</summary>
     public const string PageHeader = "X-ActorBroker-Console";
 
     private const string ClientId = "console";
@@ -20,7 +20,7 @@ internal sealed class Logins(ConsoleHost host)
     private const int UserSessionsMax = 20;
     private static readonly TimeSpan SessionTime = TimeSpan.FromHours(12);
 
-    /// <summary>By the hash of their tokens: how long a look-up takes says nothing about one.</summary>
+    /// <summary>Keyed by the hash of the token, so that lookup timing reveals nothing about it.</summary>
     private readonly ConcurrentDictionary<string, Session> _sessions = [];
 
     private BrokerNode Node => host.Node;
@@ -30,8 +30,8 @@ internal sealed class Logins(ConsoleHost host)
         context.Request.Headers.ContainsKey(PageHeader) && KeyOf(context) is { } key && _sessions.TryGetValue(key, out var session)
             && IsValid(session) ? session.User : null;
 
-    /// <summary>Begins a session, and gives its cookie.</summary>
-    /// <exception cref="Refusal">User or password are wrong.</exception>
+    /// <summary>Starts a session, and sets its cookie.</summary>
+    /// <exception cref="Refusal">The user or password is wrong.</exception>
     public HttpCaller LogIn(HttpContext context, string address, string user, string password)
     {
         var secret = SecretOf(user);    // before the check: a password that is changed meanwhile ends the session
@@ -61,13 +61,13 @@ internal sealed class Logins(ConsoleHost host)
 
     private static string Hash(string token) => Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(token)));
 
-    /// <summary>Another one when the user is removed, or has a new password.</summary>
+    /// <summary>A value that changes when the user is removed or gets a new password.</summary>
     private byte[] SecretOf(string user) =>
         [.. Node.Clients.Desk!.Users.Find(user, ScramMechanism.Sha256).ServerKey, .. Node.Clients.Desk.Users.Find(user, ScramMechanism.Sha512).ServerKey];
 
     private bool IsValid(Session session) => host.Clock.GetElapsedTime(session.Began) < SessionTime && session.Secret.AsSpan().SequenceEqual(SecretOf(session.User));
 
-    /// <summary>The oldest sessions go, first those of the same user: nobody logs the others out by logging in.</summary>
+    /// <summary>Evicts the oldest sessions, first the same user's, so that one user cannot log out the others.</summary>
     private void MakeRoom(string user)
     {
         var newestFirst = _sessions.ToArray().OrderByDescending(each => each.Value.Began).ToArray();

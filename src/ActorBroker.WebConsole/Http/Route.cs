@@ -6,37 +6,37 @@ using Microsoft.AspNetCore.Http;
 
 namespace ActorBroker.WebConsole.Http;
 
-/// <summary>A right that a route needs.</summary>
-/// <param name="Of">The name in the route's path that says on what; null: on the cluster.</param>
-/// <param name="Form">Makes the name of the resource from that one, which stands for <c>{0}</c>.</param>
+/// <summary>A permission that a route requires.</summary>
+/// <param name="Of">The path parameter that names the resource; null for the cluster.</param>
+/// <param name="Form">The format of the resource's name, with <c>{0}</c> for the parameter.</param>
 internal sealed record Right(AccessOperation Operation, ResourceKind Resource, string? Of = null, string Form = "{0}", bool OrOnCluster = false)
 {
     public Need NeedOf(IReadOnlyDictionary<string, string> names) =>
         Of is null ? Need.OnCluster(Operation) : new Need(Operation, Resource, Form.Replace("{0}", names[Of], StringComparison.Ordinal), OrOnCluster);
 }
 
-/// <summary>One thing that the JSON interface does: where it is, who may, and what goes in and out. Rights, audit log and OpenAPI all follow from it.</summary>
-/// <param name="Name">In the audit log, and OpenAPI's operationId.</param>
-/// <param name="Path">Below the interface's root; <c>{name}</c> stands for any one segment.</param>
-/// <param name="Rights">All of them are needed. None: any caller who is let in, and the answer has only what they may see.</param>
+/// <summary>One operation of the JSON API. Authorization, auditing and the OpenAPI document are all derived from it.</summary>
+/// <param name="Name">The name in the audit log, and OpenAPI's operationId.</param>
+/// <param name="Path">Relative to the API's root; <c>{name}</c> matches one segment.</param>
+/// <param name="Rights">All are required. Without any, every authenticated caller is served, and the response is filtered by permissions.</param>
 internal sealed record Route(string Name, string Method, string Path, string Summary, params Right[] Rights)
 {
-    /// <summary>Done, it is in the audit log.</summary>
+    /// <summary>The operation changes something, and is written to the audit log.</summary>
     public bool IsChange { get; private init; }
 
-    /// <summary>Needs no login.</summary>
+    /// <summary>Needs no authentication.</summary>
     public bool IsPublic { get; init; }
 
-    /// <summary>Its parameters behind the question mark.</summary>
+    /// <summary>The query parameters.</summary>
     public IReadOnlyList<Parameter> Query { get; init; } = [];
 
-    /// <summary>Of the body; null: it takes none.</summary>
+    /// <summary>The type of the request body, or null if there is none.</summary>
     public Type? Request { get; private init; }
 
-    /// <summary>Null: 204.</summary>
+    /// <summary>The type of the response body, or null for status 204.</summary>
     public Type? Answer { get; private init; }
 
-    /// <summary>The answer is any number of lines, each of the type <see cref="Answer"/>.</summary>
+    /// <summary>The response is a stream of lines, each of the type <see cref="Answer"/>.</summary>
     public bool IsStreamed { get; private init; }
 
     public Func<Call, Task> AnswerAsync { get; private init; } = null!;
@@ -79,5 +79,5 @@ internal sealed record Route(string Name, string Method, string Path, string Sum
         : Uri.UnescapeDataString(segment);
 }
 
-/// <param name="Type">As JSON Schema names it.</param>
+/// <param name="Type">A JSON Schema type name.</param>
 internal sealed record Parameter(string Name, string Description, string Type = "string");

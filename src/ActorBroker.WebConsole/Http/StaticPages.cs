@@ -4,14 +4,14 @@ using Microsoft.AspNetCore.Http;
 
 namespace ActorBroker.WebConsole.Http;
 
-/// <summary>The files of the folder Pages, as they are in the assembly. Every address below /console that is no file is the one page, which shows what it names.</summary>
-/// <remarks>Any thread.</remarks>
+/// <summary>Serves the embedded files of the Pages folder. Every other path below /console gets the single-page application.</summary>
+/// <remarks>Thread-safe.</remarks>
 internal sealed class StaticPages
 {
     private const string Root = "/console/";
     private const string Files = "/console/files/";
 
-    /// <summary>Only the node's own files run, and a script cannot make markup of a text even if it wanted to.</summary>
+    /// <summary>Only the node's scripts run, and Trusted Types keep them from turning text into markup.</summary>
     private const string Policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
         + "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'";
 

@@ -1,7 +1,7 @@
 import { send } from './api.js';
 import { h, replace } from './dom.js';
 import { count } from './format.js';
-import { ask, check, field, input, row, select } from './forms.js';
+import { actionDialog, check, field, input, row, select } from './forms.js';
 import { badge, button, empty, muted, notice, pager, table } from './widgets.js';
 
 const operations = {
@@ -16,11 +16,11 @@ const sentenceOf = acl => `${acl.isAllowed ? 'allow' : 'deny'} ${acl.principal} 
 export const aclList = (view, { isEnforced, acls }, mayChange) => [
   !isEnforced && notice('warning', 'Authorization is off, so ACLs have no effect. Set ', h('code', 'broker.security.authorization = on'), '.'),
   h('section.card.settings', !acls.total ? empty(view.query.filter ? 'No matching ACLs.' : 'No ACLs yet.') : table('ACLs', [
-    { title: 'Principal', look: 'third', cell: ({ acl, warning }) => [acl.principal, warning && h('small.below', warning)] },
+    { title: 'Principal', style: 'third', cell: ({ acl, warning }) => [acl.principal, warning && h('small.below', warning)] },
     { title: 'Permission', cell: ({ acl }) => badge(`${acl.isAllowed ? 'allow' : 'deny'} ${acl.operation}`, acl.isAllowed ? 'ok' : 'error') },
-    { title: 'Resource', look: 'third', cell: ({ acl }) => [muted(acl.resource), ' ', h('code', acl.name), ' ', acl.isPrefix && badge('prefix')] },
-    { title: 'Host', look: 'wide whole', cell: ({ acl }) => acl.host === '*' ? muted('any') : acl.host },
-    mayChange && { look: 'number', cell: ({ acl }) => button('Delete', () => remove(view, acl), 'small risky', `Delete: ${sentenceOf(acl)}`) },
+    { title: 'Resource', style: 'third', cell: ({ acl }) => [muted(acl.resource), ' ', h('code', acl.name), ' ', acl.isPrefix && badge('prefix')] },
+    { title: 'Host', style: 'wide whole', cell: ({ acl }) => acl.host === '*' ? muted('any') : acl.host },
+    mayChange && { style: 'number', cell: ({ acl }) => button('Delete', () => remove(view, acl), 'small risky', `Delete: ${sentenceOf(acl)}`) },
   ], acls.items), pager(view, acls)),
 ];
 
@@ -32,10 +32,10 @@ export function addAcls(view) {
     replace(choices, h('legend', 'Operations'), [...operations[resource], 'All'].map(value => check(value, { name: 'operation', value })));
   };
   showFor('Topic');
-  ask(view, {
+  actionDialog(view, {
     title: 'Add ACLs',
     verb: 'Add',
-    look: 'large',
+    style: 'large',
     content: [
       row(
         field('User', input('principal', { required: true, placeholder: 'a name, or * for all' })),
@@ -57,7 +57,7 @@ export function addAcls(view) {
   });
 }
 
-const remove = (view, acl) => ask(view, {
+const remove = (view, acl) => actionDialog(view, {
   title: 'Delete the ACL',
   verb: 'Delete',
   isDangerous: true,

@@ -1,13 +1,13 @@
-// The JSON interface of the node, and the addresses of pages.
+// The client for the node's JSON API, and the URLs of pages.
 
-export class Refusal extends Error {
+export class ApiError extends Error {
   constructor(status, message) {
     super(message);
     this.status = status;
   }
 }
 
-/** A name as a part of an address. What addresses cannot hold, or browsers would change, stands behind a tilde in base64url. */
+/** Encodes a name as a path segment. One that URLs cannot hold, or that browsers would normalize, becomes a tilde and base64url. */
 export function segment(name) {
   name = String(name);
   if (/^(?!\.+$)[\w.-]+$/.test(name)) return name;
@@ -29,38 +29,38 @@ export function queryOf(parameters = {}) {
   return given.length ? `?${new URLSearchParams(given)}` : '';
 }
 
-/** The address of a page. */
+/** The URL of a page. */
 export const href = (page, parameters) => `/console/${page}${queryOf(parameters)}`;
 
-async function ask(method, route, body, signal) {
+async function request(method, route, body, signal) {
   const headers = { 'X-ActorBroker-Console': '1', ...(body === undefined ? {} : { 'Content-Type': 'application/json' }) };
-  const answer = await fetch(`/api/v1/${route}`, { method, headers, signal, body: JSON.stringify(body) }).catch(cause => {
-    throw signal?.aborted ? cause : new Refusal(0, 'The node is not responding.');
+  const response = await fetch(`/api/v1/${route}`, { method, headers, signal, body: JSON.stringify(body) }).catch(cause => {
+    throw signal?.aborted ? cause : new ApiError(0, 'The node is not responding.');
   });
-  if (answer.ok) return answer;
+  if (response.ok) return response;
 
-  const problem = await answer.json().catch(() => ({ message: `The node returned status ${answer.status}.` }));
-  if (answer.status === 401 && route !== 'session') dispatchEvent(new Event('login-needed'));
-  throw new Refusal(answer.status, problem.message);
+  const problem = await response.json().catch(() => ({ message: `The node returned status ${response.status}.` }));
+  if (response.status === 401 && route !== 'session') dispatchEvent(new Event('login-needed'));
+  throw new ApiError(response.status, problem.message);
 }
 
-export const get = async (route, parameters, signal) => (await ask('GET', route + queryOf(parameters), undefined, signal)).json();
+export const get = async (route, parameters, signal) => (await request('GET', route + queryOf(parameters), undefined, signal)).json();
 
 export async function send(method, route, body) {
-  const answer = await ask(method, route, body);
-  return answer.status === 204 ? null : answer.json();
+  const response = await request(method, route, body);
+  return response.status === 204 ? null : response.json();
 }
 
-/** The lines of an answer, as they come. */
+/** Yields the lines of a streamed response as they arrive. */
 export async function* lines(route, body, signal) {
-  const reader = (await ask('POST', route, body, signal)).body.pipeThrough(new TextDecoderStream()).getReader();
+  const reader = (await request('POST', route, body, signal)).body.pipeThrough(new TextDecoderStream()).getReader();
   for (let rest = ''; ;) {
     const { value, done } = await reader.read();
     if (done) return;
     const whole = (rest + value).split('\n');
     rest = whole.pop();
     for (const line of whole.map(text => JSON.parse(text))) {
-      if (line.problem) throw new Refusal(line.problem.status, line.problem.message);
+      if (line.problem) throw new ApiError(line.problem.status, line.problem.message);
       yield line;
     }
   }

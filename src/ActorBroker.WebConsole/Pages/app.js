@@ -1,4 +1,4 @@
-// The frame around the pages: who is logged in, which page an address means, and the way from one to another.
+// The application shell: session, routing and navigation.
 import { get, href, nameOf, queryOf, send } from './api.js';
 import { connectorsPage } from './connectors.js';
 import { deadLettersPage, deadLetterTopicsPage } from './dead-letters.js';
@@ -18,7 +18,7 @@ import { topicsPage } from './topics.js';
 import { whyPage } from './why.js';
 import { button, empty, heading, notice } from './widgets.js';
 
-// The first part of an address; the page for it alone; and the page for it with a name behind it.
+// The first path segment, its list page, and its detail page for a name after it.
 const sections = [
   { part: '', title: 'Overview', list: overviewPage },
   { part: 'topics', title: 'Topics', list: topicsPage, one: topicPage },
@@ -37,7 +37,7 @@ const brand = () => [h('img', { src: '/console/files/icon.svg', alt: '', width: 
 let session = null;
 let leaving = new AbortController();
 
-/** What a page knows of its place. All that it begins ends with its signal. */
+/** The context of a page. Its signal aborts everything that the page has started. */
 function viewOf(signal) {
   const listeners = [];
   const view = {
@@ -48,16 +48,16 @@ function viewOf(signal) {
     setTitle: title => { document.title = `${title} · ActorBroker`; },
     onChange: listener => listeners.push(listener),
 
-    /** Puts parameters into the address, so that it can be sent to somebody. */
-    note(parameters) {
+    /** Puts parameters into the URL, so that it can be shared. */
+    setQuery(parameters) {
       if (signal.aborted) return;
       Object.assign(view.query, parameters);
       history.replaceState(null, '', location.pathname + queryOf(view.query));
     },
 
-    /** As note, and the page shows what is now. */
+    /** Like setQuery, and also refreshes the page. */
     change(parameters) {
-      view.note(parameters);
+      view.setQuery(parameters);
       if (!signal.aborted) listeners.forEach(listener => listener());
     },
   };
@@ -97,7 +97,7 @@ function switchTheme() {
   const system = matchMedia('(prefers-color-scheme: dark)').matches ? 'dark' : 'light';
   const theme = (root.dataset.theme || system) === 'dark' ? 'light' : 'dark';
 
-  // Who comes back to the system's theme follows it again.
+  // Switching back to the system's theme follows the system again.
   localStorage.theme = root.dataset.theme = theme === system ? '' : theme;
 }
 
@@ -119,26 +119,26 @@ function showFrame() {
   show(true);
 }
 
-function showDoor(title, ...content) {
+function showStandalone(title, ...content) {
   document.title = `${title} · ActorBroker`;
-  replace(document.body, h('main.door', h('div.card.stack', h('p.brand', brand()), h('h1', title), content)));
+  replace(document.body, h('main.standalone', h('div.card.stack', h('p.brand', brand()), h('h1', title), content)));
 }
 
 function showLogin(why) {
-  const trouble = h('div');
+  const errorBox = h('div');
   const onsubmit = async event => {
     event.preventDefault();
     try {
       session = await send('POST', 'session', valuesOf(event.target));
       showFrame();
     } catch (failure) {
-      replace(trouble, notice('error', failure.message));
+      replace(errorBox, notice('error', failure.message));
     }
   };
-  showDoor('Log in', h('p.about', why), h('form.stack', { onsubmit },
+  showStandalone('Log in', h('p.about', why), h('form.stack', { onsubmit },
     field('User', input('user', { required: true, autocomplete: 'username' })),
     field('Password', input('password', { required: true, type: 'password', autocomplete: 'current-password' })),
-    trouble,
+    errorBox,
     h('button.primary', 'Log in')));
   document.querySelector('input').focus();
 }
@@ -149,7 +149,7 @@ async function start() {
   try {
     session = await get('session');
   } catch (failure) {
-    return failure.status === 401 ? showLogin(failure.message) : showDoor('No answer', notice('error', failure.message), button('Try again', start));
+    return failure.status === 401 ? showLogin(failure.message) : showStandalone('No response', notice('error', failure.message), button('Try again', start));
   }
   showFrame();
 }

@@ -6,7 +6,7 @@ import { known } from './widgets.js';
 const width = 300;
 const height = 60;
 
-/** The round top of the axis. With clipsSpikes, a brief spike, such as a search causes, does not flatten the rest. */
+/** The rounded maximum of the axis. With clipsSpikes, a brief spike, such as a search causes, does not flatten the rest. */
 function topOf(values, { clipsSpikes, isBytes } = {}) {
   const sorted = values.filter(value => value != null).sort((a, b) => a - b);
   const [peak, usual] = [sorted.at(-1) ?? 0, sorted[Math.floor(0.9 * (sorted.length - 1))]];
@@ -38,24 +38,24 @@ export function spark({ times, values }, format) {
   return drawing(label, { class: 'spark' }, paths(times, values, Math.max(1, ...shown) * 1.1));
 }
 
-/** The current value and its history. The pointer reads off earlier values. */
+/** The current value and its history. Hovering shows earlier values. */
 export function chart(title, { times, values }, format, { tone, now = known(values.at(-1), format), ...scale } = {}) {
   const [top, peak] = [topOf(values, scale), Math.max(...values.filter(value => value != null))];
   const summary = peak >= 0 ? `peak ${format(peak)}${peak > top ? ', off the scale' : ''}` : 'no values yet';
-  const say = (event, ...text) => replace(event.currentTarget.closest('.figure').querySelector('small'), text);
+  const showCaption = (event, ...text) => replace(event.currentTarget.closest('.metric').querySelector('small'), text);
   const onpointermove = event => {
     const box = event.currentTarget.getBoundingClientRect();
     const time = times[0] + (times.at(-1) - times[0]) * (event.clientX - box.left) / box.width;
     const at = times.findIndex(each => each >= time);
-    if (at >= 0) say(event, `${clock(times[at])} · `, known(values[at], format));
+    if (at >= 0) showCaption(event, `${clock(times[at])} · `, known(values[at], format));
   };
-  return h('section.card.figure', { class: tone },
+  return h('section.card.metric', { class: tone },
     h('h2', title),
     h('p.value', now),
     h('small', summary),
     h('div.plot',
       h('div.axis.y', [top, top / 2, 0].map(value => h('span', format(value).replace(/\.0\b|\/s$/g, '')))),
-      drawing(`${title}, ${summary}`, { onpointermove, onpointerleave: event => say(event, summary) },
+      drawing(`${title}, ${summary}`, { onpointermove, onpointerleave: event => showCaption(event, summary) },
         svg('path.grid', { d: [0, height / 2, height].map(y => `M0 ${y}H${width}`).join('') }),
         paths(times, values, top)),
       h('div.axis.x', times.length > 1 && [h('span', clock(times[0])), h('span', clock(times.at(-1)))])));
@@ -65,7 +65,7 @@ export function chart(title, { times, values }, format, { tone, now = known(valu
 export function rateCharts(history, current) {
   const of = (title, name, format, tone) => chart(title, { times: history.times, values: history[name] }, format,
     { tone, clipsSpikes: true, isBytes: format === byteRate, now: current && known(current[name], format) });
-  return h('div.figures',
+  return h('div.metrics',
     of('Records in', 'recordsIn', rate),
     of('Bytes in', 'bytesIn', byteRate),
     of('Records out', 'recordsOut', rate, 'out'),

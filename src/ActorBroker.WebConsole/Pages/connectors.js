@@ -1,7 +1,7 @@
 import { get, href, path, send } from './api.js';
 import { h } from './dom.js';
 import { compact, number, shorten, size } from './format.js';
-import { ask } from './forms.js';
+import { actionDialog } from './forms.js';
 import { badge, button, card, empty, facts, heading, live, muted, notice } from './widgets.js';
 
 const tones = { running: 'ok', starting: 'accent', stalled: 'warning', paused: null, failing: 'error' };
@@ -9,7 +9,7 @@ const tones = { running: 'ok', starting: 'accent', stalled: 'warning', paused: n
 export const stateOf = ({ goal, status }) => goal === 'delete' ? badge('deleting')
   : goal === 'run' && status?.state === 'paused' ? badge('disabled')
   : status ? badge(status.state, tones[status.state])
-  : badge('waits for a worker', 'warning');
+  : badge('waiting for a worker', 'warning');
 
 const lagOf = lag => !lag ? muted('unknown') : lag.unit === 'bytes' ? size(lag.amount) : `${compact(lag.amount)} ${lag.unit}`;
 
@@ -23,7 +23,7 @@ export const connectorsPage = view => [
 function connectorCard(view, connector) {
   const { name, status, goal } = connector;
   const deadLetters = status?.deadLetters > 0 ? h('a', { href: href(path`dead-letters/${`${name}-dead-letters`}`) }, number(status.deadLetters)) : number(status?.deadLetters);
-  const order = (verb, what) => button(verb, () => control(view, connector, verb, what), 'small', `${verb} ${name}`);
+  const controlButton = (verb, what) => button(verb, () => control(view, connector, verb, what), 'small', `${verb} ${name}`);
   return h('section.card.node.connector',
     h('div.card-bar', h('h2', name), stateOf(connector)),
     h('div.stack.inset',
@@ -33,11 +33,11 @@ function connectorCard(view, connector) {
       status?.error && notice('error', shorten(status.error, 1000)),
       status?.lag?.alarm && status.lag.alarm !== status.error && notice('warning', shorten(status.lag.alarm, 1000)),
       connector.mayControl && goal !== 'delete' && h('div.chips', goal === 'pause'
-        ? order('Resume', 'The connector resumes from its offsets.')
-        : [order('Pause', 'The connector stops and keeps its offsets.'), order('Restart', 'The connector restarts from its offsets.')])));
+        ? controlButton('Resume', 'The connector resumes from its offsets.')
+        : [controlButton('Pause', 'The connector stops and keeps its offsets.'), controlButton('Restart', 'The connector restarts from its offsets.')])));
 }
 
-const control = (view, { workers, name }, verb, what) => ask(view, {
+const control = (view, { workers, name }, verb, what) => actionDialog(view, {
   title: `${verb} ${name}`,
   verb,
   content: h('p', what),

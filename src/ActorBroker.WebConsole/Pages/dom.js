@@ -1,10 +1,10 @@
-// The only way in which anything gets into the page: as elements and text, never as markup.
+// All content enters the page here, as elements and text, never as markup.
 
-// Control characters, and those that turn the direction of writing or cannot be seen.
+// Control, bidirectional and invisible characters.
 const hidden = /[\0-\x08\x0b-\x1f\x7f-\x9f\u200b\u200e\u200f\u2028-\u202e\u2066-\u2069\ufeff]/g;
 const handlers = ['onclick', 'onpointermove', 'onpointerleave', 'onchange'];
 
-/** Text in which nothing hides, and nothing changes how its neighbours look. */
+/** Escapes characters that are invisible or would change how the surrounding text is shown. */
 export function visible(text) {
   return String(text).replace(hidden, letter => `\\u${letter.charCodeAt(0).toString(16).padStart(4, '0')}`);
 }
@@ -12,7 +12,7 @@ export function visible(text) {
 /** An element: h('a.button.primary', { href }, 'text', …). Children that are null, undefined or false are left out. */
 export const h = (name, ...rest) => fill(name, tag => document.createElement(tag), rest);
 
-/** As h, for the elements of a drawing. */
+/** Like h, for SVG elements. */
 export const svg = (name, ...rest) => fill(name, tag => document.createElementNS('http://www.w3.org/2000/svg', tag), rest);
 
 function fill(name, create, rest) {
@@ -34,10 +34,10 @@ const nodes = children => children.flat(Infinity)
   .filter(child => child != null && child !== false)
   .map(child => child instanceof Node ? child : document.createTextNode(visible(child)));
 
-/** Gives an element other children. */
+/** Replaces an element's children. */
 export const replace = (element, ...children) => element.replaceChildren(...nodes(children));
 
-/** As replace, but what is the same stays: focus, selection and scrolling outlast new numbers. */
+/** Like replace, but keeps unchanged nodes, so that focus, selection and scroll position survive a refresh. */
 export function update(element, ...children) {
   const wanted = nodes(children);
   const present = [...element.childNodes];

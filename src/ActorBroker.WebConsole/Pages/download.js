@@ -2,7 +2,7 @@
 import { lines, path } from './api.js';
 import { h, replace } from './dom.js';
 import { count, number } from './format.js';
-import { ask, field, input } from './forms.js';
+import { actionDialog, field, input } from './forms.js';
 import { muted } from './widgets.js';
 
 const recordsMax = 100_000;
@@ -38,7 +38,7 @@ function lineOf({ partition, offset, time, key, value, headers, headerCount }) {
 export function downloadRecords(view, topic, search) {
   const progress = h('div.status');
   const closed = new AbortController();
-  const { element } = ask(view, {
+  const { element } = actionDialog(view, {
     title: 'Download the matching records',
     verb: 'Download',
     content: [

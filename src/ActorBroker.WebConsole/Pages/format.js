@@ -1,4 +1,4 @@
-// Numbers and times as people read them.
+// Formatting of numbers and times.
 
 const whole = new Intl.NumberFormat('en');
 const short = new Intl.NumberFormat('en', { notation: 'compact', maximumFractionDigits: 1 });
@@ -24,7 +24,7 @@ export function duration(ms) {
   return count(Math.round(10 * ms / length) / 10, unit);
 }
 
-/** Times are those of the browser's zone. They take milliseconds since 1970, or ISO 8601. */
+/** Times are shown in the browser's time zone. The functions take Unix milliseconds or ISO 8601. */
 export function clock(time) {
   const at = new Date(time);
   return `${padded(at.getHours())}:${padded(at.getMinutes())}:${padded(at.getSeconds())}`;
@@ -41,11 +41,11 @@ export function moment(time, withMs = false) {
   return `${day(at)} ${clock(at)}${withMs ? `.${padded(at.getMilliseconds(), 3)}` : ''}`;
 }
 
-/** Addresses hold times in UTC, so that they mean the same to a colleague elsewhere; fields hold those of the browser's zone. */
+/** URLs hold times in UTC, so that they can be shared across time zones. Form fields hold local times. */
 export const toField = time => time && !isNaN(new Date(time)) ? `${day(time)}T${clock(time)}` : '';
 export const fromField = text => text ? new Date(text).toISOString() : null;
 
-export const shorten = (text, letters) => text.length <= letters ? text : `${text.slice(0, letters - 1).toWellFormed()}…`;
+export const shorten = (text, length) => text.length <= length ? text : `${text.slice(0, length - 1).toWellFormed()}…`;
 
-/** Of a field that may be empty. */
+/** Parses a field that may be empty. */
 export const numberOrNull = text => text == null || text === '' ? null : Number(text);

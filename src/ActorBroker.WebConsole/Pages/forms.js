@@ -1,4 +1,4 @@
-// Fields, and dialogs that ask before something is done.
+// Form fields, and dialogs that confirm an action.
 import { h, replace } from './dom.js';
 import { icon } from './icons.js';
 import { button, notice, toast } from './widgets.js';
@@ -22,7 +22,7 @@ export const select = (name, options, chosen, attributes) =>
 
 export const valuesOf = form => Object.fromEntries(new FormData(form));
 
-/** Lines of NAME=VALUE. */
+/** Parses lines of NAME=VALUE. */
 export function pairs(text) {
   return text.split('\n').filter(line => line.trim()).map(line => {
     const at = line.indexOf('=');
@@ -31,10 +31,10 @@ export function pairs(text) {
   });
 }
 
-/** A window over the page, until it is closed or the page is left. */
-export function dialog(view, title, content, look) {
+/** A modal dialog, open until it is closed or the page is left. */
+export function dialog(view, title, content, style) {
   const id = `dialog-${++lastId}`;
-  const element = h('dialog', { class: look, 'aria-labelledby': id },
+  const element = h('dialog', { class: style, 'aria-labelledby': id },
     h('div.dialog-head', h('h2', { id }, title), button(icon('close'), () => element.close(), 'plain', 'Close')),
     content);
   element.addEventListener('close', () => element.remove());
@@ -46,19 +46,20 @@ export function dialog(view, title, content, look) {
 }
 
 /**
- * Asks, and does it. act(values, form) gives a sentence that says what is done, or nothing if the dialog is to stay; what it throws is shown in the dialog.
+ * A dialog with a form and an action. act(values, form) returns a confirmation message, or nothing to keep the dialog open.
+ * An error that it throws is shown in the dialog.
  */
-export function ask(view, { title, content, verb, isDangerous, look, act }) {
-  const trouble = h('div');
+export function actionDialog(view, { title, content, verb, isDangerous, style, act }) {
+  const errorBox = h('div');
   const submit = h('button', { class: isDangerous ? 'danger' : 'primary' }, verb);
-  const form = h('form.stack', { onsubmit }, content, trouble, h('div.actions', button('Cancel', () => element.close()), submit));
-  const element = dialog(view, title, form, look);
+  const form = h('form.stack', { onsubmit }, content, errorBox, h('div.actions', button('Cancel', () => element.close()), submit));
+  const element = dialog(view, title, form, style);
 
   async function onsubmit(event) {
     event.preventDefault();
     if (submit.ariaDisabled === 'true') return;
     submit.ariaDisabled = 'true';
-    replace(trouble);
+    replace(errorBox);
     try {
       const done = await act(valuesOf(form), form);
       if (!done) return;
@@ -66,7 +67,7 @@ export function ask(view, { title, content, verb, isDangerous, look, act }) {
       toast(done);
       view.change({});
     } catch (failure) {
-      if (failure.name !== 'AbortError') replace(trouble, notice('error', failure.message));
+      if (failure.name !== 'AbortError') replace(errorBox, notice('error', failure.message));
     } finally {
       submit.ariaDisabled = null;
     }

@@ -3,7 +3,7 @@ import { href, path } from './api.js';
 import { h, svg } from './dom.js';
 import { compact, rate, shorten } from './format.js';
 
-const box = { width: 250, gap: 28, line: 20, padding: 9, letters: 30 };
+const box = { width: 250, gap: 28, line: 20, padding: 9, characters: 30 };
 const layerGap = 62;
 const operatorsMax = 12;
 
@@ -12,16 +12,16 @@ function build(parts) {
   const topicOf = name => topics.get(name) ?? topics.set(name, { topic: name, lines: [name] }).get(name);
   const edges = [];
   const boxes = parts.map(({ operators, reads, writes }) => {
-    // The name of the topic behind it is in the drawing already.
+    // The repartition topic's name is already in the drawing.
     const names = operators.map(operator => operator.replace(/^key by .*/, 'key by'));
-    const part = { lines: names.length > operatorsMax ? [...names.slice(0, operatorsMax - 1), '…'] : names.length ? names : ['pass on'] };
+    const part = { lines: names.length > operatorsMax ? [...names.slice(0, operatorsMax - 1), '…'] : names.length ? names : ['forward'] };
     edges.push(...reads.map(edge => ({ ...edge, from: topicOf(edge.topic), to: part })), ...writes.map(edge => ({ ...edge, from: part, to: topicOf(edge.topic) })));
     return part;
   });
   return { nodes: [...topics.values(), ...boxes], edges };
 }
 
-/** Each node stands below all that lead to it. An edge that closes a circle does not count for that. */
+/** Places each node below all its predecessors, ignoring edges that close a cycle. */
 function layersOf(nodes, edges) {
   const order = [];
   const seen = new Set();
@@ -34,7 +34,7 @@ function layersOf(nodes, edges) {
   nodes.forEach(visit);
   order.forEach(node => { node.layer = Math.max(0, ...edges.filter(edge => edge.to === node && edge.from.layer != null).map(edge => edge.from.layer + 1)); });
 
-  // A topic that is only read stands right above its reader.
+  // A source topic goes directly above its reader.
   for (const node of nodes.filter(each => each.topic && each.layer === 0)) {
     node.layer = Math.max(0, Math.min(...edges.filter(edge => edge.from === node).map(edge => edge.to.layer - 1), nodes.length));
   }
@@ -43,15 +43,15 @@ function layersOf(nodes, edges) {
   return layers.filter(Boolean);
 }
 
-/** The main way runs down the first column; what leaps over layers stands to the right, where its edges cross nothing. */
+/** The main path runs down the first column. Topics whose edges skip layers go to the right, where they cross nothing. */
 function place(layers, edges) {
   const leaps = node => edges.some(edge => edge.to === node && node.layer - edge.from.layer > 1);
-  const goesOn = node => edges.some(edge => edge.from === node);
+  const hasOutput = node => edges.some(edge => edge.from === node);
   const side = Math.max(...layers.map(layer => layer.filter(node => !leaps(node) || !node.topic).length));
   let y = 2, columns = 1;
   for (const layer of layers) {
     let [left, right] = [0, side];
-    for (const node of layer.sort((a, b) => goesOn(b) - goesOn(a))) {
+    for (const node of layer.sort((a, b) => hasOutput(b) - hasOutput(a))) {
       const column = leaps(node) && node.topic ? right++ : left++;
       Object.assign(node, { x: 2 + column * (box.width + box.gap), y, height: node.lines.length * box.line + 2 * box.padding });
       columns = Math.max(columns, column + 1);
@@ -78,7 +78,7 @@ function nodeView({ topic, lines, x, y, height }) {
   const content = [
     svg('title', lines.join('\n')),
     svg('rect', { x, y, width: box.width, height, rx: topic ? height / 2 : 8 }),
-    lines.map((line, i) => svg('text', { x: x + box.width / 2, y: y + box.padding + 14 + i * box.line, 'text-anchor': 'middle' }, shorten(line, box.letters))),
+    lines.map((line, i) => svg('text', { x: x + box.width / 2, y: y + box.padding + 14 + i * box.line, 'text-anchor': 'middle' }, shorten(line, box.characters))),
   ];
   return topic ? svg('a.topic', { href: href(path`topics/${topic}`) }, content) : svg('g.part', content);
 }

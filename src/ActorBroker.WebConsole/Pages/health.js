@@ -37,20 +37,20 @@ const findingItems = (findings, counts) => [...Map.groupBy(findings, each => eac
   alike.length > perCheckMax && h('li', muted(`and ${number(counts[check] - perCheckMax)} more of this kind: `, h('code', 'actorbroker doctor --all'))),
 ]);
 
-const troubleItem = ({ text, topics, moreTopics }) => h('li', text, ' ', listed(topics.map(topicLink)), moreTopics > 0 && ` and ${number(moreTopics)} more`);
+const faultItem = ({ text, topics, moreTopics }) => h('li', text, ' ', listed(topics.map(topicLink)), moreTopics > 0 && ` and ${number(moreTopics)} more`);
 
-export function banner(troubles, { findings, counts }, totals) {
+export function banner(faults, { findings, counts }, totals) {
   const { problem = [], warning = [], advice = [] } = Object.groupBy(findings?.filter(each => !liveChecks.includes(each.check)) ?? [], each => each.severity);
-  const [tone, title] = problem.length || troubles[0]?.severity === 'error' ? ['error', 'The cluster has problems']
-    : warning.length || troubles.length ? ['warning', 'The cluster has warnings']
+  const [tone, title] = problem.length || faults[0]?.severity === 'error' ? ['error', 'The cluster has problems']
+    : warning.length || faults.length ? ['warning', 'The cluster has warnings']
     : !findings ? ['accent', 'Checking the cluster …']
     : counts['not-checked'] ? ['accent', 'Some checks could not run']
     : advice.length ? ['accent', 'No problems or warnings']
     : ['ok', 'All is well'];
-  const items = [...troubles.map(troubleItem), ...findingItems([...problem, ...warning], counts)];
+  const items = [...faults.map(faultItem), ...findingItems([...problem, ...warning], counts)];
   return notice(tone,
     h('p.strong', title),
-    h('p', totals, troubles.length > 0 && [' · ', h('a', { href: href('why') }, 'See why')]),
+    h('p', totals, faults.length > 0 && [' · ', h('a', { href: href('why') }, 'See why')]),
     h('div', items.length > 0 && h('ul', items)),
     advice.length > 0 && (items.length
       ? h('details', h('summary', 'Advice'), h('ul', findingItems(advice, counts)))

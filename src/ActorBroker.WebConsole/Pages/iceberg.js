@@ -3,7 +3,7 @@ import { get, href, path, send } from './api.js';
 import { stateOf } from './connectors.js';
 import { h } from './dom.js';
 import { clock, count, moment, number, shorten, size } from './format.js';
-import { ask } from './forms.js';
+import { actionDialog } from './forms.js';
 import { badge, button, card, empty, facts, known, live, muted, notice } from './widgets.js';
 
 export function tableTab(view, topic) {
@@ -32,7 +32,7 @@ const tableCard = (topic, { isEnabled, status, version, deadLetters }) => h('sec
     ],
     deadLetters && h('p', h('a', { href: href(path`dead-letters/${deadLetters}`) }, 'Records that the table rejected'))));
 
-const enable = (view, { name }) => ask(view, {
+const enable = (view, { name }) => actionDialog(view, {
   title: `Enable the table of ${name}`,
   verb: 'Enable',
   content: h('p', 'This sets ', h('code', 'table.enable=true'), '. Retention then keeps records until they are in the table. Review the other ',

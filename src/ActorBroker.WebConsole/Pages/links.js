@@ -35,10 +35,10 @@ function linkCard(view, { connector, updated, states, topics, omissions }) {
       isRunning && following > 0 && following + promoted === total
         && notice('ok', 'All topics have caught up. To cut over, stop their clients and run ', h('code', 'actorbroker migrate promote'), '.')),
     !topics.total ? empty(total ? 'No matching topics.' : 'The link has not reported any topic yet.') : table(`Topics of ${name}`, [
-      { title: 'Topic', look: 'half', cell: topic => [topicLink(topic.name), h('small.below', shorten(topic.detail, 500))] },
+      { title: 'Topic', style: 'half', cell: topic => [topicLink(topic.name), h('small.below', shorten(topic.detail, 500))] },
       { title: 'State', cell: ({ state }) => badge(state, tones[state]) },
-      { title: 'Offsets copied', look: 'third wide', cell: progressOf },
-      { title: 'Lag', look: 'number', cell: ({ lag, state }) => lagOf({ lag, isStale: state === 'stopped' || state === 'retrying' }) },
+      { title: 'Offsets copied', style: 'third wide', cell: progressOf },
+      { title: 'Lag', style: 'number', cell: ({ lag, state }) => lagOf({ lag, isStale: state === 'stopped' || state === 'retrying' }) },
     ], topics.items.map(current)),
     pager(view, topics));
 }

@@ -1,7 +1,7 @@
 import { get, path, send } from './api.js';
 import { h } from './dom.js';
 import { byteRate, count, number, size } from './format.js';
-import { ask, check, field, select } from './forms.js';
+import { actionDialog, check, field, select } from './forms.js';
 import { badge, bar, button, card, empty, facts, filterField, heading, known, live, muted, pager, table, topicLink } from './widgets.js';
 
 const tones = { online: 'ok', draining: 'warning', drained: null, leaving: 'warning', silent: 'error', offline: 'error' };
@@ -14,7 +14,7 @@ export function diskOf({ disk, id }) {
   return h('div.gauge', bar(`Disk of node ${id}`, disk.bytes - disk.freeBytes, disk.bytes, tone), h('small', `${size(disk.freeBytes)} left of ${size(disk.bytes)}`));
 }
 
-/** What a node is to a partition: the look of its chip, and the words for it. */
+/** A node's role in a partition: the style of its chip, and its label. */
 function roleOf(place, node) {
   if (place.leader === node) return ['leader', 'leader'];
   if (!place.replicas.includes(node)) return ['coming', 'being copied'];
@@ -25,8 +25,8 @@ function roleOf(place, node) {
 const nodesOf = place => place.movingTo == null || place.replicas.includes(place.movingTo) ? place.replicas : [...place.replicas, place.movingTo];
 
 export const replicasOf = place => h('div.chips', nodesOf(place).map(node => {
-  const [look, words] = roleOf(place, node);
-  return h('span.chip', { class: look, title: words }, `Node ${node}`, h('span.unseen', ` (${words})`));
+  const [style, words] = roleOf(place, node);
+  return h('span.chip', { class: style, title: words }, `Node ${node}`, h('span.unseen', ` (${words})`));
 }));
 
 export function nodesPage(view) {
@@ -34,7 +34,7 @@ export function nodesPage(view) {
   if (!view.session.may.includes('describe')) return [heading(view, 'Nodes'), empty('You may not describe the cluster.')];
   return [
     heading(view, 'Nodes'),
-    live(view, () => get('nodes', {}, view.signal), told => [h('div.cards', told.nodes.map(node => nodeCard(view, node))), told.moveCount > 0 && moves(view, told)]),
+    live(view, () => get('nodes', {}, view.signal), data => [h('div.cards', data.nodes.map(node => nodeCard(view, node))), data.moveCount > 0 && reassignments(view, data)]),
     h('div.toolbar', h('h2', 'Partitions and leaders'), filterField(view, 'Filter topics')),
     live(view, load, ([{ nodes }, page]) => map(view, nodes, page)),
   ];
@@ -49,33 +49,33 @@ const nodeCard = (view, node) => h('section.card.node',
     diskOf(node),
     node.state === 'draining' && h('p.strong', `${count(node.left, 'partition')} left to transfer`),
     view.session.may.includes('alter-configs') && h('div', node.isToDrain
-      ? button('Use again', () => drain(view, node, false), 'small', `Use again node ${node.id}`)
+      ? button('Return to service', () => drain(view, node, false), 'small', `Return to service: node ${node.id}`)
       : button('Drain', () => drain(view, node, true), 'small', `Drain node ${node.id}`))));
 
-const wayOf = ({ from, to }) => from == null ? `a new replica on node ${to}` : to == null ? `off node ${from}` : `node ${from} → node ${to}`;
+const changeOf = ({ from, to }) => from == null ? `a new replica on node ${to}` : to == null ? `off node ${from}` : `node ${from} → node ${to}`;
 
-const moves = (view, told) => card(`${count(told.moveCount, 'reassignment')} in progress`, table('Reassignments', [
-  { title: 'Partition', look: 'third', cell: each => `${each.topic}-${each.partition}` },
-  { title: 'Change', look: 'wide whole', cell: wayOf },
-  { title: 'Copied', look: 'third', cell: each => h('div.gauge', bar(`Reassignment of ${each.topic}-${each.partition}`, each.copiedBytes, each.bytes),
+const reassignments = (view, data) => card(`${count(data.moveCount, 'reassignment')} in progress`, table('Reassignments', [
+  { title: 'Partition', style: 'third', cell: each => `${each.topic}-${each.partition}` },
+  { title: 'Change', style: 'wide whole', cell: changeOf },
+  { title: 'Copied', style: 'third', cell: each => h('div.gauge', bar(`Reassignment of ${each.topic}-${each.partition}`, each.copiedBytes, each.bytes),
     h('small', known(each.bytes, bytes => `${size(each.copiedBytes)} of ${size(bytes)}`))) },
-  view.session.may.includes('alter') && { look: 'number', cell: each => button('Cancel', () => cancel(view, each), 'small', `Cancel the reassignment of ${each.topic}-${each.partition}`) },
-], told.moves));
+  view.session.may.includes('alter') && { style: 'number', cell: each => button('Cancel', () => cancel(view, each), 'small', `Cancel the reassignment of ${each.topic}-${each.partition}`) },
+], data.moves));
 
 function map(view, nodes, page) {
   if (!page.total) return card(null, empty(view.query.filter ? 'No matching topics.' : 'No topics yet.'));
-  const mayMove = view.session.may.includes('alter');
+  const mayReassign = view.session.may.includes('alter');
   const chip = (topic, place, node) => {
-    const [look, words] = roleOf(place, node);
+    const [style, words] = roleOf(place, node);
     const title = `${topic}-${place.number} on node ${node}: ${words}`;
-    return mayMove
-      ? h('button.chip', { type: 'button', class: look, title, 'aria-label': title, onclick: () => move(view, topic, place) }, place.number)
-      : h('span.chip', { class: look, title }, place.number, h('span.unseen', ` (${words})`));
+    return mayReassign
+      ? h('button.chip', { type: 'button', class: style, title, 'aria-label': title, onclick: () => reassign(view, topic, place) }, place.number)
+      : h('span.chip', { class: style, title }, place.number, h('span.unseen', ` (${words})`));
   };
   const legend = [['leader', 'leader'], ['follower', 'in sync'], ['behind', 'out of sync or offline'], ['coming', 'being copied'],
     ['lost', 'no leader']];
   return h('section.card.map',
-    h('div.card-bar', h('div.chips', legend.map(([look, words]) => h('span.chip', { class: look }, words))), mayMove && muted('Choose a partition to reassign it.')),
+    h('div.card-bar', h('div.chips', legend.map(([style, words]) => h('span.chip', { class: style }, words))), mayReassign && muted('Choose a partition to reassign it.')),
     table('Partitions and leaders', [
       { title: 'Topic', cell: each => [topicLink(each.topic), each.partitionCount > each.partitions.length
         && h('small.below', `${each.partitions.length} of ${number(each.partitionCount)}`)] },
@@ -87,9 +87,9 @@ function map(view, nodes, page) {
     pager(view, page));
 }
 
-const drain = (view, node, isDrained) => ask(view, {
-  title: isDrained ? `Drain node ${node.id}` : `Use node ${node.id} again`,
-  verb: isDrained ? 'Drain' : 'Use again',
+const drain = (view, node, isDrained) => actionDialog(view, {
+  title: isDrained ? `Drain node ${node.id}` : `Return node ${node.id} to service`,
+  verb: isDrained ? 'Drain' : 'Return to service',
   content: h('p', isDrained
     ? `It leads ${count(node.leaders, 'partition')} and has ${count(node.replicas, 'replica')}. They move to other nodes where possible, and it gets no new ones. Clients keep running.`
     : 'It gets its share of partitions again.'),
@@ -99,7 +99,7 @@ const drain = (view, node, isDrained) => ask(view, {
   },
 });
 
-const cancel = (view, { topic, partition }) => ask(view, {
+const cancel = (view, { topic, partition }) => actionDialog(view, {
   title: `Cancel the reassignment of ${topic}-${partition}`,
   verb: 'Cancel the reassignment',
   content: h('p', 'The partition returns to automatic placement.'),
@@ -109,9 +109,9 @@ const cancel = (view, { topic, partition }) => ask(view, {
   },
 });
 
-export async function move(view, topic, place) {
-  const known = await get('nodes', {}, view.signal).then(told => told.nodes, () => place.replicas.map(id => ({ id, state: 'unknown' })));
-  ask(view, {
+export async function reassign(view, topic, place) {
+  const known = await get('nodes', {}, view.signal).then(data => data.nodes, () => place.replicas.map(id => ({ id, state: 'unknown' })));
+  actionDialog(view, {
     title: `Reassign ${topic}-${place.number}`,
     verb: 'Reassign',
     content: [

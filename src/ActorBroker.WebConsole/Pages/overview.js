@@ -26,25 +26,25 @@ const totalsOf = ({ topics, partitions, internalPartitions, groups, knowsAllGrou
 const lags = ({ worstLags, groups, knowsAllGroups }) => card('Worst lags', !worstLags.length
   ? empty(!knowsAllGroups ? 'Unknown: a group coordinator is unavailable.' : groups ? 'No group is behind.' : 'No consumer groups yet.')
   : table('Worst lags', [
-    { title: 'Group', look: 'grow', cell: group => groupLink(group.name) },
+    { title: 'Group', style: 'grow', cell: group => groupLink(group.name) },
     { title: 'Trend', cell: group => spark(group.trend, number) },
-    { title: 'Lag', look: 'number', cell: lagOf },
+    { title: 'Lag', style: 'number', cell: lagOf },
   ], worstLags));
 
 const busiest = overview => card('Busiest topics', !overview.busiest.length
   ? empty(overview.rates.recordsIn.at(-1) == null ? 'Rates are not known yet.' : 'No traffic at the moment.',
     h('a', { href: href('topics') }, overview.topics ? 'See all topics' : 'Create the first topic'))
   : table('Busiest topics', [
-    { title: 'Topic', look: 'grow', cell: topic => topicLink(topic.name) },
-    { title: 'In', look: 'number', cell: topic => rate(topic.rates.recordsIn) },
-    { title: 'Out', look: 'number', cell: topic => rate(topic.rates.recordsOut) },
+    { title: 'Topic', style: 'grow', cell: topic => topicLink(topic.name) },
+    { title: 'In', style: 'number', cell: topic => rate(topic.rates.recordsIn) },
+    { title: 'Out', style: 'number', cell: topic => rate(topic.rates.recordsOut) },
   ], overview.busiest));
 
 const nodes = all => card('Nodes', table('Nodes', [
-  { title: 'Node', look: 'whole', cell: node => h('a', { href: href('nodes') }, `Node ${node.id}`) },
+  { title: 'Node', style: 'whole', cell: node => h('a', { href: href('nodes') }, `Node ${node.id}`) },
   { title: 'State', cell: stateOf },
-  { title: 'Leads', look: 'number wide', cell: node => number(node.leaders) },
-  { title: 'In', look: 'number wide', cell: node => known(node.rates?.bytesIn, byteRate) },
-  { title: 'Out', look: 'number wide', cell: node => known(node.rates?.bytesOut, byteRate) },
-  { title: 'Disk', look: 'third', cell: diskOf },
+  { title: 'Leads', style: 'number wide', cell: node => number(node.leaders) },
+  { title: 'In', style: 'number wide', cell: node => known(node.rates?.bytesIn, byteRate) },
+  { title: 'Out', style: 'number wide', cell: node => known(node.rates?.bytesOut, byteRate) },
+  { title: 'Disk', style: 'third', cell: diskOf },
 ], all));

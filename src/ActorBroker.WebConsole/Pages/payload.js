@@ -1,4 +1,4 @@
-// Keys and values, as the node has made them readable.
+// Shows keys and values as the node has decoded them.
 import { href } from './api.js';
 import { h } from './dom.js';
 import { shorten, size } from './format.js';
@@ -7,10 +7,10 @@ import { badge, button, muted, toast } from './widgets.js';
 const names = { json: 'JSON', text: 'text', bytes: 'bytes', avro: 'Avro', protobuf: 'Protobuf', 'json-schema': 'JSON Schema',
   integer: 'integer', float: 'float', uuid: 'UUID' };
 const tokens = /("(?:[^"\\]|\\.)*"?)(\s*:)?|[{}[\],]|[^\s{}[\],"]+/gs;
-const colouredLettersMax = 50_000;
+const colouredLengthMax = 50_000;
 const indentMax = 20;
 
-/** JSON with indents and colours. It is not parsed: long numbers stay as they are, and what is cut is shown as far as it goes. */
+/** Indents and colours JSON without parsing it, so that long numbers stay exact and truncated JSON is still shown. */
 export function pretty(json) {
   const parts = [];
   let depth = 0, before = '';
@@ -36,16 +36,16 @@ function dump(hex) {
   }).join('\n');
 }
 
-const contentOf = ({ format, text }) => format === 'bytes' ? dump(text) : format === 'text' || text.length > colouredLettersMax ? text : pretty(text);
+const contentOf = ({ format, text }) => format === 'bytes' ? dump(text) : format === 'text' || text.length > colouredLengthMax ? text : pretty(text);
 
-/** In one line. */
-export function preview(payload, missing, letters = 300) {
+/** A one-line preview. */
+export function preview(payload, missing, length = 300) {
   if (!payload) return muted(missing);
   const text = payload.format === 'bytes' ? `0x${payload.text}` : payload.text;
-  return [payload.schemaId && [badge(names[payload.format]), ' '], h('code', shorten(text, letters))];
+  return [payload.schemaId && [badge(names[payload.format]), ' '], h('code', shorten(text, length))];
 }
 
-/** As a whole, with what it is. */
+/** The full view, with format and size. */
 export function payloadView(title, payload, missing, download) {
   if (!payload) return h('div.payload', h('div.payload-head', h('h3', title), muted(missing)));
   const copy = () => navigator.clipboard.writeText(payload.text).then(() => toast(`${title} is in the clipboard.`));
@@ -62,6 +62,6 @@ export function payloadView(title, payload, missing, download) {
     h('pre', { tabindex: 0, role: 'group', 'aria-label': title, class: payload.format }, contentOf(payload)));
 }
 
-/** Whether a form can hold it, and give the same bytes back: fields change the ends of lines. */
+/** Whether a form field can reproduce the bytes. Fields normalize line endings. */
 export const isEditable = payload => !payload || payload.input != null
   || (!payload.isCut && ['json', 'text', 'bytes'].includes(payload.format) && !/[\r\ufffd]/.test(payload.text));

@@ -2,7 +2,7 @@
 import { get, path, send } from './api.js';
 import { h, replace } from './dom.js';
 import { numberOrNull } from './format.js';
-import { area, ask, check, field, input, pairs, row, select } from './forms.js';
+import { area, actionDialog, check, field, input, pairs, row, select } from './forms.js';
 import { isEditable } from './payload.js';
 import { schemaText, typeNames } from './schemas.js';
 import { notice } from './widgets.js';
@@ -48,10 +48,10 @@ export async function produce(view, topic, like) {
   if (view.signal.aborted || document.querySelector('dialog[open]')) return;
   const [key, value] = ['key', 'value'].map(part => items.find(each => each.subject === `${topic}-${part}`));
   const warnings = h('div.stack', { 'aria-live': 'polite' });
-  const { form } = ask(view, {
+  const { form } = actionDialog(view, {
     title: `Produce to ${topic}`,
     verb: 'Produce',
-    look: 'large',
+    style: 'large',
     content: [
       row(
         field('Key', input('key', { value: textOf(like?.key), placeholder: 'none' })),

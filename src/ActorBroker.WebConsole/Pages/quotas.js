@@ -1,7 +1,7 @@
 import { send } from './api.js';
 import { h } from './dom.js';
 import { byteRate, numberOrNull, rate } from './format.js';
-import { ask, field, input, row } from './forms.js';
+import { actionDialog, field, input, row } from './forms.js';
 import { button, card, empty, muted, pager, table } from './widgets.js';
 
 const types = { user: 'User', 'client-id': 'Client ID', ip: 'IP address' };
@@ -18,15 +18,15 @@ const kinds = {
 const nameOf = ({ entity }) => Object.entries(entity).map(([type, name]) => `${types[type]} ${name ?? '(default)'}`).join(', ');
 
 export const quotaList = (view, page, mayChange) => card(null, !page.total ? empty(view.query.filter ? 'No matching quotas.' : 'No quotas yet.') : table('Quotas', [
-  { title: 'Applies to', look: 'half', cell: nameOf },
+  { title: 'Applies to', style: 'half', cell: nameOf },
   { title: 'Limits per node', cell: ({ limits }) => Object.entries(kinds).map(([name, [title, , format]]) => name in limits && h('p', muted(title), ' ', format(limits[name]))) },
-  mayChange && { look: 'number', cell: quota => button('Change', () => editQuota(view, quota), 'small', `Change ${nameOf(quota)}`) },
+  mayChange && { style: 'number', cell: quota => button('Change', () => editQuota(view, quota), 'small', `Change ${nameOf(quota)}`) },
 ], page.items), pager(view, page));
 
-export const editQuota = (view, quota) => ask(view, {
+export const editQuota = (view, quota) => actionDialog(view, {
   title: quota ? `Quota of ${nameOf(quota)}` : 'Add a quota',
   verb: 'Save',
-  look: 'large',
+  style: 'large',
   content: [
     !quota && row(Object.entries(types).map(([type, title]) => field(title, input(type)))),
     h('small', quota ? 'Empty a field to remove its limit.' : 'Name a user, a client ID, both, or an IP address. * sets the default for all without a quota of their own.'),

@@ -29,17 +29,17 @@ export const contentOf = (topic, record) => [
     h('div.payload-head', h('h3', 'Headers'), record.headerCount > record.headers.length
       && muted(`${record.headers.length} of ${count(record.headerCount, 'header')}`)),
     table('Headers', [
-      { title: 'Name', look: 'third', cell: header => h('code', header.name) },
-      { title: 'Value', look: 'grow', cell: header => preview(header.value, 'none', 2000) },
+      { title: 'Name', style: 'third', cell: header => h('code', header.name) },
+      { title: 'Value', style: 'grow', cell: header => preview(header.value, 'none', 2000) },
     ], record.headers)),
 ];
 
-/** A dialog for what load() gives, which the address names by a parameter while it is open. */
+/** A dialog for the result of load(). While it is open, a URL parameter identifies it. */
 export async function showByAddress(view, parameter, value, title, load, render) {
   const content = h('div.stack', h('p.loading', 'Loading …'));
   const element = dialog(view, title, content, 'large');
-  view.note({ [parameter]: value });
-  element.addEventListener('close', () => view.note({ [parameter]: null }));
+  view.setQuery({ [parameter]: value });
+  element.addEventListener('close', () => view.setQuery({ [parameter]: null }));
   replace(content, await load().then(loaded => render(loaded, element), failure => notice('error', failure.message)));
 }
 

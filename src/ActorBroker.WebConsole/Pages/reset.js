@@ -1,8 +1,8 @@
-// The reset of a group's offsets: first what it would do, then exactly that.
+// Resets a group's offsets: a preview first, and then exactly the previewed offsets.
 import { get, path, send } from './api.js';
 import { h, replace } from './dom.js';
 import { count, fromField, number, numberOrNull } from './format.js';
-import { ask, field, input, row, select } from './forms.js';
+import { actionDialog, field, input, row, select } from './forms.js';
 import { empty, notice, table } from './widgets.js';
 
 const targets = [['beginning', 'The beginning'], ['end', 'The end'], ['time', 'A time'], ['offset', 'An offset'], ['shift', 'A relative shift']];
@@ -15,10 +15,10 @@ const effectOf = ({ from, to }) => from == null ? 'begins there'
 const planView = plan => [
   !plan.steps.length ? empty('Nothing would change.') : table('What the reset would do', [
     { title: 'Partition', cell: step => step.partition },
-    { title: 'Current offset', look: 'number', cell: step => number(step.from) },
-    { title: 'New offset', look: 'number', cell: step => h('span.strong', number(step.to)) },
-    { title: 'New lag', look: 'number wide', cell: step => number(step.end - step.to) },
-    { title: 'The group', look: 'whole', cell: effectOf },
+    { title: 'Current offset', style: 'number', cell: step => number(step.from) },
+    { title: 'New offset', style: 'number', cell: step => h('span.strong', number(step.to)) },
+    { title: 'New lag', style: 'number wide', cell: step => number(step.end - step.to) },
+    { title: 'The group', style: 'whole', cell: effectOf },
   ], plan.steps),
   plan.offline.length > 0 && notice('warning', `Skipped partitions without a leader: ${plan.offline.join(', ')}.`),
   plan.members > 0 && notice('warning', `The group has ${count(plan.members, 'member')}. Offsets can be reset only when it has none: stop its consumers first.`),
@@ -40,10 +40,10 @@ export async function resetOffsets(view, group) {
   const amount = field('Number', input('number', { type: 'number' }));
   let plan = null, edits = 0;
 
-  const { form, submit } = ask(view, {
+  const { form, submit } = actionDialog(view, {
     title: 'Reset offsets',
     verb: 'Preview',
-    look: 'large',
+    style: 'large',
     content: [
       row(
         topic,
@@ -59,13 +59,13 @@ export async function resetOffsets(view, group) {
       }
 
       const before = edits;
-      const wish = { to: values.to, time: fromField(values.time), number: numberOrNull(values.number), partition: numberOrNull(values.partition) };
-      const planned = await send('POST', `${route}/plan`, wish);
+      const request = { to: values.to, time: fromField(values.time), number: numberOrNull(values.number), partition: numberOrNull(values.partition) };
+      const planned = await send('POST', `${route}/plan`, request);
       if (before === edits) show(planned);
     },
   });
 
-  /** A plan holds only for the fields as they were. */
+  /** A plan is valid only until a field changes. */
   function show(planned) {
     plan = planned?.steps.length && !planned.members ? planned : null;
     replace(shown, planned && planView(planned));

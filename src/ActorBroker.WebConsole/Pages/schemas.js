@@ -3,7 +3,7 @@ import { get, href, path, send } from './api.js';
 import { diff } from './diff.js';
 import { h, replace, update } from './dom.js';
 import { none } from './format.js';
-import { area, ask, field, input, row, select } from './forms.js';
+import { area, actionDialog, field, input, row, select } from './forms.js';
 import { indented, pretty } from './payload.js';
 import { badge, button, card, empty, facts, filterField, heading, listed, live, notice, pager, table, topicLink } from './widgets.js';
 
@@ -28,11 +28,11 @@ export const schemasPage = view => [
 export const subjectList = (view, query) => live(view, () => get('schemas', query, view.signal), page => card(null, !page.total
   ? empty(query.filter || query.id ? 'No matching subjects.' : 'No schemas yet.', 'Serializers register them as TOPIC-key and TOPIC-value.')
   : table('Subjects', [
-    { title: 'Subject', look: 'half', cell: each => subjectLink(each.subject, query.id && each.version) },
-    { title: 'Topic', look: 'wide', cell: each => each.topic ? topicLink(each.topic) : none },
+    { title: 'Subject', style: 'half', cell: each => subjectLink(each.subject, query.id && each.version) },
+    { title: 'Topic', style: 'wide', cell: each => each.topic ? topicLink(each.topic) : none },
     { title: 'Format', cell: each => badge(typeNames[each.schemaType]) },
-    { title: 'Version', look: 'number', cell: each => each.version },
-    { title: 'Schema ID', look: 'number wide', cell: each => each.id },
+    { title: 'Version', style: 'number', cell: each => each.version },
+    { title: 'Schema ID', style: 'number wide', cell: each => each.id },
   ], page.items), pager(view, page)), everyMs);
 
 export function subjectPage(view, subject) {
@@ -65,10 +65,10 @@ export function subjectPage(view, subject) {
 function propose(view, subject, { schema, mayRegister = true } = {}) {
   const verdict = h('div', { 'aria-live': 'polite' });
   let accepted = null;
-  const { form, submit } = ask(view, {
+  const { form, submit } = actionDialog(view, {
     title: subject ? `New version of ${subject}` : 'Register a schema',
     verb: 'Check compatibility',
-    look: 'large',
+    style: 'large',
     content: [
       !subject && row(field('Subject', input('name', { required: true, placeholder: 'orders-value' })), field('Format', select('type', Object.entries(typeNames)))),
       field('Schema', area('text', { rows: 18, required: true, value: schema && textOf(schema) })),

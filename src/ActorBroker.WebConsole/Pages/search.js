@@ -1,9 +1,9 @@
-// The records of a topic. The node searches; this shows what it finds while it does.
+// The records of a topic. The node searches, and results are shown as they arrive.
 import { href, lines, path } from './api.js';
 import { h, replace, update } from './dom.js';
 import { downloadRecords } from './download.js';
 import { count, fromField, moment, number, numberOrNull, size, toField } from './format.js';
-import { ask, check, field, input, select, valuesOf } from './forms.js';
+import { actionDialog, check, field, input, select, valuesOf } from './forms.js';
 import { preview } from './payload.js';
 import { showRecord } from './record.js';
 import { bar, button, empty, muted, notice, table } from './widgets.js';
@@ -29,11 +29,11 @@ const queryOf = ({ text, key, header, since, until, partition, offset, order, wh
 export function recordsTab(view, topic) {
   if (!topic.may('read')) return empty('You may not read the records of this topic.');
   const results = new Results(view, topic);
-  const follow = check('Follow', { checked: view.query.follow !== 'off', onchange: event => view.note({ follow: event.target.checked ? null : 'off' }) });
+  const follow = check('Follow', { checked: view.query.follow !== 'off', onchange: event => view.setQuery({ follow: event.target.checked ? null : 'off' }) });
   const onsubmit = event => {
     event.preventDefault();
     const values = valuesOf(event.target);
-    view.note({ ...values, since: fromField(values.since), until: fromField(values.until), order: values.order === 'newest' ? null : values.order });
+    view.setQuery({ ...values, since: fromField(values.since), until: fromField(values.until), order: values.order === 'newest' ? null : values.order });
     results.search(queryOf(view.query));
   };
 
@@ -71,7 +71,7 @@ function searchForm(query, topic, onsubmit) {
         field('Value decoder', select('valueDecoder', decoders, query.valueDecoder, { onchange })))));
 }
 
-/** What one search and its continuations have found, and what has come since. */
+/** The results of one search and its continuations, plus newer records while following. */
 class Results {
   status = h('div.status');
   element = h('div.results');
@@ -132,7 +132,7 @@ class Results {
     if (this.#ends && this.#query.order === 'newest' && this.#query.offset == null) this.#timer = setTimeout(() => this.#follow(), followMs);
   }
 
-  /** Rows do not move away under somebody who is about to choose one. */
+  /** Following pauses while the user points at a row, so that it does not move away. */
   #isHeld = () => this.#view.query.follow === 'off' || document.hidden || this.#view.query.record || this.element.matches(':has(tbody:hover, a:focus-visible)');
 
   async #follow() {
@@ -153,7 +153,7 @@ class Results {
     this.#followLater();
   }
 
-  /** Where more has come than is shown, the list begins anew: it never has a gap. */
+  /** If more records have arrived than one request returns, the list starts over, so that it never has a gap. */
   #add(found, end) {
     this.#ends = { ...this.#ends, ...end.ends };
     this.#before.records += end.progress.records;
@@ -190,7 +190,7 @@ class Results {
     return [bar('Progress of the search', records, total), muted(`${number(records)} of ${count(total, 'record')}`), button('Stop', stop, 'small')];
   }
 
-  #done = () => h('span', h('span.strong', `${number(this.#records.length)} found`), this.#end && muted(` · ${count(this.#before.records, 'record')} looked at, ${size(this.#before.bytes)}`));
+  #done = () => h('span', h('span.strong', `${number(this.#records.length)} found`), this.#end && muted(` · ${count(this.#before.records, 'record')} scanned, ${size(this.#before.bytes)}`));
 
   #table() {
     const link = ({ partition, offset }) => {
@@ -203,20 +203,20 @@ class Results {
       return h('a', { href: href(path`topics/${this.#topic.name}`, { record }), onclick }, record);
     };
     return h('div.records', table('Records', [
-      { title: 'Partition@offset', look: 'whole', cell: link },
-      { title: 'Time', look: 'whole', cell: record => muted(moment(record.time, true)) },
-      { title: 'Key', look: 'line key', cell: record => preview(record.key, 'none', 100) },
-      { title: 'Value', look: 'line grow', cell: record => preview(record.value, 'tombstone') },
+      { title: 'Partition@offset', style: 'whole', cell: link },
+      { title: 'Time', style: 'whole', cell: record => muted(moment(record.time, true)) },
+      { title: 'Key', style: 'line key', cell: record => preview(record.key, 'none', 100) },
+      { title: 'Value', style: 'line grow', cell: record => preview(record.value, 'tombstone') },
     ], this.#records));
   }
 }
 
-/** Copies all that fits the search, a share of the node's work after the other, until it is done or the dialog is closed. */
+/** Copies all matching records in a series of bounded requests, until it is done or the dialog is closed. */
 function copy(view, topic) {
   const progress = h('div.status');
   const closed = new AbortController();
   const signal = AbortSignal.any([closed.signal, view.signal]);
-  const { element } = ask(view, {
+  const { element } = actionDialog(view, {
     title: 'Copy records to another topic',
     verb: 'Copy',
     content: [
@@ -227,13 +227,13 @@ function copy(view, topic) {
     async act({ target }) {
       const wanted = queryOf(view.query);
 
-      // Backward, the offset of a search is its last one.
+      // In a newest-first search, the offset is the last one to include.
       const to = wanted.order === 'newest' && wanted.offset != null ? Object.fromEntries(Array.from({ length: topic.partitions }, (_, i) => [i, wanted.offset + 1])) : null;
       let query = { ...wanted, to, offset: to ? null : wanted.offset, limit: 100_000 }, copied = 0, offline = [];
       while (query) {
-        const asked = query;
+        const current = query;
         query = null;
-        for await (const line of lines(path`topics/${topic.name}/copy/${target}`, asked, signal)) {
+        for await (const line of lines(path`topics/${topic.name}/copy/${target}`, current, signal)) {
           const { records, total, found } = line.progress ?? line.end.progress;
           replace(progress, bar('Progress of the copy', records, total), muted(`${number(copied + found)} copied`));
           if (line.end) [query, copied, offline] = [line.end.next, copied + found, [...offline, ...line.end.offline]];

@@ -1,8 +1,8 @@
-// A topic's settings: its own first, then the most used ones.
+// A topic's settings: its overrides first, then the most used ones.
 import { get, path, send } from './api.js';
 import { h } from './dom.js';
 import { duration, none, size } from './format.js';
-import { ask, check, field, input } from './forms.js';
+import { actionDialog, check, field, input } from './forms.js';
 import { badge, button, filterField, live, muted, table } from './widgets.js';
 
 const common = ['cleanup.policy', 'retention.ms', 'retention.bytes', 'min.insync.replicas', 'max.message.bytes', 'compression.type', 'flush.policy',
@@ -10,7 +10,7 @@ const common = ['cleanup.policy', 'retention.ms', 'retention.bytes', 'min.insync
 const longMax = '9223372036854775807';
 const sources = { topic: 'this topic', node: 'this node', cluster: 'the cluster', 'node-file': 'node’s file', 'built-in': 'built in', unknown: 'unknown' };
 
-/** What a number of milliseconds or bytes comes to. */
+/** A number of milliseconds or bytes in readable units. */
 function meaningOf({ name, value }) {
   if (name.includes('retention.') && value < 0) return name.startsWith('local.') && value === '-2' ? `as ${name.slice('local.'.length)}` : 'no limit';
   if (!/^\d{4,}$/.test(value) || value.length > 17) return null;
@@ -29,15 +29,15 @@ export function settingsTab(view, topic) {
   return [
     h('div.toolbar', filterField(view, 'Filter settings')),
     live(view, () => get(path`topics/${topic.name}/settings`, {}, view.signal), settings => h('section.card.settings', table('Settings', [
-      { title: 'Setting', look: 'half', cell: setting => [h('code', setting.name), h('small.below', setting.description)] },
+      { title: 'Setting', style: 'half', cell: setting => [h('code', setting.name), h('small.below', setting.description)] },
       { title: 'Value', cell: valueOf },
-      { title: 'Set by', look: 'whole', cell: setting => isOwn(setting) ? badge(sources.topic, 'accent') : muted(sources[setting.source]) },
-      topic.may('alter-configs') && { look: 'number', cell: setting => button('Change', () => change(view, topic, setting), 'small', `Change ${setting.name}`) },
+      { title: 'Set by', style: 'whole', cell: setting => isOwn(setting) ? badge(sources.topic, 'accent') : muted(sources[setting.source]) },
+      topic.may('alter-configs') && { style: 'number', cell: setting => button('Change', () => change(view, topic, setting), 'small', `Change ${setting.name}`) },
     ], settings.filter(isWanted).sort((a, b) => isOwn(b) - isOwn(a) || rankOf(a) - rankOf(b))))),
   ];
 }
 
-const change = (view, topic, setting) => ask(view, {
+const change = (view, topic, setting) => actionDialog(view, {
   title: `Change ${setting.name}`,
   verb: 'Save',
   content: [

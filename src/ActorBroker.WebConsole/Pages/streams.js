@@ -6,10 +6,10 @@ import { badge, card, empty, facts, heading, known, live, pager, table } from '.
 
 const stateOf = stream => stream.members ? badge(count(stream.members, 'member'), 'ok') : badge('not running');
 
-const figures = [
-  { title: 'Reads', look: 'number wide', cell: each => rate(each.readRate) },
-  { title: 'Writes', look: 'number wide', cell: each => rate(each.writeRate) },
-  { title: 'Lag', look: 'number', cell: each => known(each.lag, number) },
+const metricColumns = [
+  { title: 'Reads', style: 'number wide', cell: each => rate(each.readRate) },
+  { title: 'Writes', style: 'number wide', cell: each => rate(each.writeRate) },
+  { title: 'Lag', style: 'number', cell: each => known(each.lag, number) },
 ];
 
 export const streamsPage = view => [
@@ -17,9 +17,9 @@ export const streamsPage = view => [
   live(view, () => get('streams', view.query, view.signal), page => card(null, !page.total
     ? empty('No stream topologies yet.', 'A topology appears when an application runs it with ActorBroker.Streams.')
     : table('Streams', [
-      { title: 'Topology', look: 'grow', cell: stream => h('a', { href: href(path`streams/${stream.name}`) }, stream.name) },
+      { title: 'Topology', style: 'grow', cell: stream => h('a', { href: href(path`streams/${stream.name}`) }, stream.name) },
       { title: 'State', cell: stateOf },
-      ...figures,
+      ...metricColumns,
     ], page.items), pager(view, page))),
 ];
 
@@ -29,10 +29,10 @@ export const streamPage = (view, name) => [
     facts(['State', stateOf(stream)], ['Reads', rate(stream.readRate)], ['Writes', rate(stream.writeRate)], ['Lag', known(stream.lag, number)]),
     card('Topology', parts.length ? graphOf(parts) : empty('No member has reported its topology yet.')),
     members.length > 0 && card('Members', table('Members', [
-      { title: 'Member', look: 'grow', cell: member => shorten(member.name, 200) },
-      { title: 'Stores at', look: 'wide whole', cell: member => shorten(member.address ?? none, 100) },
-      { title: 'Partitions', look: 'number', cell: member => number(member.partitions) },
-      ...figures,
+      { title: 'Member', style: 'grow', cell: member => shorten(member.name, 200) },
+      { title: 'Stores at', style: 'wide whole', cell: member => shorten(member.address ?? none, 100) },
+      { title: 'Partitions', style: 'number', cell: member => number(member.partitions) },
+      ...metricColumns,
     ], members)),
   ]),
 ];

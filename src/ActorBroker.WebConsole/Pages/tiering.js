@@ -19,9 +19,9 @@ export const tieringSummary = ({ tiering }) => tiering && card('Tiered storage',
 export const tieringTab = (view, topic) => live(view, () => get(path`topics/${topic.name}/partitions`, view.query, view.signal), page => !topic.tiering
   ? card(null, empty('Tiered storage is off.', 'Set ', h('code', 'remote.storage.enable=true'), ' to keep older records in the object store.'))
   : card(null, table('Uploads', [
-    { title: 'Partition', look: 'third', cell: ({ place }) => `#${place.number}` },
-    { title: 'On disk', look: 'number wide', cell: each => known(each.bytes, size) },
-    { title: 'In the object store', look: 'number wide', cell: each => known(each.uploads?.remoteBytes, size) },
-    { title: 'Not uploaded', look: 'number', cell: each => known(each.uploads?.pendingBytes, size) },
-    { title: 'Upload lag', look: 'number', cell: each => known(each.uploads?.lagMs, lagText) },
+    { title: 'Partition', style: 'third', cell: ({ place }) => `#${place.number}` },
+    { title: 'On disk', style: 'number wide', cell: each => known(each.bytes, size) },
+    { title: 'In the object store', style: 'number wide', cell: each => known(each.uploads?.remoteBytes, size) },
+    { title: 'Not uploaded', style: 'number', cell: each => known(each.uploads?.pendingBytes, size) },
+    { title: 'Upload lag', style: 'number', cell: each => known(each.uploads?.lagMs, lagText) },
   ], page.items), pager(view, page)));

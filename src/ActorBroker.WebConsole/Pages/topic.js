@@ -2,10 +2,10 @@ import { get, href, path, send } from './api.js';
 import { rateCharts } from './charts.js';
 import { h, update } from './dom.js';
 import { number, rate, size } from './format.js';
-import { ask, field, input } from './forms.js';
+import { actionDialog, field, input } from './forms.js';
 import { groupTable } from './groups.js';
 import { tableTab } from './iceberg.js';
-import { move, replicasOf } from './nodes.js';
+import { reassign, replicasOf } from './nodes.js';
 import { produce } from './produce.js';
 import { subjectList } from './schemas.js';
 import { recordsTab } from './search.js';
@@ -32,23 +32,23 @@ export function topicPage(view, name, tab = 'records') {
   const ofTab = h('div');
   const links = Object.entries(tabs).map(([key, [title]]) => [title, path`topics/${name}/${key}`, key === tab]);
 
-  // What the tabs know of the topic; they are made when it has come for the first time.
+  // The topic as the tabs see it. They are created after the first load.
   const topic = { name };
-  const summary = live(view, () => get(path`topics/${name}`, {}, view.signal), told => {
-    Object.assign(topic, told.topic, { bytes: told.topic.bytes, tiering: told.tiering, may: right => told.may.includes(right) });
+  const summary = live(view, () => get(path`topics/${name}`, {}, view.signal), data => {
+    Object.assign(topic, data.topic, { bytes: data.topic.bytes, tiering: data.tiering, may: operation => data.may.includes(operation) });
     update(actions, actionsOf(view, topic));
-    update(ofTab, tabs[tab][2]?.(told));
+    update(ofTab, tabs[tab][2]?.(data));
     if (!below.hasChildNodes()) below.append(tabBar('Topic', links), ofTab, h('div.stack', tabs[tab][1](view, topic)));
     return facts(
       ['Partitions', number(topic.partitions)],
       ['Replicas', topic.replicas],
       ['Cleanup', topic.cleanupPolicy || 'none'],
-      ['Records', recordsOf(told.topic)],
+      ['Records', recordsOf(data.topic)],
       ['On disk', known(topic.bytes, size)],
-      ['In', known(told.topic.rates?.recordsIn, rate)],
-      ['Out', known(told.topic.rates?.recordsOut, rate)],
-      told.tiering && ['Upload lag', uploadLagOf(told.tiering)],
-      ['State', healthOf(topic) ?? (told.tiering?.problems.length ? badge('online') : badge('healthy', 'ok'))]);
+      ['In', known(data.topic.rates?.recordsIn, rate)],
+      ['Out', known(data.topic.rates?.recordsOut, rate)],
+      data.tiering && ['Upload lag', uploadLagOf(data.tiering)],
+      ['State', healthOf(topic) ?? (data.tiering?.problems.length ? badge('online') : badge('healthy', 'ok'))]);
   });
   return [heading(view, name, { crumb: ['Topics', 'topics'], actions }), summary, below];
 }
@@ -60,16 +60,16 @@ const actionsOf = (view, topic) => [
 ];
 
 function partitionsTab(view, topic) {
-  const mayMove = view.session.may.includes('alter');
+  const mayReassign = view.session.may.includes('alter');
   return live(view, () => get(path`topics/${topic.name}/partitions`, view.query, view.signal), page => [
     card(null, table('Partitions', [
       { title: 'Partition', cell: ({ place }) => h('a', { href: href(path`topics/${topic.name}`, { partition: place.number }) }, `#${place.number}`) },
-      { title: 'Replicas', look: 'grow', cell: ({ place }) => replicasOf(place) },
-      { title: 'Epoch', look: 'number wide', cell: each => each.epoch },
-      { title: 'First offset', look: 'number wide', cell: each => known(each.start, number) },
-      { title: 'End', look: 'number', cell: each => known(each.end, number) },
-      { title: 'On disk', look: 'number wide', cell: each => known(each.bytes, size) },
-      mayMove && { cell: ({ place }) => button('Reassign', () => move(view, topic.name, place), 'small', `Reassign partition ${place.number}`) },
+      { title: 'Replicas', style: 'grow', cell: ({ place }) => replicasOf(place) },
+      { title: 'Epoch', style: 'number wide', cell: each => each.epoch },
+      { title: 'First offset', style: 'number wide', cell: each => known(each.start, number) },
+      { title: 'End', style: 'number', cell: each => known(each.end, number) },
+      { title: 'On disk', style: 'number wide', cell: each => known(each.bytes, size) },
+      mayReassign && { cell: ({ place }) => button('Reassign', () => reassign(view, topic.name, place), 'small', `Reassign partition ${place.number}`) },
     ], page.items), pager(view, page)),
     topic.may('alter') && h('div', button('Add partitions', () => addPartitions(view, topic))),
   ]);
@@ -81,7 +81,7 @@ function groupsTab(view, topic) {
     pager(view, page)));
 }
 
-const addPartitions = (view, topic) => ask(view, {
+const addPartitions = (view, topic) => actionDialog(view, {
   title: 'Add partitions',
   verb: 'Add',
   content: field('Total partitions', input('total', { type: 'number', required: true, min: topic.partitions + 1, value: topic.partitions + 1 }),
@@ -92,7 +92,7 @@ const addPartitions = (view, topic) => ask(view, {
   },
 });
 
-const remove = (view, topic) => ask(view, {
+const remove = (view, topic) => actionDialog(view, {
   title: `Delete ${topic.name}`,
   verb: 'Delete permanently',
   isDangerous: true,

@@ -1,7 +1,7 @@
 import { get, href, path, send } from './api.js';
 import { h } from './dom.js';
 import { number, numberOrNull, rate, size } from './format.js';
-import { area, ask, check, field, input, pairs, row } from './forms.js';
+import { area, actionDialog, check, field, input, pairs, row } from './forms.js';
 import { badge, button, card, empty, filterField, heading, known, live, muted, pager, table, topicLink } from './widgets.js';
 
 export function topicsPage(view) {
@@ -26,17 +26,17 @@ const nothing = view => view.query.filter
   : empty('No topics yet.', 'Create one here, or let a producer write to it.');
 
 const list = (view, page) => table('Topics', [
-  { title: 'Topic', sort: 'name', look: 'grow', cell: topic => [topicLink(topic.name), ' ', healthOf(topic)] },
-  { title: 'Partitions', sort: 'partitions', look: 'number wide', cell: topic => number(topic.partitions) },
-  { title: 'Replicas', look: 'number wide', cell: topic => topic.replicas },
-  { title: 'Cleanup', look: 'whole wide', cell: topic => muted(topic.cleanupPolicy || 'none') },
-  { title: 'Records', look: 'number', cell: recordsOf },
-  { title: 'On disk', sort: 'size', look: 'number', cell: topic => known(topic.bytes, size) },
-  { title: 'In', sort: 'in', look: 'number wide', cell: topic => known(topic.rates?.recordsIn, rate) },
-  { title: 'Out', sort: 'out', look: 'number wide', cell: topic => known(topic.rates?.recordsOut, rate) },
+  { title: 'Topic', sort: 'name', style: 'grow', cell: topic => [topicLink(topic.name), ' ', healthOf(topic)] },
+  { title: 'Partitions', sort: 'partitions', style: 'number wide', cell: topic => number(topic.partitions) },
+  { title: 'Replicas', style: 'number wide', cell: topic => topic.replicas },
+  { title: 'Cleanup', style: 'whole wide', cell: topic => muted(topic.cleanupPolicy || 'none') },
+  { title: 'Records', style: 'number', cell: recordsOf },
+  { title: 'On disk', sort: 'size', style: 'number', cell: topic => known(topic.bytes, size) },
+  { title: 'In', sort: 'in', style: 'number wide', cell: topic => known(topic.rates?.recordsIn, rate) },
+  { title: 'Out', sort: 'out', style: 'number wide', cell: topic => known(topic.rates?.recordsOut, rate) },
 ], page.items, { by: view.query.sort ?? 'name', change: sort => view.change({ sort, skip: null }) });
 
-const create = view => ask(view, {
+const create = view => actionDialog(view, {
   title: 'Create a topic',
   verb: 'Create',
   content: [

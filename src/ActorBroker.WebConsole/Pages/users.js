@@ -1,18 +1,18 @@
 import { get, href, path, send } from './api.js';
 import { h } from './dom.js';
-import { ask, field, input } from './forms.js';
+import { actionDialog, field, input } from './forms.js';
 import { badge, button, card, empty, muted, pager, table } from './widgets.js';
 
 export const userList = (view, page, mayChange) => card(null, !page.total ? empty(view.query.filter ? 'No matching users.' : 'No users yet.') : table('Users', [
-  { title: 'User', look: 'grow', cell: user => [
+  { title: 'User', style: 'grow', cell: user => [
     h('a', { href: href('security/acls', { filter: `User:${user.name}` }), title: 'Its ACLs' }, user.name), ' ', user.isSuperUser && badge('super-user', 'accent')] },
-  { title: 'Mechanisms', look: 'wide whole', cell: user => muted(user.mechanisms.join(', ') || 'defined in the node’s settings') },
+  { title: 'Mechanisms', style: 'wide whole', cell: user => muted(user.mechanisms.join(', ') || 'defined in the node’s settings') },
   mayChange && { cell: ({ name, mechanisms }) => mechanisms.length > 0 && h('div.actions',
     button('Password', () => setPassword(view, name), 'small', `Password of ${name}`),
     button('Delete', () => remove(view, name), 'small risky', `Delete ${name}`)) },
 ], page.items), pager(view, page));
 
-export const setPassword = (view, existing) => ask(view, {
+export const setPassword = (view, existing) => actionDialog(view, {
   title: existing ? `Change the password of ${existing}` : 'Create a user',
   verb: existing ? 'Save' : 'Create',
   content: [
@@ -30,7 +30,7 @@ export const setPassword = (view, existing) => ask(view, {
   },
 });
 
-const remove = (view, name) => ask(view, {
+const remove = (view, name) => actionDialog(view, {
   title: `Delete ${name}`,
   verb: 'Delete permanently',
   isDangerous: true,

@@ -1,4 +1,4 @@
-// The history of the cluster: what has happened, each with its cause.
+// The cluster's event history, with the cause of each event.
 import { get, href } from './api.js';
 import { h, update } from './dom.js';
 import { clock, day, fromField, shorten, toField } from './format.js';
@@ -34,9 +34,9 @@ export function whyPage(view) {
       field('Until', input('until', { type: 'datetime-local', step: 1, value: toField(query.until) })),
       check('Internal groups and topics', { name: 'internal', checked: !!query.internal }),
       h('button', { hidden: true }, 'Filter')),
-    live(view, () => get('events', { ...query, internal: String(withInternal()) }, view.signal), told => {
-      if (kinds.length <= 2) update(kinds, [...select('kind', [['', 'All kinds'], ...told.kinds.map(kind => [kind, wordsOf(kind)])], query.kind).options]);
-      return told.events.length ? days(view, told) : card(null, empty('No matching events.', 'Elections, rebalances, reassignments and rejected requests appear here.'));
+    live(view, () => get('events', { ...query, internal: String(withInternal()) }, view.signal), data => {
+      if (kinds.length <= 2) update(kinds, [...select('kind', [['', 'All kinds'], ...data.kinds.map(kind => [kind, wordsOf(kind)])], query.kind).options]);
+      return data.events.length ? days(view, data) : card(null, empty('No matching events.', 'Elections, rebalances, reassignments and rejected requests appear here.'));
     }, 3000),
   ];
 }

@@ -1,4 +1,4 @@
-// What all pages are made of.
+// The components that all pages share.
 import { href, path } from './api.js';
 import { h, update } from './dom.js';
 import { number, shorten } from './format.js';
@@ -19,7 +19,7 @@ export function heading(view, title, { crumb, about, actions } = {}) {
 
 export const card = (title, ...content) => h('section.card', title && h('h2', title), content);
 export const badge = (text, tone) => h('span.badge', { class: tone }, text);
-export const button = (text, onclick, look, label) => h('button', { type: 'button', onclick, class: look, 'aria-label': label }, text);
+export const button = (text, onclick, style, label) => h('button', { type: 'button', onclick, class: style, 'aria-label': label }, text);
 export const empty = (title, ...more) => h('div.empty', h('p.strong', title), more.length > 0 && h('p', more));
 export const notice = (tone, ...content) => h('div.notice', { class: tone, role: tone === 'error' ? 'alert' : null }, icon(tone), h('div', content));
 export const muted = (...content) => h('span.muted', content);
@@ -39,7 +39,7 @@ export const lagOf = ({ lag, isStale }) => [
 export const tabBar = (label, links) => h('nav.tabs', { 'aria-label': label },
   links.map(([title, page, isCurrent]) => h('a', { href: href(page), 'aria-current': isCurrent && 'page' }, title)));
 
-/** Figures side by side: [name, value], or nothing. */
+/** Labelled values side by side. Each is [name, value], or falsy to omit it. */
 export const facts = (...pairs) => h('dl.facts', pairs.filter(Boolean).map(([name, value]) => h('div', h('dt', name), h('dd', value))));
 
 export const bar = (label, value, max, tone) => h('progress', { value, max: max || 1, 'aria-label': label, class: tone });
@@ -51,30 +51,30 @@ function openRow(event) {
 }
 
 /**
- * columns: { title, cell(row), look, sort }. Looks: number (to the right), wide (left out on a phone), grow (takes the rest of the width).
+ * columns: { title, cell(row), style, sort }. Styles: number (right-aligned), wide (hidden on a phone), grow (takes the remaining width).
  * sorting: { by, change(name) }, where columns have a sort.
  */
 export function table(label, columns, rows, sorting) {
   columns = columns.filter(Boolean);
-  const head = ({ title, look, sort }) => h('th',
-    { scope: 'col', class: look, 'aria-sort': sort && sort === sorting.by && (sort === 'name' ? 'ascending' : 'descending') },
+  const head = ({ title, style, sort }) => h('th',
+    { scope: 'col', class: style, 'aria-sort': sort && sort === sorting.by && (sort === 'name' ? 'ascending' : 'descending') },
     sort ? button(title, () => sorting.change(sort), 'sort') : title || h('span.unseen', 'Actions'));
   return h('div.table', { role: 'group', 'aria-label': label, tabindex: 0 }, h('table',
     h('thead', h('tr', columns.map(head))),
-    h('tbody', rows.map(row => h('tr', { onclick: openRow }, columns.map(column => h('td', { class: column.look }, column.cell(row))))))));
+    h('tbody', rows.map(row => h('tr', { onclick: openRow }, columns.map(column => h('td', { class: column.style }, column.cell(row))))))));
 }
 
-/** Below a part of a list: where it is in the whole, and the way to the others. */
+/** The current range of a paged list, with buttons for the previous and next page. */
 export function pager(view, page) {
   if (page.skip === 0 && page.total <= page.items.length) return null;
-  const step = (text, skip, isThere) => h('button', { type: 'button', disabled: !isThere, onclick: () => view.change({ skip: skip || null }) }, text);
+  const step = (text, skip, isEnabled) => h('button', { type: 'button', disabled: !isEnabled, onclick: () => view.change({ skip: skip || null }) }, text);
   return h('div.pager',
     muted(`${number(Math.min(page.skip + 1, page.total))} to ${number(page.skip + page.items.length)} of ${number(page.total)}`),
     step('Previous', Math.max(0, page.skip - pageSize), page.skip > 0),
     step('Next', page.skip + pageSize, page.skip + page.items.length < page.total));
 }
 
-/** A field that narrows a list while one types. The key / leads to it. */
+/** A field that filters a list while typing. The / key focuses it. */
 export function filterField(view, label) {
   let timer;
   const oninput = event => {
@@ -84,9 +84,9 @@ export function filterField(view, label) {
   return h('input.filter', { type: 'search', value: view.query.filter, placeholder: label, 'aria-label': label, 'data-find': true, oninput });
 }
 
-/** Shows what load() gives, again and again while the page is looked at, and at once when its address changes or something was done. */
+/** Renders the result of load(). Refreshes periodically while the page is visible, and at once after a URL change or an action. */
 export function live(view, load, render, everyMs = 2000) {
-  const trouble = h('div');
+  const errorBox = h('div');
   const content = h('div.stack', h('p.loading', 'Loading …'));
   let timer, round = 0, hasContent = false;
 
@@ -96,12 +96,12 @@ export function live(view, load, render, everyMs = 2000) {
     const [data, failure] = await load().then(data => [data], failure => [null, failure]);
     if (own !== round || view.signal.aborted) return;
 
-    // What was shown stays while the node is away, and goes when it says that there is no such thing, or not for this user.
+    // The last data stays while the node is unreachable. It is cleared if the resource is gone or the user lacks permission.
     const isFinal = [400, 403, 404].includes(failure?.status);
     if (!failure) update(content, render(data));
     else if (isFinal || !hasContent) update(content);
     hasContent = !failure || (hasContent && !isFinal);
-    update(trouble, failure && notice('error', failure.message, hasContent && ' The data shown may be stale.'));
+    update(errorBox, failure && notice('error', failure.message, hasContent && ' The data shown may be stale.'));
     if (failure?.status !== 403) timer = setTimeout(() => document.hidden || refresh(), everyMs);
   }
 
@@ -109,10 +109,10 @@ export function live(view, load, render, everyMs = 2000) {
   document.addEventListener('visibilitychange', () => document.hidden || refresh(), { signal: view.signal });
   view.signal.addEventListener('abort', () => clearTimeout(timer));
   refresh();
-  return h('div.stack', trouble, content);
+  return h('div.stack', errorBox, content);
 }
 
-/** Says that something is done, also to those who listen to the page. */
+/** Shows a confirmation, which screen readers announce too. */
 export function toast(text) {
   const note = h('div.toast', icon('ok'), text);
   document.querySelector('.toasts').replaceChildren(note);

@@ -93,7 +93,7 @@ internal sealed partial class FieldFilter
             };
         }
 
-        /// <summary>The double has the range, and the decimal tells 64-bit IDs apart.</summary>
+        /// <summary>The double provides the range, and the decimal distinguishes 64-bit IDs.</summary>
         private static (double, decimal)? NumberOf(string text) =>
             double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var rough) && double.IsFinite(rough)
                 ? (rough, decimal.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var exact) ? exact : 0)

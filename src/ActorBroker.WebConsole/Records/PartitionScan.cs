@@ -4,8 +4,8 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.WebConsole.Records;
 
-/// <summary>What the partitions of one search share: what is looked for, and what it has cost so far.</summary>
-/// <remarks>One thread at a time.</remarks>
+/// <summary>The state that the partitions of one search share: its filter, and its cost so far.</summary>
+/// <remarks>Not thread-safe.</remarks>
 internal sealed class SearchWork(SearchQuery query, RecordFilter filter)
 {
     public RecordFilter Filter => filter;
@@ -16,27 +16,27 @@ internal sealed class SearchWork(SearchQuery query, RecordFilter filter)
 
     public long Records { get; set; }
 
-    /// <summary>Read, and once more what had to be unpacked.</summary>
+    /// <summary>The bytes read, plus the bytes decompressed.</summary>
     public long Bytes { get; set; }
 
-    /// <summary>For copies of records that are found and wait for their turn. Those for which there is none are read again then.</summary>
+    /// <summary>The remaining memory for copies of matches that are not returned yet. Matches without a copy are read again later.</summary>
     public long RoomBytes { get; set; } = 16 * ByteSizes.MiB;
 }
 
-/// <param name="Copy">Null: there was no room.</param>
-/// <param name="RoomBytes">That the copy takes.</param>
+/// <param name="Copy">Null if the memory budget was used up.</param>
+/// <param name="RoomBytes">The size of the copy.</param>
 internal readonly record struct Found(long Offset, long TimestampMs, StoredRecord? Copy, int RoomBytes);
 
-/// <summary>The search of one partition, a window of offsets at a time. Logs are read forward only: backward, each window lies before the last.</summary>
-/// <remarks>One thread at a time.</remarks>
-/// <param name="from">The first offset that is wanted.</param>
-/// <param name="to">Behind the last one.</param>
+/// <summary>Searches one partition, one window of offsets at a time. Logs can be read only forward, so in a backward search each window precedes the last.</summary>
+/// <remarks>Not thread-safe.</remarks>
+/// <param name="from">The first offset to search.</param>
+/// <param name="to">The end offset, exclusive.</param>
 internal sealed class PartitionScan(BrokerAdmin admin, TopicPartition partition, long from, long to, SearchWork work)
 {
     private const int ReadBytesMin = 32 * ByteSizes.KiB;
     private const int ReadBytesMax = ByteSizes.MiB;
 
-    /// <summary>Of a window: enough that the batches at its edges, which are read twice, do not count.</summary>
+    /// <summary>Large enough that rereading the batches at a window's edges is negligible.</summary>
     private const int WindowBytes = 8 * ByteSizes.MiB;
 
     private const int HeaderRoomBytes = 100;
@@ -45,25 +45,25 @@ internal sealed class PartitionScan(BrokerAdmin admin, TopicPartition partition,
     private long _windowRecords = 64;
     private int _readBytes = ReadBytesMin;
 
-    /// <summary>Of the record at which it has stopped looking; at first the best that there can be.</summary>
+    /// <summary>The timestamp at which scanning stopped; initially the most optimistic value.</summary>
     private long _edgeMs = work.IsBackward ? long.MaxValue : long.MinValue;
 
     public int Partition => partition.Partition;
 
-    /// <summary>The offsets from here ...</summary>
+    /// <summary>The start of the range that is not scanned yet.</summary>
     public long From { get; private set; } = from;
 
-    /// <summary>... to here are not looked at yet.</summary>
+    /// <summary>The end of that range, exclusive.</summary>
     public long To { get; private set; } = to;
 
     public bool HasFound => _found.Count > 0;
 
     public bool IsDone => !HasFound && From >= To;
 
-    /// <summary>The lowest goes first: by the time of the record that it has to offer, or may find next.</summary>
+    /// <summary>The merge priority, lowest first: the timestamp of the next match, or an estimate of it.</summary>
     public long Rank => (HasFound ? _found.Peek().TimestampMs : _edgeMs) is var time && work.IsBackward ? ~time : time;
 
-    /// <summary>What a later search has to look at, so that it finds all that was not taken from this one.</summary>
+    /// <summary>The range that a continuation must scan to find every match that was not taken from this scan.</summary>
     public (long From, long To) Rest => !HasFound ? (From, To) : work.IsBackward ? (From, _found.Peek().Offset + 1) : (_found.Peek().Offset, To);
 
     public Found Take()
@@ -73,7 +73,7 @@ internal sealed class PartitionScan(BrokerAdmin admin, TopicPartition partition,
         return found;
     }
 
-    /// <summary>Looks at more, when all that was found is taken.</summary>
+    /// <summary>Scans further. Call it once all matches are taken.</summary>
     public async Task StepAsync(CancellationToken ct)
     {
         try
@@ -83,7 +83,7 @@ internal sealed class PartitionScan(BrokerAdmin admin, TopicPartition partition,
         }
         catch (OffsetOutOfRangeException)
         {
-            // Retention was faster, or the topic was made anew.
+            // Retention deleted the records, or the topic was recreated.
             while (HasFound) Take();
             var start = (await admin.OffsetsAsync([partition], OffsetSpec.Earliest, ct: ct))[partition].Offset.Value;
             From = start > From ? Math.Min(start, To) : To;
@@ -106,7 +106,7 @@ internal sealed class PartitionScan(BrokerAdmin admin, TopicPartition partition,
         {
             if (work.Bytes - bytesBefore > 4 * WindowBytes && To - start > 1)
             {
-                // Records are much larger here than they were: the newest come first, in a smaller window.
+                // The records are much larger here: retry with a smaller window, so that the newest come first.
                 while (HasFound) Take();
                 _windowRecords = Math.Max(1, Math.Min(at - start, To - start) / 4);
                 return;
@@ -123,7 +123,7 @@ internal sealed class PartitionScan(BrokerAdmin admin, TopicPartition partition,
         (To, _found) = (looked, new Queue<Found>(_found.Reverse()));
     }
 
-    /// <returns>Where to go on; and whether more was found than a search can want, of which the oldest are forgotten.</returns>
+    /// <returns>The next offset, and whether the oldest matches were dropped because there were more than the limit.</returns>
     private (long Next, bool HasDropped) Look(BatchSlice slice, long start, long end)
     {
         var (hasDropped, bytesBefore) = (false, work.Bytes);
@@ -136,16 +136,16 @@ internal sealed class PartitionScan(BrokerAdmin admin, TopicPartition partition,
                 _edgeMs = work.IsBackward ? Math.Min(_edgeMs, batch.MaxTimestamp) : batch.MaxTimestamp;
                 if (work.Filter.MayBeIn(batch) && LookInto(batch, end, ref hasDropped) is { } stop) return (stop, hasDropped);
 
-                // Small batches may unpack to very much.
+                // Small batches can decompress to a huge size.
                 if (work.Bytes - bytesBefore > WindowBytes) return (Math.Min(batch.NextOffset.Value, end), hasDropped);
             }
         }
 
-        // Where nothing comes, an open transaction stands in the way.
+        // If nothing was returned, an open transaction blocks the read.
         return (slice.Next.Value > start ? Math.Min(slice.Next.Value, end) : end, hasDropped);
     }
 
-    /// <returns>The offset at which it has found enough for now; null: it has seen all.</returns>
+    /// <returns>The offset at which the limit was reached, or null if the whole batch was scanned.</returns>
     private long? LookInto(BatchView batch, long end, ref bool hasDropped)
     {
         var isPacked = batch.Codec != CompressionCodec.None;

@@ -6,9 +6,8 @@ using ActorBroker.WebConsole.Http;
 
 namespace ActorBroker.WebConsole.Records;
 
-/// <summary>Finds records in all partitions of a topic, in the order of their times: the partition that may have the next one is read on, and no other.
-/// It sees what a consumer does that takes committed records only, and ends when it has had its share of the node.</summary>
-/// <remarks>One thread at a time.</remarks>
+/// <summary>Searches all partitions of a topic, merged by timestamp. Only the partition that may have the next match is read. The search has read_committed isolation, and stops at its time and byte limits.</summary>
+/// <remarks>Not thread-safe.</remarks>
 internal sealed class RecordSearch
 {
     private static readonly TimeSpan WorkTimeMax = TimeSpan.FromSeconds(10);
@@ -29,7 +28,7 @@ internal sealed class RecordSearch
 
     public SearchProgress Progress => new(_work.Records, _total, _work.Bytes, _found);
 
-    /// <summary>When <see cref="RunAsync"/> has ended.</summary>
+    /// <summary>The outcome, once <see cref="RunAsync"/> has completed.</summary>
     public SearchEnd End
     {
         get
@@ -44,9 +43,9 @@ internal sealed class RecordSearch
         }
     }
 
-    /// <summary>Finds out which offsets there are to look at. What is written afterwards is not found.</summary>
-    /// <param name="limitMax">Of the query's limit.</param>
-    /// <exception cref="Refusal">The query cannot be used.</exception>
+    /// <summary>Determines the offset ranges to search. Records written later are not found.</summary>
+    /// <param name="limitMax">The maximum for the query's limit.</param>
+    /// <exception cref="Refusal">The query is invalid.</exception>
     public static async Task<RecordSearch> BeginAsync(Call call, TopicImage topic, SearchQuery query, int limitMax)
     {
         var (host, ct) = (call.Services.Host, call.Ct);
@@ -71,7 +70,7 @@ internal sealed class RecordSearch
         return search;
     }
 
-    /// <returns>The records as they are found; and null now and then, when there is more to say about <see cref="Progress"/>.</returns>
+    /// <returns>The matches as they are found, and periodically null, when <see cref="Progress"/> should be reported.</returns>
     public async IAsyncEnumerable<StoredRecord?> RunAsync([EnumeratorCancellation] CancellationToken ct)
     {
         var began = _clock.GetTimestamp();
@@ -90,7 +89,7 @@ internal sealed class RecordSearch
             }
             else if (isLate || _work.Bytes >= _query.WorkBytes)
             {
-                continue;    // what the others have found is still handed out
+                continue;    // the other partitions' buffered matches are still returned
             }
             else
             {
@@ -130,7 +129,7 @@ internal sealed class RecordSearch
             long? OrEnd(IReadOnlyDictionary<TopicPartition, FoundOffset>? found) => found?[partition].Offset.Value is < 0 ? end : found?[partition].Offset.Value;
         }
 
-        // Times before 1970 mean other things to a broker.
+        // Negative timestamps have special meanings in ListOffsets.
         static OffsetSpec At(DateTimeOffset time) => OffsetSpec.AtTimestamp(time < DateTimeOffset.UnixEpoch ? DateTimeOffset.UnixEpoch : time);
 
         Task<IReadOnlyDictionary<TopicPartition, FoundOffset>> OffsetsAsync(OffsetSpec spec) =>

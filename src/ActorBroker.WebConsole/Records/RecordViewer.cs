@@ -23,12 +23,12 @@ internal enum PayloadFormat
     Uuid,
 }
 
-/// <summary>A key, a value or the value of a header, made readable.</summary>
+/// <summary>A decoded key, value or header value.</summary>
 internal sealed record Payload(
     PayloadFormat Format,
-    [property: Description("Bytes in hexadecimal; what a schema describes as JSON; all else as it is.")] string Text,
-    [property: Description("Of the whole, as it is stored.")] int Bytes,
-    [property: Description("The text is only its beginning.")] bool IsCut)
+    [property: Description("Hexadecimal for bytes, JSON for data with a schema, otherwise the text.")] string Text,
+    [property: Description("The full stored size.")] int Bytes,
+    [property: Description("The text is truncated.")] bool IsCut)
 {
     public int? SchemaId { get; init; }
 
@@ -45,20 +45,20 @@ internal sealed record RecordView(
     int Partition,
     long Offset,
     [property: Description("Milliseconds since 1970.")] long Time,
-    [property: Description("The first of them, where there are many.")] IReadOnlyList<HeaderView> Headers,
+    [property: Description("May be truncated.")] IReadOnlyList<HeaderView> Headers,
     int HeaderCount,
     Payload? Key = null,
-    [property: Description("Missing: a tombstone.")] Payload? Value = null);
+    [property: Description("Absent for a tombstone.")] Payload? Value = null);
 
-/// <summary>Makes records readable for one caller: by their schemas, as JSON, as text, or as bytes. However large a record is, its view is not.</summary>
-/// <remarks>Owner: one request.</remarks>
-/// <param name="bytesMax">Of a key or a value that are shown.</param>
+/// <summary>Decodes records for one caller: by their schemas, or as JSON, text or bytes. A view's size is bounded, however large the record is.</summary>
+/// <remarks>Belongs to one request.</remarks>
+/// <param name="bytesMax">The number of bytes shown of a key or a value.</param>
 internal sealed class RecordViewer(Call call, int bytesMax)
 {
-    /// <summary>For a record among many.</summary>
+    /// <summary>The limit for a record in a list.</summary>
     public const int ListedBytesMax = 2 * ByteSizes.KiB;
 
-    /// <summary>For one by itself.</summary>
+    /// <summary>The limit for a single record.</summary>
     public const int WholeBytesMax = 256 * ByteSizes.KiB;
 
     public const int ExportedBytesMax = 8 * ByteSizes.MiB;

@@ -8,7 +8,7 @@ internal enum SearchOrder
     Oldest,
 }
 
-/// <summary>Which records are wanted: those that fit all that is given.</summary>
+/// <summary>A record search. A record must match all given conditions.</summary>
 internal sealed record SearchQuery
 {
     public const long WorkBytesMax = 2L * ByteSizes.GiB;
@@ -29,50 +29,50 @@ internal sealed record SearchQuery
     [Description("Return up to 8 MiB of each key and value, instead of 2 KiB.")]
     public bool IsExport { get; init; }
 
-    [Description("NAME: it has this header. NAME=TEXT: and that is a part of its value.")]
+    [Description("NAME requires the header. NAME=TEXT also requires its value to contain the text.")]
     public string? Header { get; init; }
 
-    [Description("Not older. The search of each partition begins at its first record of that time.")]
+    [Description("Inclusive. The search of each partition begins at its first record of that time.")]
     public DateTimeOffset? Since { get; init; }
 
-    [Description("Older. The search of each partition ends before its first record of that time.")]
+    [Description("Exclusive. The search of each partition ends before its first record of that time.")]
     public DateTimeOffset? Until { get; init; }
 
     public int? Partition { get; init; }
 
-    [Description("The first one that is looked at in each partition, in the order of the search.")]
+    [Description("The first offset to scan in each partition, in the order of the search.")]
     public long? Offset { get; init; }
 
     public SearchOrder Order { get; init; }
 
-    [Description("At most so many records.")]
+    [Description("The maximum number of records.")]
     public int Limit { get; init; } = 50;
 
-    [Description("It ends when it has read about so much, or after ten seconds. 2 GiB at most, and where it is not given.")]
+    [Description("The search stops after about this many bytes, or ten seconds. The default and maximum is 2 GiB.")]
     public long WorkBytes { get; init; } = WorkBytesMax;
 
-    [Description("By partition: the first offset that is wanted. With the `ends` of a search before, only what has come since is found.")]
+    [Description("By partition: the start offset. Pass the `ends` of an earlier search to find only newer records.")]
     public IReadOnlyDictionary<int, long>? From { get; init; }
 
-    [Description("By partition: the first offset that is not wanted any more.")]
+    [Description("By partition: the end offset, exclusive.")]
     public IReadOnlyDictionary<int, long>? To { get; init; }
 }
 
-/// <param name="Records">Have been looked at.</param>
-/// <param name="Total">Offsets that there are to look at.</param>
-/// <param name="Bytes">Have been read.</param>
+/// <param name="Records">The number of offsets scanned.</param>
+/// <param name="Total">The number of offsets to scan.</param>
+/// <param name="Bytes">The number of bytes read.</param>
 internal sealed record SearchProgress(long Records, long Total, long Bytes, int Found);
 
 /// <summary>Why a search has ended.</summary>
 internal enum SearchStop
 {
-    /// <summary>All is looked at.</summary>
+    /// <summary>The whole range was scanned.</summary>
     End,
 
-    /// <summary>As many are found as were wanted.</summary>
+    /// <summary>The limit on matches was reached.</summary>
     Limit,
 
-    /// <summary>It has had its share of the node.</summary>
+    /// <summary>The time or byte limit was reached.</summary>
     Work,
 }
 
@@ -80,5 +80,5 @@ internal sealed record SearchEnd(
     SearchStop Stop,
     SearchProgress Progress,
     [property: Description("The query that continues from here; missing at the end.")] SearchQuery? Next,
-    [property: Description("By partition: the offset behind the last record that there was to look at.")] IReadOnlyDictionary<int, long> Ends,
+    [property: Description("By partition: the end offset when the search began.")] IReadOnlyDictionary<int, long> Ends,
     [property: Description("Partitions without a leader, which are left out.")] IReadOnlyList<int> Offline);

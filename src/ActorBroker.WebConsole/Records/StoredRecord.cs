@@ -4,13 +4,13 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.WebConsole.Records;
 
-/// <summary>A copy of a record of a log.</summary>
+/// <summary>A copy of a stored record.</summary>
 internal sealed record StoredRecord(int Partition, long Offset, long TimestampMs, byte[]? Key, byte[]? Value, IReadOnlyList<RecordHeader> Headers)
 {
     public static StoredRecord Of(int partition, in Record record) =>
         new(partition, record.Offset.Value, record.Timestamp, record.Key.ToArray(), record.Value.ToArray(), record.Headers.ToList());
 
-    /// <returns>Null: there is none at that offset, or not any more, or its transaction is not committed.</returns>
+    /// <returns>Null if there is no committed record at that offset.</returns>
     public static async Task<StoredRecord?> ReadAsync(BrokerAdmin admin, TopicPartition partition, long offset, CancellationToken ct)
     {
         try
@@ -24,7 +24,7 @@ internal sealed record StoredRecord(int Partition, long Offset, long TimestampMs
         }
     }
 
-    /// <summary>The same again, with its time, for another topic.</summary>
+    /// <summary>The same record, with its timestamp, for another topic.</summary>
     public ProducerRecord<byte[], byte[]> To(string topic) => new(topic, Key, Value)
     {
         Headers = Headers,

@@ -79,7 +79,7 @@ internal sealed class TextFinder
         }
     }
 
-    /// <summary>In pieces that overlap by the length of what is looked for.</summary>
+    /// <summary>Searches in chunks that overlap by the length of the pattern.</summary>
     private bool Has(ReadOnlySpan<byte> bytes, byte[] wanted)
     {
         while (true)

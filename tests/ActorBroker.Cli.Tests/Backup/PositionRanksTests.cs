@@ -27,7 +27,7 @@ public sealed class PositionRanksTests
         Assert.Equal(expected, offsets.Select(offset => ranks[offset]));
     }
 
-    /// <summary>Also where the damage is behind the batch that has the position, or in a file that was written to the cluster before it was damaged.</summary>
+    /// <summary>Also if the damage is after the batch with the offset, or in a file that was restored before it was damaged.</summary>
     [Fact]
     public async Task No_position_is_taken_from_a_file_whose_checksum_is_wrong()
     {

@@ -53,7 +53,7 @@ public sealed class RestoredBatchTests
         Assert.True(records.Current.Value.IsNull);
     }
 
-    /// <summary>What a broker checks before it appends.</summary>
+    /// <summary>Validates the batch as a broker does before it appends.</summary>
     private static BatchView Taken(BatchLease restored)
     {
         Assert.Equal(BatchError.None, BatchCheck.Check(restored.Bytes.Span, int.MaxValue, out var batch));

@@ -10,7 +10,7 @@ namespace ActorBroker.Cli.Tests.Commands;
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class BackupInterruptedTests : IAsyncLifetime
 {
-    /// <summary>Each has almost 1 MB: together more than is read or written at a time.</summary>
+    /// <summary>Each batch is large, so that together they exceed one read or write.</summary>
     private const int Batches = 12;
     private CopyBed _bed = null!;
 
@@ -163,7 +163,7 @@ public sealed class BackupInterruptedTests : IAsyncLifetime
         await _bed.AssertSameAsync("large");
     }
 
-    /// <summary>The first request is served, and the others are not, or their answers are lost.</summary>
+    /// <summary>Serves the first request, and drops the later ones or their responses.</summary>
     private static IDisposable HoldSecond(BrokerNode node, ApiKey kind, bool isAnswerLost, out Testing.Fault second)
     {
         // A backup first fetches the delayed records.

@@ -7,7 +7,7 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Cli.Tests.Commands;
 
-/// <summary>Backups where there are logins, rights and an audit log.</summary>
+/// <summary>Backups of a cluster with authentication, ACLs and an audit log.</summary>
 public sealed class BackupOfClosedTests : IAsyncLifetime, IDisposable
 {
     private const string Password = "a long password";

@@ -43,7 +43,7 @@ public sealed class BackupOfCompactedTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task The_copy_from_before_is_there_until_the_new_one_is_complete()
     {
-        Has(end: 5, StoredFiles.Batch(1, ["stays"]));    // and nothing comes behind it
+        Has(end: 5, StoredFiles.Batch(1, ["stays"]));    // no records follow, although the end offset is higher
 
         var second = await CliRun.OnClockAsync(
             new HeldTimeouts(TimeSpan.FromSeconds(1)),

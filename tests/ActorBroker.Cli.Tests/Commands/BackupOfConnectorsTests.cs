@@ -3,7 +3,7 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Cli.Tests.Commands;
 
-/// <summary>Nodes act on what connectors and the schema registry keep in topics, and guard these by their names.</summary>
+/// <summary>Nodes act on the topics of connectors and the schema registry, and protect them by name.</summary>
 public sealed class BackupOfConnectorsTests : IAsyncLifetime
 {
     private const string Descriptions = "__connect.main.descriptions", Positions = "__connect.main.positions.files.1";

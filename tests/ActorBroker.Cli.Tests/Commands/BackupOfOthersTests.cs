@@ -8,7 +8,7 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Cli.Tests.Commands;
 
-/// <summary>Logs with more in them than records of plain producers.</summary>
+/// <summary>Backups of logs with transactions, compaction gaps and the replicas' control records.</summary>
 public sealed class BackupOfOthersTests
 {
     private const long Aborting = 7;
@@ -37,7 +37,7 @@ public sealed class BackupOfOthersTests
         Assert.Equal(["kept", "left", "over", "plain"], (await node.ReadAsync("orders")).Select(record => record.ValueText));
     }
 
-    /// <summary>In 1.0.0, a new leader writes a record of its own, of which clients see an empty batch.</summary>
+    /// <summary>In 1.0.0, a new leader writes a control record, which clients see as an empty batch.</summary>
     [Fact]
     public async Task Records_that_replicas_write_for_themselves_are_not_counted()
     {

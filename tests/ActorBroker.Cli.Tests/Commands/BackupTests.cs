@@ -240,7 +240,7 @@ public sealed class BackupTests : IAsyncLifetime
         Assert.Equal(["1"], await _bed.RestoredValuesAsync("a"));
     }
 
-    /// <summary>A batch's own checksum does not cover its offset, from which positions are counted.</summary>
+    /// <summary>A batch's CRC does not cover its base offset, by which committed offsets are translated.</summary>
     [Fact]
     public async Task A_restore_sets_no_position_by_an_offset_that_is_damaged()
     {

@@ -6,14 +6,14 @@ namespace ActorBroker.Cli.Tests.Commands;
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class BenchSuiteTests(BrokerFixture broker) : IClassFixture<BrokerFixture>
 {
-    private const string Small = "--scale 0.001 --duration 60";   // what ends a run is its size, also on a slow machine
+    private const string Small = "--scale 0.001 --duration 60";    // a run ends by its size, even on a slow machine
 
     [Fact]
     public async Task All_loads_give_a_figure_for_each_broker()
     {
         var lines = (await RunAsync($"bench suite --peer a={broker.Bootstrap} --peer b={broker.Bootstrap} --runs 1 {Small}")).Ok().Lines;
 
-        Assert.Matches("^LOAD +FIGURE +a +b$", lines[0]);
+        Assert.Matches("^LOAD +METRIC +a +b$", lines[0]);
         Assert.Equal(12, lines[1..].Count(line => line[0] != ' '));
         Assert.All(lines[1..], line => Assert.DoesNotContain(" - ", line, StringComparison.Ordinal));
         Assert.Empty(await BenchTopicsAsync());

@@ -8,7 +8,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Cli.Tests.Commands;
 
-/// <summary>Nodes that speak TLS among each other, and believe one authority.</summary>
+/// <summary>Nodes that use TLS among each other, and trust one CA.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class ClosedClusterTests : IAsyncLifetime, IDisposable
 {
@@ -24,7 +24,7 @@ public sealed class ClosedClusterTests : IAsyncLifetime, IDisposable
         _client = made.GetProperty("client").GetString()!;
     }
 
-    /// <summary>One whose certificate has ended stays outside and disturbs nobody. With a new one it comes in by itself.</summary>
+    /// <summary>A node with an expired certificate cannot join, and does not disturb the others. It joins by itself once it has a new one.</summary>
     [Fact]
     public async Task Three_nodes_keep_what_is_written_and_an_old_certificate_is_its_own_nodes_trouble()
     {
@@ -51,7 +51,7 @@ public sealed class ClosedClusterTests : IAsyncLifetime, IDisposable
         (await RunAsync("after\n", "produce", "t")).Ok();
         Assert.Equal(["before", "after"], (await RunAsync("", "consume", "t")).Ok().Lines);
 
-        // Whoever leads that topic: all nodes write to it.
+        // All nodes write to the audit topic, whichever one leads it.
         await Eventually.TrueAsync(async () =>
         {
             var entries = (await RunAsync("", "consume", "__audit")).Ok().Output;
@@ -65,7 +65,7 @@ public sealed class ClosedClusterTests : IAsyncLifetime, IDisposable
         }
     }
 
-    /// <summary>As does one that is killed just then, or a port that a container's host has mapped for a node that is away.</summary>
+    /// <summary>That happens when a peer is killed at that moment, or when a container host maps a port for a node that is down.</summary>
     [Fact]
     public async Task A_node_outlives_another_one_that_hangs_up_in_the_handshake()
     {
@@ -74,7 +74,7 @@ public sealed class ClosedClusterTests : IAsyncLifetime, IDisposable
         other.Start();
         var there = _nodes[0].System.ActorSelection($"akka.ssl.tcp://ActorBroker@{other.LocalEndpoint}/user/broker");
 
-        // It dials again when it has done with the first failure.
+        // The node reconnects once it has handled the first failure.
         for (var call = 0; call < 2; call++)
         {
             await Eventually.TrueAsync(() =>
@@ -90,7 +90,7 @@ public sealed class ClosedClusterTests : IAsyncLifetime, IDisposable
         (await RunAsync("", "topics", "create", "t")).Ok();
     }
 
-    /// <summary>Its nodes remember each other, and name their seeds, by addresses without TLS.</summary>
+    /// <summary>Its stored peer addresses and its seeds are addresses without TLS.</summary>
     [Fact]
     public async Task An_open_cluster_is_closed_by_stopping_all_nodes_once()
     {

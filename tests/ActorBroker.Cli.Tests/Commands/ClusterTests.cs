@@ -91,8 +91,8 @@ public sealed class ClusterTests
 
         var run = (await cluster.RunAsync("topics describe orders")).Ok();
 
-        Assert.Contains("5 offsets in use (and 2 partitions that did not answer)", run.Lines[0], StringComparison.Ordinal);
-        Assert.StartsWith("warning: some leaders do not answer", run.Error, StringComparison.Ordinal);
+        Assert.Contains("5 offsets in use (and 2 partitions that did not respond)", run.Lines[0], StringComparison.Ordinal);
+        Assert.StartsWith("warning: some leaders do not respond", run.Error, StringComparison.Ordinal);
         Assert.Equal(["0", "1", "4", "0", "5", "1", "1", "-"], Words(run.Lines[2]));
         Assert.Equal(["1", "1", "4", "-", "-", "1", "1", "-"], Words(run.Lines[3]));
     }

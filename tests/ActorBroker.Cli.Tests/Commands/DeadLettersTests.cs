@@ -15,7 +15,7 @@ public sealed class DeadLettersTests(BrokerFixture broker) : IClassFixture<Broke
         Assert.Matches(@"shown-dead-letters +4 +0", (await broker.RunAsync("dead-letters", "list")).Ok().Output);
         Assert.Equal(
             [
-                "ID   GIVEN UP              ORIGIN       KEY    ATTEMPTS  REASON",
+                "ID   FAILED AT             ORIGIN       KEY    ATTEMPTS  REASON",
                 @"0@0  2026-01-31T12:00:00Z  orders-1@17  alice         4  no \u001b[2Jstock",
                 "… and more: see --count, --by-reason and --json",
             ],
@@ -49,16 +49,16 @@ public sealed class DeadLettersTests(BrokerFixture broker) : IClassFixture<Broke
         Assert.Contains("replayed at once", (await broker.RunAsync([.. replay, "0@1", "--set-header", "deliver-after=1h"])).FailedWith(2).Error, StringComparison.Ordinal);
         (await broker.RunAsync("mended", [.. replay, "0@1", "--set-value-from", "-", "--set-header", "trace=8"])).Ok();
         Assert.Contains("was replayed before", (await broker.RunAsync([.. replay, "0@0", "0@1"])).FailedWith(1).Error, StringComparison.Ordinal);
-        Assert.Equal("replayed 1 letter of sink-dead-letters to orders\n", (await broker.RunAsync([.. replay, "--reason", "card"])).Ok().Output);
+        Assert.Equal("replayed 1 dead letter of sink-dead-letters to orders\n", (await broker.RunAsync([.. replay, "--reason", "card"])).Ok().Output);
         Assert.Equal(["0@0", "0@2"], await IdsAsync("sink"));
-        Assert.StartsWith("replayed 2 letters", (await broker.RunAsync([.. replay, "--all"])).Ok().Output, StringComparison.Ordinal);
-        Assert.StartsWith("replayed 0 letters", (await broker.RunAsync([.. replay, "--all"])).Ok().Output, StringComparison.Ordinal);
+        Assert.StartsWith("replayed 2 dead letters", (await broker.RunAsync([.. replay, "--all"])).Ok().Output, StringComparison.Ordinal);
+        Assert.StartsWith("replayed 0 dead letters", (await broker.RunAsync([.. replay, "--all"])).Ok().Output, StringComparison.Ordinal);
 
         Assert.Equal(
             ["1 b mended trace=8", "1 d 4 ", "1 a 1 trace=7", "1 c 3 trace=7"], (await broker.RunAsync("consume", "orders", "--format", @"%p %k %v %h\n")).Ok().Lines);
         Assert.Equal(4, (await IdsAsync("sink", "--replayed")).Length);
 
-        // The marks are those of one topic, not of its name.
+        // Replay marks belong to a topic id, not to a topic name.
         (await broker.RunAsync("topics", "delete", "sink-dead-letters")).Ok();
         (await broker.RunAsync("topics", "create", "sink-dead-letters")).Ok();
         await WriteAsync("sink-dead-letters", "e:5\n", "again");

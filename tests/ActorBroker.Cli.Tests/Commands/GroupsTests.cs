@@ -44,7 +44,7 @@ public sealed class GroupsTests(BrokerFixture broker) : IClassFixture<BrokerFixt
         var offsets = (await cluster.RunAsync("groups describe billing --json")).Ok().Json.Single().GetProperty("offsets").EnumerateArray().ToArray();
         Assert.Equal((3, JsonValueKind.Null), (offsets[0].GetProperty("lag").GetInt64(), offsets[1].GetProperty("lag").ValueKind));
 
-        Assert.Contains("orders/1 does not answer: its offset stays as it is", (await cluster.RunAsync("groups reset-offsets billing --to end --execute")).Ok().Error, StringComparison.Ordinal);
+        Assert.Contains("orders/1 does not respond: its offset is unchanged", (await cluster.RunAsync("groups reset-offsets billing --to end --execute")).Ok().Error, StringComparison.Ordinal);
         Assert.Equal((5, 4), (cluster.Committed[("orders", 0)], cluster.Committed[("orders", 1)]));
     }
 

@@ -9,8 +9,7 @@ public sealed class IsolationTests
     private const long Aborting = 7;
     private const long Committing = 8;
 
-    /// <summary>Two transactions beside each other, and one that was aborted before another of the same producer is committed. What is last is
-    /// a marker, which nobody is shown: reading ends all the same.</summary>
+    /// <summary>Two interleaved transactions, and an aborted one followed by a committed one of the same producer. The log ends with a marker, which is not printed, and reading must still end.</summary>
     [Theory]
     [InlineData("uncommitted", "lost kept plain late ")]
     [InlineData("committed", "kept plain late ")]

@@ -20,7 +20,7 @@ public sealed class NoBrokerTests
     public async Task Without_a_broker_the_message_says_where_none_answers_and_what_to_do(string line)
     {
         using var taken = new Socket(SocketType.Stream, ProtocolType.Tcp);
-        taken.Bind(new IPEndPoint(IPAddress.Loopback, 0));   // held, but nobody listens
+        taken.Bind(new IPEndPoint(IPAddress.Loopback, 0));    // bound, but not listening
         var bootstrap = $"127.0.0.1:{((IPEndPoint)taken.LocalEndPoint!).Port}";
 
         var run = (await CliRun.OfAsync([.. line.Split(' '), "--bootstrap", bootstrap])).FailedWith(1);

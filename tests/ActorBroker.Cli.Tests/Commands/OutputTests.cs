@@ -6,7 +6,7 @@ namespace ActorBroker.Cli.Tests.Commands;
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class OutputTests(BrokerFixture broker) : IClassFixture<BrokerFixture>
 {
-    /// <summary>With the program itself, since it is the console's stream that hides that nobody reads (on Windows still).</summary>
+    /// <summary>Runs the real program, because it is the console's stream that hides a broken pipe (and still does on Windows).</summary>
     [Fact]
     public async Task Following_ends_when_nobody_reads_any_more()
     {
@@ -31,7 +31,7 @@ public sealed class OutputTests(BrokerFixture broker) : IClassFixture<BrokerFixt
         }
     }
 
-    /// <summary>With the program itself, as the runtime gives the numbers of closed streams to files of its own.</summary>
+    /// <summary>Runs the real program, because the runtime reuses the descriptors of closed streams.</summary>
     [Theory]
     [InlineData("<&-", "produce")]
     [InlineData("<&- >&- 2>&-", "produce")]

@@ -118,7 +118,7 @@ public sealed class ProduceConsumeTests(BrokerFixture broker) : IClassFixture<Br
 
         (await broker.RunAsync("produce", topic, "--file", file.Name, "--compression", codec, "--acks", acks, "--batch-bytes", "16k")).Ok();
 
-        // With acks 0 nobody says when the last batch is in: following waits for it.
+        // With acks=0, nothing signals that the last batch has arrived, so --follow waits for it.
         var consumed = (await broker.RunAsync("consume", topic, "--follow", "--count", "20000")).Ok();
         Assert.Equal(content, consumed.OutputBytes);
     }
@@ -131,7 +131,7 @@ public sealed class ProduceConsumeTests(BrokerFixture broker) : IClassFixture<Br
 
         var batches = json.Take(json.Count - 1).ToArray();
         Assert.All(batches, batch => Assert.Equal(1, batch.GetProperty("partition").GetInt32()));
-        Assert.Equal(0, batches.Min(batch => batch.GetProperty("baseOffset").GetInt64()));   // lines come as answers are taken, of several batches in any order
+        Assert.Equal(0, batches.Min(batch => batch.GetProperty("baseOffset").GetInt64()));    // the lines of different batches come in any order
         Assert.Equal(3, batches.Sum(batch => batch.GetProperty("count").GetInt32()));
         Assert.Equal(3, json[^1].GetProperty("records").GetInt64());
     }

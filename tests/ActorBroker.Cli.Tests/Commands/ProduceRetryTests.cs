@@ -35,7 +35,7 @@ public sealed class ProduceRetryTests
         await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { Set = [$"broker.kafka.advertised-port={proxy.Port}"] });
         proxy.Forward(node.KafkaPort);
         (await CliRun.OfAsync("topics", "create", "silent", "--bootstrap", node.Bootstrap)).Ok();
-        answersLeft = 6;   // of three connections: versions and metadata, the same, versions and producer id; the first batch is never answered
+        answersLeft = 6;    // two responses on each of three connections; the first batch gets none
 
         var run = (await CliRun.WithInputAsync("a\n", "produce", "silent", "--delivery-timeout", "1", "--bootstrap", proxy.Bootstrap)).FailedWith(1);
 

@@ -3,7 +3,7 @@ using ActorBroker.Cli.Tests.Support;
 
 namespace ActorBroker.Cli.Tests.Commands;
 
-/// <summary>From nothing to a closed node with users of its own: with the commands that a person types.</summary>
+/// <summary>Sets up a secured node and its users with the commands that an operator types.</summary>
 public sealed class SecurityTests : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
@@ -72,7 +72,7 @@ public sealed class SecurityTests : IDisposable
         (await RunAsync(administrator, "", "users", "remove", "User:shop")).Ok();
         Assert.Contains("wrong user or password", (await RunAsync(shop, "", "topics", "list")).FailedWith(1).Error, StringComparison.Ordinal);
 
-        // All of it was taken down, for whoever may read it, and no password.
+        // Everything is in the audit log, without any password.
         var entries = (await RunAsync(administrator, "", "consume", "__audit")).Ok().Output;
         Assert.Matches("\"user\":\"shop\",\"address\":\"127.0.0.1\",[^}]*Topic orders\",\"allowed\":false", entries);
         Assert.Contains("\"action\":\"AlterUserScramCredentials\",\"what\":\"shop: a new password for Sha256\",\"allowed\":true", entries, StringComparison.Ordinal);
@@ -112,7 +112,7 @@ public sealed class SecurityTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    /// <summary>The administrator's file with somebody else in it.</summary>
+    /// <summary>Writes a copy of the administrator's client config with another user's credentials.</summary>
     private string Write(string name, string password, string administrator, string user = "shop")
     {
         var lines = File.ReadLines(administrator).Where(line => !line.StartsWith("sasl.username", StringComparison.Ordinal) && !line.StartsWith("sasl.password", StringComparison.Ordinal));

@@ -42,7 +42,7 @@ public sealed class DoctorTests
 
         static string[] KindsOf(CliRun run) => [.. FindingsOf(run).Select(finding => $"{finding.GetProperty("severity")} {finding.GetProperty("check")}")];
 
-        // How full the disk of this machine is, is not the test's doing.
+        // The test does not control how full this machine's disk is.
         static IEnumerable<JsonElement> FindingsOf(CliRun run) => run.Json.Where(finding => finding.GetProperty("check").GetString() != "disk-nearly-full");
     }
 

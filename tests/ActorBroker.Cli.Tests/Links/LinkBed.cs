@@ -7,7 +7,7 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Cli.Tests.Links;
 
-/// <summary>Two single-node clusters that the tests of a class share, each test with topics of its own.</summary>
+/// <summary>Two single-node clusters that the tests of a class share. Each test uses separate topics.</summary>
 public sealed class LinkBed : IAsyncLifetime
 {
     public BrokerNode SourceNode { get; private set; } = null!;

@@ -1,6 +1,6 @@
 namespace ActorBroker.Cli.Tests.Support;
 
-/// <summary>One node for the tests of a class; each test makes topics of its own.</summary>
+/// <summary>One node for the tests of a class. Each test creates separate topics.</summary>
 public sealed class BrokerFixture : IAsyncLifetime
 {
     private BrokerNode? _node;

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace ActorBroker.Cli.Tests.Support;
 
-/// <summary>The command line as a process of its own, to be killed.</summary>
+/// <summary>The command line as a separate process, which a test can kill.</summary>
 internal sealed class CliProcess : IDisposable
 {
     private readonly Process _process;
@@ -17,14 +17,14 @@ internal sealed class CliProcess : IDisposable
             RedirectStandardError = true,
         };
 
-        // A process that is killed would leave its files for debuggers behind.
+        // A killed process would leave its diagnostics files behind.
         start.Environment["DOTNET_EnableDiagnostics"] = "0";
         _process = Process.Start(start)!;
         (_errors, _output) = (_process.StandardError.ReadToEndAsync(), _process.StandardOutput.ReadToEndAsync());
     }
 
     /// <summary>Ends it at once, as <c>kill -9</c> does.</summary>
-    /// <returns>What it has said; it must not have ended by itself.</returns>
+    /// <returns>Its output. It must not have exited before.</returns>
     public async Task<string> KillAsync()
     {
         var hasEnded = _process.HasExited;

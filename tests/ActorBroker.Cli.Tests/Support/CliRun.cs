@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace ActorBroker.Cli.Tests.Support;
 
-/// <summary>The command line run inside the test, with streams of its own.</summary>
+/// <summary>The result of running the command line in the test's process, with captured streams.</summary>
 internal sealed record CliRun(int ExitCode, byte[] OutputBytes, string Error)
 {
     public string Output => Encoding.UTF8.GetString(OutputBytes);
@@ -31,14 +31,14 @@ internal sealed record CliRun(int ExitCode, byte[] OutputBytes, string Error)
     /// <summary>The generated method would read <see cref="Json"/>, which throws for any other output.</summary>
     public override string ToString() => $"exit code {ExitCode}: {Output}{Error}";
 
-    /// <summary>This run, which must have gone well.</summary>
+    /// <summary>Asserts that the run succeeded.</summary>
     public CliRun Ok()
     {
         Assert.True(ExitCode == 0, $"exit code {ExitCode}: {Error}");
         return this;
     }
 
-    /// <summary>This run, which must have failed with one line on the error stream.</summary>
+    /// <summary>Asserts that the run failed with one line on standard error.</summary>
     public CliRun FailedWith(int exitCode)
     {
         Assert.Equal(exitCode, ExitCode);

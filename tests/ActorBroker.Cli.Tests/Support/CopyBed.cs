@@ -22,7 +22,7 @@ internal sealed class CopyBed : IAsyncDisposable
 
     public BrokerNode Target { get; }
 
-    /// <summary>Of the source.</summary>
+    /// <summary>The source's admin client.</summary>
     public BrokerAdmin Admin { get; }
 
     public BrokerAdmin TargetAdmin { get; }
@@ -51,7 +51,7 @@ internal sealed class CopyBed : IAsyncDisposable
         await new PartitionBatches(Admin, new TopicPartition(topic, partition)).AppendAsync([batch.ToArray()]);
     }
 
-    /// <summary>All there is of a partition, record by record, without offsets.</summary>
+    /// <summary>All records of a partition, without their offsets.</summary>
     public static async Task<string[]> RecordsAsync(BrokerNode node, string topic, int partition = 0) =>
         [.. (await node.ReadAsync(topic, partition)).Select(record => $"{record.TimestampMs} {record.KeyText} {record.ValueText} {string.Join(',', record.Headers.Select(header => header.Name))}")];
 

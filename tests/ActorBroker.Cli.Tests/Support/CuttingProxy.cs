@@ -4,8 +4,7 @@ using System.Net.Sockets;
 
 namespace ActorBroker.Cli.Tests.Support;
 
-/// <summary>Stands between client and broker, and swallows chosen answers together with their connection: the broker has done what
-/// was asked, and the client cannot know.</summary>
+/// <summary>A proxy that drops chosen responses and closes their connection: the broker has executed the request, but the client cannot know.</summary>
 internal sealed class CuttingProxy : IAsyncDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
@@ -14,7 +13,7 @@ internal sealed class CuttingProxy : IAsyncDisposable
     private int _answers;
     private Task _accepting = Task.CompletedTask;
 
-    /// <param name="swallows">Says for the n-th answer, from 1 and over all connections, whether it is lost.</param>
+    /// <param name="swallows">Whether to drop the n-th response, counted from 1 over all connections.</param>
     public CuttingProxy(Func<int, bool> swallows)
     {
         _swallows = swallows;
@@ -73,7 +72,7 @@ internal sealed class CuttingProxy : IAsyncDisposable
         }
         catch (Exception end) when (end is SocketException or ObjectDisposedException)
         {
-            // One side is gone: so is the other, below.
+            // One side has disconnected; both are closed below.
         }
 
         from.Dispose();
@@ -102,7 +101,7 @@ internal sealed class CuttingProxy : IAsyncDisposable
         }
         catch (Exception end) when (end is SocketException or IOException or ObjectDisposedException)
         {
-            // One side is gone: so is the other, below.
+            // One side has disconnected; both are closed below.
         }
 
         broker.Dispose();

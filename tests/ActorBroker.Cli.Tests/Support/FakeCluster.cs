@@ -9,8 +9,7 @@ using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Cli.Tests.Support;
 
-/// <summary>Three nodes as one broker tells of them: 1 is itself and the controller, 3 is down. What a request lets move has moved
-/// when it was asked about twice.</summary>
+/// <summary>A fake broker that describes three nodes: 1 is itself and the controller, and 3 is down. A reassignment completes after it has been polled twice.</summary>
 internal sealed class FakeCluster : IAsyncDisposable
 {
     private const int QuestionsUntilMoved = 2;
@@ -35,22 +34,22 @@ internal sealed class FakeCluster : IAsyncDisposable
     /// <summary>The only replica of each partition.</summary>
     public Dictionary<(string Topic, int Partition), int> Partitions { get; } = [];
 
-    /// <summary>What was asked for with several nodes; it is so at once. −1 is any node.</summary>
+    /// <summary>Requested assignments with several replicas, which take effect at once. −1 is any node.</summary>
     public Dictionary<(string Topic, int Partition), int[]> Replicated { get; } = [];
 
-    /// <summary>A second node that has a partition, and lags.</summary>
+    /// <summary>A second replica that is out of sync.</summary>
     public Dictionary<(string Topic, int Partition), int> Lagging { get; } = [];
 
-    /// <summary>Where partitions go; −1: they wait for a node that could take another replica.</summary>
+    /// <summary>The target of each reassignment; −1 if it waits for a node that could take another replica.</summary>
     public Dictionary<(string Topic, int Partition), int> Moves { get; } = [];
 
-    /// <summary>Partitions that do not tell their offsets.</summary>
+    /// <summary>Partitions whose ListOffsets requests fail.</summary>
     public HashSet<(string Topic, int Partition)> Silent { get; } = [];
 
-    /// <summary>What is given up with a node that is removed.</summary>
+    /// <summary>The data loss that is reported when a node is removed.</summary>
     public string? Loss { get; set; }
 
-    /// <summary>Partitions that stay where somebody has moved them, until that is cancelled.</summary>
+    /// <summary>Manually placed partitions, until that is cancelled.</summary>
     public HashSet<(string Topic, int Partition)> Placed { get; } = [];
 
     public HashSet<int> Draining { get; } = [];
@@ -61,10 +60,10 @@ internal sealed class FakeCluster : IAsyncDisposable
     /// <summary>Further settings of all topics.</summary>
     public List<DescribeConfigsResponse.DescribeConfigsResourceResult> TopicSettings { get; } = [];
 
-    /// <summary>Transactions in them that were aborted.</summary>
+    /// <summary>The aborted transactions in <see cref="Records"/>.</summary>
     public IReadOnlyList<FetchResponse.AbortedTransaction> Aborted { get; set; } = [];
 
-    /// <summary>How far the one group has come.</summary>
+    /// <summary>The committed offsets of the only group.</summary>
     public Dictionary<(string Topic, int Partition), long> Committed { get; } = [];
 
     /// <summary>Instance ids of the group's members.</summary>
@@ -84,18 +83,18 @@ internal sealed class FakeCluster : IAsyncDisposable
     /// <summary>Two of three fetches get the empty response of an exceeded quota.</summary>
     public bool IsThrottling { get; init; }
 
-    /// <summary>What the next request to move or drain is refused with.</summary>
+    /// <summary>The error for requests to reassign, drain or remove.</summary>
     public (ErrorCode Error, string Message)? Refusal { get; set; }
 
-    /// <summary>Nodes that were removed, with whether data may be lost by it.</summary>
+    /// <summary>The removed nodes, and whether data loss was accepted.</summary>
     public Dictionary<int, bool> Removed { get; } = [];
 
-    /// <summary>Moves end without success.</summary>
+    /// <summary>Reassignments end without taking effect.</summary>
     public bool LosesMoves { get; set; }
 
     public bool HasMajority { get; set; } = true;
 
-    /// <summary>The majority is lost just when somebody asks about it.</summary>
+    /// <summary>The majority is lost at the first DescribeQuorum request.</summary>
     public bool LosesMajority { get; set; }
 
     public Task<CliRun> RunAsync(string line) => CliRun.OfAsync([.. line.Split(' '), "--bootstrap", Bootstrap]);
@@ -422,7 +421,7 @@ internal sealed class FakeCluster : IAsyncDisposable
         };
     }
 
-    /// <summary>Node 2 has what partitions had there.</summary>
+    /// <summary>The removed node's partitions are reassigned to node 2.</summary>
     private UnregisterBrokerResponse Remove(UnregisterBrokerRequest request)
     {
         if (Refusal is var (error, message))
@@ -436,7 +435,7 @@ internal sealed class FakeCluster : IAsyncDisposable
         return new UnregisterBrokerResponse { ErrorMessage = Loss };
     }
 
-    /// <summary>Those without a leader get none; all others have theirs.</summary>
+    /// <summary>The election fails on node 3, succeeds on node 1, and is not needed on node 2.</summary>
     private ElectLeadersResponse Elect(ElectLeadersRequest request) => new()
     {
         ReplicaElectionResults = [.. Partitions.Where(partition => request.TopicPartitions?.Any(topic => topic.Topic == partition.Key.Topic) != false).GroupBy(partition => partition.Key.Topic)
@@ -452,7 +451,7 @@ internal sealed class FakeCluster : IAsyncDisposable
             })],
     };
 
-    /// <summary>Moves what shall move, once it was asked about often enough.</summary>
+    /// <summary>Completes the reassignments once they have been polled often enough.</summary>
     private void PassTime()
     {
         if (_questions is null || _questions++ < QuestionsUntilMoved) return;

@@ -5,7 +5,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Cli.Tests.Support;
 
-/// <summary>Clusters as they are told of, for what only computes with that.</summary>
+/// <summary>Builds cluster samples for the tests of pure checks and views.</summary>
 internal static class Loads
 {
     /// <summary>Three nodes on this machine with nothing wrong.</summary>
@@ -18,7 +18,7 @@ internal static class Loads
         [],
         0);
 
-    /// <summary>One of one partition; nodes are digits.</summary>
+    /// <summary>A topic with one partition. Each digit is a node.</summary>
     public static TopicDescription Topic(string name, int leader = 1, string replicas = "123", string? inSync = null) =>
         new(name, Guid.Empty, false, [new(0, new(leader), LeaderEpoch.None, [.. replicas.Select(IdOf)], [.. (inSync ?? replicas).Select(IdOf)])]);
 

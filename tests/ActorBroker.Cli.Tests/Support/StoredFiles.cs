@@ -15,15 +15,15 @@ internal sealed class StoredFiles : IDisposable
 
     public List<string> Told { get; } = [];
 
-    /// <summary>Records of these values, and offsets from one on.</summary>
-    /// <param name="offsets">Of each record, for a batch with gaps; null: one after the other.</param>
+    /// <summary>A batch of these values, with offsets starting at <paramref name="from"/>.</summary>
+    /// <param name="offsets">Each record's offset, for a batch with gaps; null for consecutive ones.</param>
     public static byte[] Batch(long from, string[] values, long[]? offsets = null, CompressionCodec codec = CompressionCodec.None)
     {
         var plain = new BatchWriter { BaseOffset = new Offset(from), Codec = codec };
         foreach (var value in values) plain.Add(1000, (byte[]?)null, Encoding.UTF8.GetBytes(value));
         if (offsets is null) return plain.ToArray();
 
-        // As a compaction leaves it: of a batch without gaps some records are taken over.
+        // Like compaction: copies some of the records of a batch without gaps.
         var all = new BatchWriter { BaseOffset = new Offset(from) };
         for (var offset = from; offset <= offsets[^1]; offset++)
         {
@@ -57,7 +57,7 @@ internal sealed class StoredFiles : IDisposable
         await writer.CompleteAsync();
     }
 
-    /// <summary>What the catalog would know if it had been written before.</summary>
+    /// <summary>Resets the catalog's state to an earlier one.</summary>
     public void ForgetSince(BackedUpPartition then) => Partition = then;
 
     public string FileOf(int number) => Path.Combine(Folder, PartitionInventory.FileName(Partition.Files[number].From));

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace ActorBroker.Cli.Tests.Support;
 
-/// <summary>An output that tells when a text has been written to it.</summary>
+/// <summary>An output stream on which a test can wait for a text.</summary>
 internal sealed class WatchedStream : MemoryStream
 {
     private readonly List<(string Text, TaskCompletionSource Seen)> _watches = [];

@@ -4,7 +4,7 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Cli.Tests.Why;
 
-/// <summary>A consumer of the classic protocol that reads <c>orders</c>, and does only what it is told.</summary>
+/// <summary>A scripted member of the classic protocol that subscribes to <c>orders</c>.</summary>
 internal sealed class ClassicMember(KafkaClient client, string group) : IDisposable
 {
     public string Id { get; private set; } = "";
@@ -22,7 +22,7 @@ internal sealed class ClassicMember(KafkaClient client, string group) : IDisposa
     public static async Task<ClassicMember> ConnectAsync(BrokerNode node, string group, string name, string? instanceId = null, int rebalanceMs = 120_000) =>
         new(await WhyNode.ConnectAsync(node, name), group) { InstanceId = instanceId, RebalanceMs = rebalanceMs };
 
-    /// <summary>Ends when all have joined.</summary>
+    /// <summary>Completes when all members have joined.</summary>
     public async Task JoinAsync(string? reason = null)
     {
         using var subscription = new WireWriter();
@@ -38,12 +38,12 @@ internal sealed class ClassicMember(KafkaClient client, string group) : IDisposa
             ProtocolType = "consumer",
             Protocols = [new() { Name = "range", Metadata = subscription.ToArray() }],
             Reason = reason,
-        }, (short)(Id.Length == 0 && InstanceId is null ? 3 : 8));    // in one step
+        }, (short)(Id.Length == 0 && InstanceId is null ? 3 : 8));    // version 3 joins without the MEMBER_ID_REQUIRED round trip
         Assert.Equal(0, joined.ErrorCode);
         (Id, Generation) = (joined.MemberId, joined.GenerationId);
     }
 
-    /// <summary>As the group's leader.</summary>
+    /// <summary>Sends the assignments, as the group's leader.</summary>
     public async Task AssignAsync(params (ClassicMember Member, int[] Partitions)[] shares)
     {
         var synced = await client.AskAsync<SyncGroupResponse>(new SyncGroupRequest
@@ -73,7 +73,7 @@ internal sealed class ClassicMember(KafkaClient client, string group) : IDisposa
     }
 }
 
-/// <summary>A consumer of the new protocol that does only what it is told.</summary>
+/// <summary>A scripted member of the consumer protocol (KIP-848).</summary>
 internal sealed class NewMember(KafkaClient client, string group, string topic) : IDisposable
 {
     private readonly string _id = Guid.NewGuid().ToString();
@@ -88,7 +88,7 @@ internal sealed class NewMember(KafkaClient client, string group, string topic) 
 
     public static async Task<NewMember> ConnectAsync(BrokerNode node, string group, string name, string topic = "orders") => new(await WhyNode.ConnectAsync(node, name), group, topic);
 
-    /// <summary>Sends heartbeats until it has so many partitions.</summary>
+    /// <summary>Sends heartbeats until it owns this many partitions.</summary>
     public Task AwaitAsync(int partitions) => Eventually.TrueAsync(async () => await HeartbeatAsync(_epoch) == partitions);
 
     /// <returns>How many partitions it has.</returns>

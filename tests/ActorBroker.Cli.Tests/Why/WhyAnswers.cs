@@ -4,14 +4,14 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Cli.Tests.Why;
 
-/// <summary>Asks <c>actorbroker why</c> until it knows.</summary>
+/// <summary>Polls <c>actorbroker why</c> until it shows the expected events.</summary>
 internal static class WhyAnswers
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
 
     /// <summary>Waits for these sentences, in this order; others may be between them.</summary>
-    /// <param name="about">What follows <c>why</c>.</param>
-    /// <param name="sentences">Whole, without time and epoch. <c>#</c> stands for a number, <c>…</c> for anything.</param>
+    /// <param name="about">The arguments after <c>why</c>.</param>
+    /// <param name="sentences">Whole sentences, without time and epoch. <c>#</c> matches a number, and <c>…</c> anything.</param>
     /// <returns>All lines.</returns>
     public static Task<string[]> ExpectAsync(this BrokerNode node, string about, params string[] sentences)
     {

@@ -7,7 +7,7 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Cli.Tests.Why;
 
-/// <summary>Clients are cut off, refused, throttled and fenced, disks fail, and <c>why</c> tells of it; to those who may know.</summary>
+/// <summary><c>why</c> reports disconnects, rejections, throttling, fencing and disk failures, to authorized users only.</summary>
 public sealed class WhyClientTests(WhyNode fixture) : IClassFixture<WhyNode>
 {
     private BrokerNode Node => fixture.Node;

@@ -4,7 +4,7 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Cli.Tests.Why;
 
-/// <summary>Partitions move, nodes are drained, stopped and lost, and <c>why</c> tells of it.</summary>
+/// <summary><c>why</c> reports reassignments, and nodes that are drained, stopped and lost.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class WhyClusterTests : IAsyncLifetime, IDisposable
 {
@@ -48,11 +48,11 @@ public sealed class WhyClusterTests : IAsyncLifetime, IDisposable
             "the cluster finished moving single-0 from node 2 to node 3: node 3 has caught up");
         await First.ExpectAsync("partition single-0", "node 3 took the lead of single-0: …");
 
-        // Again where a busy machine has had an election of its own in between.
+        // Repeats if a busy machine has caused an unplanned election in between.
         await Eventually.TrueAsync(DrainAndReturnAsync, Patience);
         await First.ExpectAsync("node 2", "node 2 is drained: an operator requested it", "node 2 is back in service: an operator requested it");
 
-        // A disk that takes nothing: a copy that comes never has all, and one that is there falls behind.
+        // A disk that fails all writes: a new replica never catches up, and an existing one falls behind.
         _files[2].Broken = "single";
         await WriteAsync("single", 3);
         await _admin.MovePartitionsAsync([new TopicPartition("single", 0)], [new NodeId(2)]);
@@ -115,7 +115,7 @@ public sealed class WhyClusterTests : IAsyncLifetime, IDisposable
         await First.ExpectAsync("topic orders", $"the cluster began moving orders-0 from node {drained} to node #: node {drained} is drained");
     }
 
-    /// <returns>Whether both handovers are told, of this time or of one before.</returns>
+    /// <returns>Whether both leadership transfers are in the history, from this attempt or an earlier one.</returns>
     private async Task<bool> DrainAndReturnAsync()
     {
         await PreferAsync("orders", 2);
@@ -145,7 +145,7 @@ public sealed class WhyClusterTests : IAsyncLifetime, IDisposable
         }
     }
 
-    /// <summary>Until the topic's partition is there, and led by the first of them. It is made if there is none.</summary>
+    /// <summary>Waits until the topic's partition is on these nodes, and led by the first. Creates the topic if necessary.</summary>
     private async Task PlaceAsync(string topic, params int[] nodes)
     {
         NodeId[] replicas = [.. nodes.Select(node => new NodeId(node))];
@@ -160,7 +160,7 @@ public sealed class WhyClusterTests : IAsyncLifetime, IDisposable
         await PreferAsync(topic, nodes[0]);
     }
 
-    /// <summary>By itself a leader gives way to the preferred one only after half a minute.</summary>
+    /// <summary>Elects the preferred leader, which would happen automatically only after half a minute.</summary>
     private Task PreferAsync(string topic, int leader) => Eventually.TrueAsync(
         async () =>
         {

@@ -2,7 +2,7 @@ using ActorBroker.Cli.Tests.Support;
 
 namespace ActorBroker.Cli.Tests.Why;
 
-/// <summary>Members of both protocols come, go and fail, and <c>why</c> tells of it.</summary>
+/// <summary><c>why</c> reports members of both protocols that join, leave and fail.</summary>
 public sealed class WhyGroupTests(WhyNode fixture) : IClassFixture<WhyNode>
 {
     private BrokerNode Node => fixture.Node;
@@ -103,7 +103,7 @@ public sealed class WhyGroupTests(WhyNode fixture) : IClassFixture<WhyNode>
         await alice.AwaitAsync(2);
         await bob.HeartbeatAsync(0);
         await alice.AwaitAsync(1);
-        await alice.AwaitAsync(1);    // says that it has given it up
+        await alice.AwaitAsync(1);    // acknowledges the revocation
         await bob.AwaitAsync(1);
         await bob.HeartbeatAsync(-1);
         await alice.AwaitAsync(2);

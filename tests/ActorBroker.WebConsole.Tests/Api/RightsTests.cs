@@ -21,7 +21,7 @@ public sealed class RightsTests(Stage stage)
     private const string Acls = """[{"principal": "walked", "resource": "Topic", "name": "w", "operation": "Read"}]""";
     private const string Quota = """{"entity": {"user": "walked"}, "limits": {"producer_byte_rate": 100000}}""";
 
-    /// <summary>Each route with a request that it can do, and the rights that this is to take: said here a second time, on purpose.</summary>
+    /// <summary>Each route with a valid request and the permissions that it must need. These repeat the route table on purpose.</summary>
     private static readonly (string Route, string Path, string? Body, string Rights)[] Walk =
     [
         ("CreateTopics", "topics/w", "{}", "Create Topic w"),
@@ -65,7 +65,7 @@ public sealed class RightsTests(Stage stage)
         ("DeleteTopics", "topics/w", null, "Delete Topic w"),
     ];
 
-    /// <summary>They need no right, and show only what the caller may see.</summary>
+    /// <summary>Routes that need no permission, and show only what the caller may see.</summary>
     private static readonly string[] Lists =
         ["session", "overview", "health", "topics", "groups", "dead-letters", "streams", "connectors", "events", "links", "schemas"];
 
@@ -217,7 +217,7 @@ public sealed class RightsTests(Stage stage)
         return new(Enum.Parse<ResourceKind>(words[1]), name, IsPrefix: false, $"User:{user}", "*", Enum.Parse<AccessOperation>(words[0]), IsAllowed: true);
     }
 
-    /// <summary>Everything with another resource, and with this one all that does not bring the right along.</summary>
+    /// <summary>ACLs that must not suffice: all operations on another resource, and those on this one that do not imply the required one.</summary>
     private static IEnumerable<AccessRule> WrongFor(AccessRule right) => AccessRule.OperationsOn(right.Resource)
         .Where(other => other != right.Operation && right.Operation switch
         {

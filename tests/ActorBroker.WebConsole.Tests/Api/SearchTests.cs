@@ -131,7 +131,7 @@ public sealed class SearchTests(Stage stage)
 
     private static string ValueOf(int i) => $"Größe value {i} {new string('.', 100)}";
 
-    /// <summary>Record i is in partition i % 3, and a second younger than the one before.</summary>
+    /// <summary>Record i is in partition i % 3, and one second newer than the previous one.</summary>
     private static async Task FillAsync(TestCluster cluster, string topic, CompressionCodec codec)
     {
         await cluster.CreateAsync(topic, partitions: 3);

@@ -10,7 +10,7 @@ namespace ActorBroker.WebConsole.Tests.Browser;
 [Trait(Tier.Name, Tier.Integration)]
 public sealed partial class ClusterPagesTests(Stage stage)
 {
-    /// <summary>One story, as its cluster takes most of the time, and is not whole at its end.</summary>
+    /// <summary>One scenario, because starting the cluster takes most of the time, and it has lost a node at the end.</summary>
     [SkippableFact]
     public async Task A_cluster_at_work_is_watched_steered_and_loses_a_node()
     {
@@ -39,7 +39,7 @@ public sealed partial class ClusterPagesTests(Stage stage)
             Headers = DeadLetter.HeadersFor([], letter.Reason, $"prices-0@{i}", DateTimeOffset.UtcNow, new FormatException(letter.Reason)),
         }));
         await using var tab = await browser.OpenAsync(cluster, "");
-        await tab.SeeAsync("pricing-dead-letters has 3 letters not yet replayed");
+        await tab.SeeAsync("pricing-dead-letters has 3 dead letters not yet replayed");
         await Expect(tab.Page.Locator(".tally .badge")).ToBeVisibleAsync();
         await tab.FollowAsync("Dead letters");
         await tab.SeeAsync("pricing-dead-letters");
@@ -49,12 +49,12 @@ public sealed partial class ClusterPagesTests(Stage stage)
         await tab.InspectAsync("dead-letters");
 
         await tab.FollowAsync("The database is away");
-        await tab.SeeRowsAsync("Letters", "tea", "figs");
+        await tab.SeeRowsAsync("Dead letters", "tea", "figs");
         await tab.PressAsync("Replay these 2");
         await tab.PressAsync("Replay");
-        await tab.SeeAsync("2 letters replayed to prices.");
+        await tab.SeeAsync("2 dead letters replayed to prices.");
         await tab.FollowAsync("All reasons");
-        await tab.SeeRowsAsync("Letters", "1,50");
+        await tab.SeeRowsAsync("Dead letters", "1,50");
         await tab.FollowAsync("0@0");
         await tab.SeeAsync("System.FormatException");
         await Expect(tab.Page.Locator("dialog dd a")).ToHaveAttributeAsync("href", "/console/topics/prices?record=0%400");
@@ -69,7 +69,7 @@ public sealed partial class ClusterPagesTests(Stage stage)
 
     private static async Task WatchAsync(Tab tab, Shop shop)
     {
-        // Pictures need charts with something in them.
+        // Screenshots need charts with data.
         var points = Tab.Screenshots is null ? 1 : 20;
         await shop.SellUntilAsync(() => shop.Cluster.Api.GetAsync("overview"), overview =>
             overview["rates"]!["recordsIn"]!.AsArray().Count(rate => (double?)rate > 0) >= points);
@@ -79,7 +79,7 @@ public sealed partial class ClusterPagesTests(Stage stage)
         await tab.SeeAsync("group billing has no members");
         await Expect(tab.Rows("Worst lags").First).ToContainTextAsync("billing");
         await Expect(tab.Rows("Nodes")).ToContainTextAsync([DiskLeft(), DiskLeft(), DiskLeft()]);
-        await shop.SellUntilAsync(() => tab.Page.Locator(".figure .value").First.TextContentAsync(), rate =>
+        await shop.SellUntilAsync(() => tab.Page.Locator(".metric .value").First.TextContentAsync(), rate =>
             rate is not ("0/s" or "unknown"));
         await tab.InspectAsync("overview");
 
@@ -172,8 +172,8 @@ public sealed partial class ClusterPagesTests(Stage stage)
         await tab.PressAsync("Drain node 2");
         await tab.PressAsync("Drain");
         await Expect(tab.Page.Locator(".node").Nth(1)).ToContainTextAsync(Drained());
-        await tab.PressAsync("Use again node 2");
-        await tab.PressAsync("Use again");
+        await tab.PressAsync("Return to service: node 2");
+        await tab.PressAsync("Return to service");
         await Expect(tab.Page.Locator(".node").Nth(1)).ToContainTextAsync("online");
     }
 

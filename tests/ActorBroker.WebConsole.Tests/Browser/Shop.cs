@@ -8,7 +8,7 @@ using static ActorBroker.WebConsole.Tests.Support.TestCluster;
 
 namespace ActorBroker.WebConsole.Tests.Browser;
 
-/// <summary>Three nodes at work: orders come in, one group keeps up and three are behind, a topology counts, one connector runs and one fails.</summary>
+/// <summary>A workload on three nodes: orders are produced, one group keeps up and three lag, a topology counts, one connector runs and one fails.</summary>
 internal sealed class Shop(TestCluster cluster) : IAsyncDisposable
 {
     private static readonly string[] Customers = ["alice", "bob", "carol", "dave", "erin", "frank", "grace"];
@@ -44,7 +44,7 @@ internal sealed class Shop(TestCluster cluster) : IAsyncDisposable
         await catalog.PutAsync(new("suppliers", "files", new Dictionary<string, string> { ["topic"] = "customers" }));
     }
 
-    /// <summary>Business goes on, in waves, until something is so.</summary>
+    /// <summary>Produces orders at a varying rate until a condition holds.</summary>
     public Task SellUntilAsync<T>(Func<Task<T>> value, Func<T, bool> isWanted) => Eventually.GetAsync(
         async () =>
         {
@@ -54,7 +54,7 @@ internal sealed class Shop(TestCluster cluster) : IAsyncDisposable
         isWanted,
         TimeSpan.FromMinutes(2));
 
-    /// <summary>Consumers and the topology end.</summary>
+    /// <summary>Stops the consumers and the topology.</summary>
     public async Task CloseAsync()
     {
         await _end.CancelAsync();

@@ -39,7 +39,7 @@ public sealed class TopicPagesTests(Stage stage)
         await tab.PressAsync("Search");
         await tab.SeeRowsAsync("Records", "tea");
         await tab.FollowAsync("0@0");
-        await tab.Page.ReloadAsync();    // as a colleague who gets the address
+        await tab.Page.ReloadAsync();    // as when a shared URL is opened
         await tab.SeeAsync("\"id\": 9007199254740993");
         await tab.SeeRowsAsync("Headers", "shop");
         await tab.InspectAsync("record");

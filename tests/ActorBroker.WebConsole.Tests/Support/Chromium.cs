@@ -21,7 +21,7 @@ internal sealed class Chromium(IPlaywright playwright, IBrowser browser) : IAsyn
         }));
     }
 
-    /// <param name="page">Behind <c>/console/</c>.</param>
+    /// <param name="page">The path after <c>/console/</c>.</param>
     public Task<Tab> OpenAsync(TestCluster cluster, string page) => OpenAsync(new Uri($"{cluster.Address}/console/"), page);
 
     public async Task<Tab> OpenAsync(Uri console, string page)
@@ -40,15 +40,15 @@ internal sealed class Chromium(IPlaywright playwright, IBrowser browser) : IAsyn
     }
 }
 
-/// <summary>A person at the console, who finds things by what they are called. Errors of scripts and breaches of the content security policy fail the test at its end.</summary>
+/// <summary>A browser tab that finds elements by their accessible names. Script errors and content security policy violations fail the test on disposal.</summary>
 internal sealed class Tab : IAsyncDisposable
 {
     public static readonly ViewportSize Desktop = new() { Width = 1280, Height = 800 };
 
-    /// <summary>A folder: <see cref="InspectAsync"/> puts pictures there.</summary>
+    /// <summary>The folder for the screenshots of <see cref="InspectAsync"/>, if any.</summary>
     public static readonly string? Screenshots = Environment.GetEnvironmentVariable("ACTORBROKER_SCREENSHOTS");
 
-    /// <summary>By axe, in the page itself: its binding for Playwright opens another page and loads it twice for each look.</summary>
+    /// <summary>Runs axe in the page itself, because its Playwright binding opens another page and loads twice for each check.</summary>
     private const string Violations = """
         async () => (await axe.run({ resultTypes: ['violations'], preload: false })).violations
           .map(({ help, nodes: [first] }) => `${help}: ${first.html} ${first.failureSummary}`)
@@ -63,7 +63,7 @@ internal sealed class Tab : IAsyncDisposable
         page.PageError += (_, error) => _errors.Enqueue(error);
         page.Console += (_, message) =>
         {
-            // Refusals of the node are answers.
+            // The browser logs the node's error responses, which are expected.
             if (message.Type == "error" && !message.Text.StartsWith("Failed to load resource", StringComparison.Ordinal)) _errors.Enqueue(message.Text);
         };
     }
@@ -90,14 +90,14 @@ internal sealed class Tab : IAsyncDisposable
 
     public ILocator Rows(string table) => Front.GetByRole(AriaRole.Group, new() { Name = table, Exact = true }).Locator("tbody tr");
 
-    /// <summary>The table has just so many rows, and each has its text.</summary>
+    /// <summary>Asserts that the table has exactly these rows, each containing its text.</summary>
     public async Task SeeRowsAsync(string table, params string[] rows)
     {
         await Assertions.Expect(Rows(table)).ToHaveCountAsync(rows.Length);
         if (rows.Length > 0) await Assertions.Expect(Rows(table)).ToContainTextAsync(rows);
     }
 
-    /// <summary>What is shown now breaks no rule of accessibility, in light at a desk and in dark on a phone, where it is not wider than the screen.</summary>
+    /// <summary>Checks accessibility and that the page fits the screen's width: in the light theme on a desktop, and in the dark theme on a phone.</summary>
     public async Task InspectAsync(string name)
     {
         if (await Page.EvaluateAsync<bool>("typeof axe === 'undefined'")) await Page.EvaluateAsync(new BundledAxeScriptProvider().GetScript());

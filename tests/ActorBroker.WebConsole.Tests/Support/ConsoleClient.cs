@@ -7,10 +7,10 @@ using System.Text.Json.Nodes;
 
 namespace ActorBroker.WebConsole.Tests.Support;
 
-/// <summary>A script that uses the JSON interface.</summary>
+/// <summary>A client of the console's JSON API.</summary>
 internal sealed class ConsoleClient : IDisposable
 {
-    /// <param name="user">Null: it does not log in.</param>
+    /// <param name="user">Null for no authentication.</param>
     public ConsoleClient(string address, string? user = null, string password = TestCluster.Password)
     {
         Http = new HttpClient(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false }) { BaseAddress = new Uri($"{address}/api/v1/") };
@@ -20,7 +20,7 @@ internal sealed class ConsoleClient : IDisposable
 
     public HttpClient Http { get; }
 
-    /// <param name="body">A text is JSON already.</param>
+    /// <param name="body">A string is sent as it is, as JSON.</param>
     public async Task<(HttpStatusCode Status, string Text)> TryAsync(string method, string route, object? body = null)
     {
         using var request = new HttpRequestMessage(new HttpMethod(method), route)
@@ -31,7 +31,7 @@ internal sealed class ConsoleClient : IDisposable
         return (answer.StatusCode, await answer.Content.ReadAsStringAsync());
     }
 
-    /// <summary>The lines of an answer that has to be a good one.</summary>
+    /// <summary>Asserts that the request succeeds, and returns the lines of the response.</summary>
     public async Task<JsonNode[]> SendAsync(string method, string route, object? body = null)
     {
         var (status, text) = await TryAsync(method, route, body);

@@ -1,6 +1,6 @@
 namespace ActorBroker.WebConsole.Tests.Support;
 
-/// <summary>What all tests share, each made when the first one needs it: an open node, a closed one, and a browser.</summary>
+/// <summary>What all tests share, each created on first use: an unsecured node, a secured one, and a browser.</summary>
 public sealed class Stage : IAsyncLifetime
 {
     public const string Name = "console";

@@ -7,7 +7,7 @@ using Akka.Actor;
 
 namespace ActorBroker.WebConsole.Tests.Support;
 
-/// <summary>Nodes in this process. The first has the HTTP port, and all that the node program runs beside a broker.</summary>
+/// <summary>In-process nodes. The first has the HTTP port and the embedded services of the node program.</summary>
 internal sealed class TestCluster : IAsyncDisposable
 {
     public const string Administrator = "admin";
@@ -21,7 +21,7 @@ internal sealed class TestCluster : IAsyncDisposable
 
     public IReadOnlyList<BrokerNode> Nodes => _nodes;
 
-    /// <summary>Of an application, which may do everything.</summary>
+    /// <summary>A client application's actor system, with every permission.</summary>
     public ActorSystem System { get; private set; } = null!;
 
     public BrokerClient Client => BrokerClient.Get(System);
@@ -32,13 +32,13 @@ internal sealed class TestCluster : IAsyncDisposable
 
     public string Address => $"http://{_health.Address}";
 
-    /// <summary>Without a login.</summary>
+    /// <summary>An unauthenticated API client.</summary>
     public ConsoleClient Api { get; private set; } = null!;
 
-    /// <summary>That connectors reach.</summary>
+    /// <summary>The folder that connectors may access.</summary>
     public string Files => _files.Path;
 
-    /// <param name="isClosed">Clients log in, rights are kept, and there is an audit log.</param>
+    /// <param name="isClosed">Enables authentication, authorization and the audit log.</param>
     public static async Task<TestCluster> StartAsync(int nodes = 1, bool isClosed = false, Objects.IObjectStore? store = null)
     {
         var cluster = new TestCluster();
@@ -72,7 +72,7 @@ internal sealed class TestCluster : IAsyncDisposable
     public static ProducerRecord<byte[], byte[]> Record(string topic, string? key, string? value) =>
         new(topic, key is null ? null : Encoding.UTF8.GetBytes(key), value is null ? null : Encoding.UTF8.GetBytes(value));
 
-    /// <summary>Ends when the console's node knows it.</summary>
+    /// <summary>Creates a topic, and waits until the console's node knows it.</summary>
     public async Task CreateAsync(string topic, int partitions = 1, int replicas = -1)
     {
         await Admin.CreateTopicAsync(new NewTopic(topic, partitions, replicas));
