@@ -12,6 +12,7 @@ internal enum ConnectorAction
     Restart,
 }
 
+[SchemaName("ConnectorOrder")]
 internal sealed record ConnectorOrder(ConnectorAction Action);
 
 internal sealed record ConnectorView(

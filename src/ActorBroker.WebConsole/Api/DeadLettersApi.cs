@@ -9,6 +9,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace ActorBroker.WebConsole.Api;
 
+[SchemaName("LetterView")]
 internal sealed record LetterView(
     [property: Description("PARTITION@OFFSET in its topic.")] string Id,
     [property: Description("With its original headers only.")] RecordView Record,
@@ -20,6 +21,7 @@ internal sealed record LetterView(
     [property: Description("When it became a dead letter.")] DateTimeOffset? Time,
     bool IsReplayed);
 
+[SchemaName("LettersView")]
 internal sealed record LettersView(
     [property: Description("The most frequent reasons among pending dead letters; <id> stands for words with digits.")]
     DeadLetterReason[] Reasons,
@@ -29,8 +31,10 @@ internal sealed record LettersView(
     [property: Description("The group's retry topic; absent if there is no group.")] string? ReplayTopic,
     bool MayReplay);
 
+[SchemaName("ReplayWish")]
 internal sealed record ReplayWish([property: Description("Filter by one of the counted reasons.")] string? Reason = null);
 
+[SchemaName("LetterEdit")]
 internal sealed record LetterEdit(
     [property: Description("Replaces its value.")] GivenBytes? Value = null,
     [property: Description("It is replayed without a value.")] bool IsTombstone = false,

@@ -7,6 +7,7 @@ using Microsoft.AspNetCore.Http;
 namespace ActorBroker.WebConsole.Api;
 
 /// <summary>A key, value or header as the user enters it.</summary>
+[SchemaName("GivenBytes")]
 internal sealed record GivenBytes(
     string Text,
     [property: Description("The text is hexadecimal; otherwise it is stored as UTF-8.")] bool IsHex = false,

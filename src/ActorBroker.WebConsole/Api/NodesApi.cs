@@ -63,6 +63,7 @@ internal sealed record NodeView(
     }
 }
 
+[SchemaName("MoveView")]
 internal sealed record MoveView(
     string Topic,
     int Partition,
@@ -76,8 +77,10 @@ internal sealed record NodesView(NodeView[] Nodes, int MoveCount, [property: Des
 internal sealed record Placement(string Topic, int PartitionCount,
     [property: Description("May be truncated.")] PartitionPlace[] Partitions);
 
+[SchemaName("DrainWish")]
 internal sealed record DrainWish(bool IsDrained);
 
+[SchemaName("MoveWish")]
 internal sealed record MoveWish([property: Description("The preferred leader first.")] int[] Nodes);
 
 /// <summary>Nodes and replica placement.</summary>

@@ -15,6 +15,7 @@ internal enum ResetTarget
     Shift,
 }
 
+[SchemaName("ResetWish")]
 internal sealed record ResetWish(
     ResetTarget To,
     [property: Description("For time: the first record from then on.")] DateTimeOffset? Time = null,

@@ -27,7 +27,7 @@ internal static class OpenApi
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.WebHost.UseKestrelCore();
         builder.Services.AddRoutingCore().ConfigureHttpJsonOptions(json => ApiJson.Configure(json.SerializerOptions))
-            .AddOpenApi(Document, options => options.AddDocumentTransformer(AddHeader).AddSchemaTransformer(MakeNullableOptional));
+            .AddOpenApi(Document, Configure);
         await using var app = builder.Build();
         foreach (var route in routes)
         {
@@ -37,6 +37,13 @@ internal static class OpenApi
         app.UseRouting().UseEndpoints(_ => { });
         var document = await app.Services.GetRequiredKeyedService<IOpenApiDocumentProvider>(Document).GetOpenApiDocumentAsync();
         return JsonNode.Parse(await document.SerializeAsJsonAsync(OpenApiSpecVersion.OpenApi3_1))!.AsObject();
+    }
+
+    private static void Configure(OpenApiOptions options)
+    {
+        options.AddDocumentTransformer(AddHeader).AddSchemaTransformer(MakeNullableOptional);
+        options.CreateSchemaReferenceId = info =>
+            info.Type.GetCustomAttribute<SchemaNameAttribute>()?.Name ?? OpenApiOptions.CreateDefaultSchemaReferenceId(info);
     }
 
     private static void Describe(RouteHandlerBuilder endpoint, Route route)

@@ -13,6 +13,7 @@ internal enum Severity
 }
 
 /// <summary>A fault of the cluster, a node or partitions.</summary>
+[SchemaName("Trouble")]
 internal sealed record Trouble(Severity Severity, string Text,
     [property: Description("The first few affected resources.")] string[] Topics)
 {

@@ -5,6 +5,7 @@ using ActorBroker.WebConsole.Http;
 
 namespace ActorBroker.WebConsole.Api;
 
+[SchemaName("Login")]
 internal sealed record Login(string User, string Password)
 {
     /// <summary>Without the password.</summary>

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using ActorBroker.Cli;
+using ActorBroker.Cli.Bench;
 using ActorBroker.Cli.Tests.Support;
 
 namespace ActorBroker.Node.Tests.Compatibility;
@@ -9,6 +10,8 @@ namespace ActorBroker.Node.Tests.Compatibility;
 /// <summary>The tool's commands, flags and <c>--json</c> fields, as lines of the released surface.</summary>
 internal static class CliSurface
 {
+    private const string FieldName = $"""(?<=\[")\w+(?="\] = )|(?<={nameof(Figure)}\(")\w+|(?<=Write\w+\(")\w+(?="u8)""";
+
     /// <summary>Run in this order against a new node: each command, and its arguments.</summary>
     private static readonly (string Command, string Arguments)[] Session =
     [
@@ -40,7 +43,7 @@ internal static class CliSurface
     /// <summary>The names of all fields, also those that only a benchmark or a cluster in trouble prints.</summary>
     public static IEnumerable<string> FieldNamesInSources(string project) =>
         from file in Directory.EnumerateFiles(project, "*.cs", SearchOption.AllDirectories)
-        from field in Regex.Matches(File.ReadAllText(file), """(?<=\[")\w+(?="\] = )|(?<=Figure\(")\w+|(?<=Write\w+\(")\w+(?="u8)""")
+        from field in Regex.Matches(File.ReadAllText(file), FieldName)
         select $"json-field {field.Value}";
 
     /// <summary>Keys with dots are data: the names of topic settings.</summary>
