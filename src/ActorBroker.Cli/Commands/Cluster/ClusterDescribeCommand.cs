@@ -1,0 +1,158 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using ActorBroker.Cli.Administration;
+using ActorBroker.Cli.Output;
+using ActorBroker.Client;
+using ActorBroker.Messages;
+
+namespace ActorBroker.Cli.Commands.Cluster;
+
+/// <summary><c>cluster describe</c></summary>
+internal static class ClusterDescribeCommand
+{
+    /// <summary>The row limit of each table of partitions.</summary>
+    private const int RowsMax = 20;
+
+    public static Command Create(CliIo io) => new Command("describe", "Show the metadata quorum, unhealthy partitions and reassignments.").Does(io, async context =>
+    {
+        var (state, quorum) = await ReadAsync(context.Admin, context.Cancellation);
+        await state.WarnIfPastAsync(context.Io);
+        if (context.IsJson) context.Json.Write(ToJson(state, quorum));
+        else WriteText(context.Output, state, quorum);
+    });
+
+    /// <summary>DescribeQuorum waits for a leader. If the leader has changed or is gone by then, the state is stale and is read again.</summary>
+    private static async Task<(ClusterState State, MetadataQuorum? Quorum)> ReadAsync(BrokerAdmin admin, CancellationToken ct)
+    {
+        var state = await ClusterState.ReadAsync(admin, ct);
+        if (state.Cluster.Controller == NodeId.None) return (state, null);
+        try
+        {
+            var quorum = await admin.DescribeQuorumAsync(ct: ct).IfServedAsync();
+            return (quorum is null || quorum.Leader == state.Cluster.Controller ? state : await ClusterState.ReadAsync(admin, ct), quorum);
+        }
+        catch (BrokerTimeoutException)
+        {
+            state = await ClusterState.ReadAsync(admin, ct);
+            if (state.Cluster.Controller != NodeId.None) throw;
+            return (state, null);
+        }
+    }
+
+    private static void WriteText(ByteOutput output, ClusterState state, MetadataQuorum? quorum)
+    {
+        var lacking = state.LackingNodes.ToArray();
+        var moving = Moving(state, lacking);
+        var leader = state.Cluster.Controller == NodeId.None ? "no metadata leader" : $"metadata leader {state.Cluster.Controller}";
+        output.WriteLine($"cluster {state.Id ?? "without an id"}: {Words.Count(state.Cluster.Nodes.Length, "node")}, {leader}");
+        output.WriteLine($"{Words.Count(state.Topics.Count, "topic")}, {Words.Count(state.PartitionCount, "partition")}: {state.Offline.Count()} offline, {state.UnderReplicated.Count()} under-replicated, {moving.Length} moving");
+        if (lacking.Length > 0) output.WriteLine($"{Words.Count(lacking.Length, "partition")} cannot reach the replication factor with the available nodes: start another node");
+        if (state.Cluster.Nodes.Length > 1 && state.SingleReplicas.Count() is > 0 and var single) output.WriteLine(SingleReplicas(state, single));
+        if (quorum is not null)
+        {
+            output.WriteLine();
+            output.WriteLine($"metadata log: epoch {quorum.Epoch}, committed before {quorum.HighWatermark}");
+            var members = new TextTable("NODE", "ROLE", "LOG END", "LAG");
+            foreach (var member in quorum.Members)
+            {
+                members.Add(member.Node, member.Node == quorum.Leader ? "leader" : member.IsVoter ? "voter" : "observer", member.LogEnd, LagOf(quorum, member));
+            }
+
+            members.WriteTo(output);
+        }
+
+        var offline = new TextTable("OFFLINE PARTITION", "REPLICAS");
+        foreach (var (topic, partition) in state.Offline.Take(RowsMax)) offline.Add(new Toned($"{topic.Name}-{partition.Number}", Tone.Bad), partition.Replicas);
+        WriteSome(output, offline, state.Offline.Count());
+        if (WhatToDo(state) is { } advice) output.WriteLine(advice);
+        var lagging = new TextTable("UNDER-REPLICATED PARTITION", "LEADER", "REPLICAS", "IN SYNC");
+        foreach (var (topic, partition) in state.UnderReplicated.Take(RowsMax)) lagging.Add(new Toned($"{topic.Name}-{partition.Number}", Tone.Warning), partition.Leader, partition.Replicas, partition.InSync);
+        WriteSome(output, lagging, state.UnderReplicated.Count());
+        var moves = new TextTable("MOVING PARTITION", "FROM", "TO");
+        foreach (var move in moving.Take(RowsMax)) moves.Add(move.Partition, move.From, move.To);
+        WriteSome(output, moves, moving.Length);
+    }
+
+    /// <summary>The reassignments that are running or queued, without those that wait for another node.</summary>
+    private static PartitionMove[] Moving(ClusterState state, (TopicDescription Topic, PartitionDescription Partition)[] lacking)
+    {
+        var waiting = lacking.Select(each => new TopicPartition(each.Topic.Name, each.Partition.Number)).ToHashSet();
+        return [.. state.Moves.Where(move => !waiting.Contains(move.Partition))];
+    }
+
+    private static string SingleReplicas(ClusterState state, int count) =>
+        $"{Words.Count(count, "partition")} with one replica: offline while its node is down"
+        + (state.UsableNodes.Count() < 3 ? "" : "; `actorbroker topics alter TOPIC --replication-factor 3` gives a topic more");
+
+    /// <summary>Advice for a lost quorum or offline partitions, or null if no action is needed.</summary>
+    private static string? WhatToDo(ClusterState state)
+    {
+        if (state.Cluster.Controller == NodeId.None)
+        {
+            return "start the nodes that are down: `actorbroker doctor` names those that do not respond, and their offline partitions";
+        }
+
+        if (state.LostTopics.Count > 0)
+        {
+            return $"{string.Join(", ", state.LostTopics.Select(topic => topic.Key).Take(RowsMax))} may have lost "
+                + "committed records with a node's data: `actorbroker topics elect --accept-loss` continues with the records that are left";
+        }
+
+        var down = state.Cluster.Nodes.Where(node => node.IsFenced).Select(node => node.Id)
+            .Where(node => state.Offline.Any(each => each.Partition.Replicas.Contains(node))).ToArray();
+        if (down.Length > 0)
+        {
+            return $"start {Words.Nodes(down)}; if one does not come back, "
+                + $"`actorbroker cluster decommission {down[0]}` reassigns its replicas, and discards data only with --accept-loss";
+        }
+
+        return state.Offline.Any()
+            ? "their nodes are online: one that has just started has to catch up first, so check again. Only if it "
+                + "persists, and some came back without their data, run `actorbroker topics elect --accept-loss`"
+            : null;
+    }
+
+    private static void WriteSome(ByteOutput output, TextTable table, int rows)
+    {
+        if (rows == 0) return;
+        output.WriteLine();
+        table.WriteTo(output);
+        if (rows > RowsMax) output.WriteLine($"… and {rows - RowsMax} more (--json has all)");
+    }
+
+    private static JsonObject ToJson(ClusterState state, MetadataQuorum? quorum)
+    {
+        var lacking = state.LackingNodes.ToArray();
+        var json = new JsonObject
+        {
+            ["clusterId"] = state.Id,
+            ["controller"] = state.Cluster.Controller.Value,
+            ["brokers"] = state.Cluster.Nodes.ToJson(node => ClusterNodesCommand.ToJson(state, node)),
+            ["topics"] = state.Topics.Count,
+            ["partitions"] = state.PartitionCount,
+            ["offline"] = state.Offline.ToJson(each => new JsonObject { ["topic"] = each.Topic.Name, ["partition"] = each.Partition.Number, ["replicas"] = each.Partition.Replicas.ToJson() }),
+            ["underReplicated"] = state.UnderReplicated.ToJson(each => new JsonObject
+            {
+                ["topic"] = each.Topic.Name,
+                ["partition"] = each.Partition.Number,
+                ["replicas"] = each.Partition.Replicas.ToJson(),
+                ["inSync"] = each.Partition.InSync.ToJson(),
+            }),
+            ["lackingNodes"] = lacking.ToJson(each => new JsonObject { ["topic"] = each.Topic.Name, ["partition"] = each.Partition.Number, ["replicas"] = each.Partition.Replicas.ToJson() }),
+            ["singleReplicas"] = state.SingleReplicas.Count(),
+            ["moves"] = Moving(state, lacking).ToJson(move => new JsonObject { ["topic"] = move.Partition.Topic, ["partition"] = move.Partition.Partition, ["from"] = move.From.ToJson(), ["to"] = move.To.ToJson() }),
+        };
+        if (quorum is null) return json;
+        json["epoch"] = quorum.Epoch.Value;
+        json["highWatermark"] = quorum.HighWatermark.Value;
+        json["voters"] = quorum.Members.Where(member => member.IsVoter).ToJson(member => ToJson(quorum, member));
+        json["observers"] = quorum.Members.Where(member => !member.IsVoter).ToJson(member => ToJson(quorum, member));
+        return json;
+    }
+
+    private static JsonObject ToJson(MetadataQuorum quorum, QuorumMember member) => new() { ["node"] = member.Node.Value, ["logEnd"] = member.LogEnd.Value, ["lag"] = LagOf(quorum, member) };
+
+    /// <summary>How far the member's log end is behind the leader's.</summary>
+    private static long LagOf(MetadataQuorum quorum, QuorumMember member) =>
+        Math.Max(0, (quorum.Members.FirstOrDefault(other => other.IsVoter && other.Node == quorum.Leader)?.LogEnd ?? quorum.HighWatermark).Value - member.LogEnd.Value);
+}

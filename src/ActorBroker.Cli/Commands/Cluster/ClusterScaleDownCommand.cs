@@ -1,0 +1,71 @@
+using System.CommandLine;
+using ActorBroker.Cli.Administration;
+using ActorBroker.Client;
+using ActorBroker.Messages;
+
+namespace ActorBroker.Cli.Commands.Cluster;
+
+/// <summary><c>cluster scale-down FIRST</c></summary>
+internal static class ClusterScaleDownCommand
+{
+    public static Command Create(CliIo io)
+    {
+        var first = new Argument<int>("FIRST") { Description = "Lowest node ID to drain. With IDs from 0, the number of nodes that stay." };
+        var command = new Command("scale-down", "Drain all nodes from an ID upwards, and wait until they hold no replica.") { first };
+        return command.Does(io, async context =>
+        {
+            var state = await ClusterState.ReadAsync(context.Admin, context.Cancellation);
+            NodeId[] leaving = [.. state.Cluster.Nodes.Select(node => node.Id).Where(node => node.Value >= context.Get(first))];
+            RequireRoom(state, leaving);
+            foreach (var node in leaving)
+            {
+                await context.Admin.DrainNodeAsync(node, ct: context.Cancellation);
+            }
+
+            await WaitAsync(context, leaving).OrSay("the nodes are still draining: see `actorbroker cluster describe`");
+            context.Report(
+                leaving.Length == 0 ? $"no node has an ID of {context.Get(first)} or above"
+                    : $"drained {Words.Count(leaving.Length, "node")}, now safe to stop: {string.Join(", ", leaving)}",
+                new() { ["drained"] = leaving.Length });
+        });
+    }
+
+    /// <summary>A drained node keeps the replicas that no other node can take, so stopping it would leave them offline.</summary>
+    private static void RequireRoom(ClusterState state, NodeId[] leaving)
+    {
+        var staying = state.UsableNodes.Except(leaving).Count();
+        if (staying == 0)
+        {
+            throw new CliException("no node in service would stay: name a higher ID. Nothing was drained");
+        }
+
+        foreach (var (topic, partition) in state.Partitions.Where(each => each.Partition.Replicas.Any(leaving.Contains)))
+        {
+            // During a reassignment, the replicas that are being removed are listed too.
+            var replicas = partition.Replicas.Except(state.MoveOf(topic.Name, partition.Number)?.From ?? []).Count();
+            if (replicas > staying)
+            {
+                throw new CliException($"topic '{topic.Name}' has {replicas} replicas, but only {Words.Count(staying, "node")} in service "
+                    + "would stay: keep more nodes, or lower its replication factor. Nothing was drained");
+            }
+        }
+    }
+
+    private static async Task<bool> WaitAsync(CommandContext context, NodeId[] leaving)
+    {
+        var backoff = new Backoff(context.Io.Clock, Timeout.InfiniteTimeSpan);
+        var progress = new Progress(context.Io);
+        while (true)
+        {
+            var state = await ClusterState.ReadAsync(context.Admin, context.Cancellation);
+            var left = state.CountOn(leaving);
+            if (left == 0)
+            {
+                return true;
+            }
+
+            progress.Tell($"{Words.Count(left, "partition")} left to move");
+            await backoff.WaitAsync(context.Cancellation);
+        }
+    }
+}

@@ -1,0 +1,114 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using ActorBroker.Cli.Administration;
+using ActorBroker.Cli.Commands.Records;
+using ActorBroker.Cli.Input;
+using ActorBroker.Cli.Output;
+using ActorBroker.Client;
+using ActorBroker.Log;
+using ActorBroker.Messages;
+
+namespace ActorBroker.Cli.Commands.Groups;
+
+/// <summary><c>groups reset-offsets GROUP</c></summary>
+internal static class GroupsResetCommand
+{
+    /// <param name="From">Null if the group has no committed offset in the partition.</param>
+    private sealed record Step(TopicPartition Partition, long? From, long To);
+
+    public static Command Create(CliIo io)
+    {
+        var name = new Argument<string>("GROUP") { Description = "Name of the group. It must have no members." };
+        var topics = Opt.Many("--topic", "Only this topic; repeatable. Default: all with committed offsets.", "TOPIC");
+        var to = Opt.Text("--to", "Reset to beginning, end or an offset.", "WHERE");
+        var time = Opt.Text("--timestamp", $"Reset to the first record at or after this time. {Times.TimestampHelp}", "TIME");
+        var by = Opt.Number("--by", "Shift by this many offsets; negative to rewind.", "N", -long.MaxValue, long.MaxValue);
+        var execute = Opt.Flag("--execute", "Apply the reset. The default is a dry run.");
+        var share = Opt.Flag("--share", "Create the group as a share group, if it does not exist.");
+        return new Command("reset-offsets", "Reset a group's committed offsets.") { name, topics, to, time, by, execute, share }.Does(io, async context =>
+        {
+            var (group, shift) = (context.Get(name), (long?)context.Get(by));
+            if ((context.Get(to) is null ? 0 : 1) + (context.Get(time) is null ? 0 : 1) + (shift is null ? 0 : 1) != 1)
+            {
+                throw new UsageException("--to, --timestamp and --by are mutually exclusive: give one of them");
+            }
+
+            var start = ConsumeStart.Parse(context.Get(to), null, context.Get(time), context.Io.Clock.GetUtcNow(), to.Name);
+            var described = await DescribeAsync(context, group);
+            var isShare = context.Get(share) || described?.ProtocolType == ShareGroupAdmin.ProtocolType;
+            var committed = !isShare ? await context.Admin.GroupOffsetsAsync(group, ct: context.Cancellation)
+                : (await context.Admin.ShareGroupOffsetsAsync(group, ct: context.Cancellation))
+                    .ToDictionary(each => each.Key, each => new CommittedOffset(each.Value.Start, LeaderEpoch.None, ""));
+            string[] wanted = context.Get(topics) is { Length: > 0 } named ? named : [.. committed.Keys.Select(partition => partition.Topic).Distinct().Order(StringComparer.Ordinal)];
+            if (wanted.Length == 0) throw new CliException($"group '{group}' has committed no offsets: name a topic with --topic");
+            var steps = new List<Step>();
+            foreach (var topic in wanted) steps.AddRange(await PlanAsync(context, topic, start, shift, committed));
+            GroupMember[] members = [.. described?.Members ?? []];
+            if (context.Get(execute) && steps.Count > 0)
+            {
+                if (members.Length > 0) throw new CliException($"group '{group}' has {Words.Count(members.Length, "member")}: stop {(members.Length == 1 ? "it" : "them")} first{Lasting(members)}");
+                var offsets = steps.ToDictionary(step => step.Partition, step => new Offset(step.To));
+                await (isShare
+                    ? context.Admin.AlterShareGroupOffsetsAsync(group, offsets, ct: context.Cancellation)
+                    : context.Admin.AlterGroupOffsetsAsync(group, offsets, ct: context.Cancellation));
+            }
+
+            if (!context.IsJson)
+            {
+                var verb = members.Length == 1 ? "is" : "are";
+                var condition = members.Length > 0 ? $", once its {Words.Count(members.Length, "member")} {verb} stopped" : "";
+                context.Output.WriteLine(context.Get(execute)
+                    ? $"group {group} was reset to:"
+                    : $"group {group} would be reset to these offsets; --execute applies them{condition}:");
+            }
+
+            var table = new TextTable("TOPIC", "PARTITION", "COMMITTED", "NEW");
+            foreach (var step in steps) table.Add(step.Partition.Topic, step.Partition.Partition, step.From, step.To);
+            context.List(table, steps, step => new JsonObject { ["topic"] = step.Partition.Topic, ["partition"] = step.Partition.Partition, ["committed"] = step.From, ["new"] = step.To });
+        });
+    }
+
+    private static async Task<GroupDescription?> DescribeAsync(CommandContext context, string group)
+    {
+        try
+        {
+            return await context.Admin.DescribeGroupAsync(group, ct: context.Cancellation);
+        }
+        catch (GroupException none) when (none.Error == SessionError.GroupNotFound)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Explains that static members block the reset even after they have stopped.</summary>
+    private static string Lasting(GroupMember[] members)
+    {
+        var names = members.Where(member => member.InstanceId.Length > 0).Select(member => member.InstanceId).Order(StringComparer.Ordinal).ToArray();
+        return names.Length == 0 ? "" : $". Static members count until their session times out, also when they are stopped: {string.Join(", ", names)}";
+    }
+
+    /// <summary>Partitions that do not respond are left unchanged.</summary>
+    private static async Task<IEnumerable<Step>> PlanAsync(
+        CommandContext context, string topic, ConsumeStart start, long? shift, IReadOnlyDictionary<TopicPartition, CommittedOffset> committed)
+    {
+        var info = await context.Admin.TopicAsync(topic, context.Cancellation);
+        var ends = await context.Admin.AnsweredOffsetsAsync(topic, [.. info.Led()], OffsetSpec.Latest, context.Cancellation);
+        int[] partitions = [.. ends.Keys.Order()];
+        foreach (var silent in info.Numbers().Except(partitions))
+        {
+            await context.Io.WarnAsync($"{topic}/{silent} does not respond: its offset is unchanged");
+        }
+
+        if (shift is not { } by)
+        {
+            var found = await start.FindAsync(context.Admin, topic, ends, context.Cancellation);
+            return partitions.Select(number => StepTo(number, found[number]));
+        }
+
+        var starts = await context.Admin.OffsetsAsync(topic, partitions, OffsetSpec.Earliest, context.Cancellation);
+        return partitions.Where(number => committed.ContainsKey(new(topic, number)))
+            .Select(number => StepTo(number, Math.Clamp(committed[new(topic, number)].Offset.Value + by, starts[number], ends[number])));
+
+        Step StepTo(int number, long offset) => new(new(topic, number), committed.TryGetValue(new(topic, number), out var before) ? before.Offset.Value : null, offset);
+    }
+}

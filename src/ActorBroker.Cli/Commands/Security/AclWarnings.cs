@@ -1,0 +1,63 @@
+using ActorBroker.Cli.Administration;
+using ActorBroker.Client;
+using ActorBroker.Messages;
+
+namespace ActorBroker.Cli.Commands.Security;
+
+/// <summary>Warns about stored ACLs that do not do what they seem to. Checks that the user is not authorized for are skipped.</summary>
+internal static class AclWarnings
+{
+    /// <summary>Why no request can ever match the ACL, or null.</summary>
+    public static string? WhyUnmatchable(AccessRule acl) => acl.FindProblem()
+        ?? (acl is { Resource: ResourceKind.Topic, Name: not (AccessRule.Everything or "." or "..") } && TopicNameRule.ProblemWith(acl.Name) is { } why
+            ? $"no topic can match '{acl.Name}': {why}. Repeat --topic for several topics; * is a wildcard only at the end"
+            : null);
+
+    /// <param name="areNew">Also look for mistyped user names. A listing does not, since mTLS and OAuth users are never stored.</param>
+    public static async Task WriteAsync(CommandContext context, IReadOnlyList<AccessRule> acls, bool areNew)
+    {
+        var settings = await BrokerSettingsAsync(context).OrNothingAsync() ?? [];
+        if (settings.Any(setting => setting is { Name: "authorizer.class.name", Value: "" }))
+        {
+            await context.Io.WarnAsync("authorization is off, so ACLs are stored but not enforced: set broker.security.authorization = on");
+        }
+
+        var superUsers = settings.FirstOrDefault(setting => setting.Name == "super.users")?.Value?.Split(';') ?? [];
+        foreach (var acl in acls)
+        {
+            var why = acl.Principal.StartsWith(AccessRule.UserPrefix + AccessRule.UserPrefix, StringComparison.Ordinal)
+                ? $"it has the prefix {AccessRule.UserPrefix} twice. Remove it, and add it again with one"
+                : !acl.IsAllowed && superUsers.Contains(acl.Principal) ? $"{acl.Principal} is a super-user"
+                : WhyUnmatchable(acl);
+            if (why is not null)
+            {
+                await context.Io.WarnAsync($"the ACL '{acl}' has no effect: {why}");
+            }
+        }
+
+        if (areNew && await context.Admin.ListUsersAsync(ct: context.Cancellation).OrNothingAsync() is { } users)
+        {
+            var named = acls.Select(acl => acl.Principal).Except(superUsers).Select(Principals.UserOf);
+            foreach (var user in named.Except([.. users.Keys, AccessRule.Everything, "ANONYMOUS"]))
+            {
+                await context.Io.WarnAsync($"there is no SCRAM user {user}: {AdviceFor(user)}");
+            }
+        }
+    }
+
+    private static string AdviceFor(string user) => user switch
+    {
+        _ when user.Contains("CN=", StringComparison.OrdinalIgnoreCase) =>
+            "a certificate's user is its common name, so this ACL has no effect unless broker.security.certificate-user = subject",
+        _ when user.Contains('*', StringComparison.Ordinal) => "a * within a user name is no wildcard. Add one ACL for each user",
+        _ when user != user.Trim() => "the name begins or ends with a space, which counts as part of it",
+        _ => "unless it uses mTLS or OAuth, check the name (actorbroker users list)",
+    };
+
+    private static async Task<ConfigEntry[]> BrokerSettingsAsync(CommandContext context)
+    {
+        var cluster = await context.Admin.DescribeClusterAsync(ct: context.Cancellation);
+        var nodes = await context.Admin.DescribeConfigsAsync([.. cluster.Nodes.Select(node => node.Id)], ct: context.Cancellation);
+        return [.. nodes.Values.SelectMany(settings => settings)];
+    }
+}

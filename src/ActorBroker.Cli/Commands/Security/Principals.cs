@@ -1,0 +1,16 @@
+using ActorBroker.Messages;
+
+namespace ActorBroker.Cli.Commands.Security;
+
+/// <summary>Users on the command line: <c>shop</c>, or in Kafka's spelling <c>User:shop</c>.</summary>
+/// <remarks>Other colons belong to the name, as in <c>system:serviceaccount:shop</c>.</remarks>
+internal static class Principals
+{
+    public static string UserOf(string text) =>
+        text.StartsWith(AccessRule.UserPrefix, StringComparison.OrdinalIgnoreCase) ? text[AccessRule.UserPrefix.Length..] : text;
+
+    public static string Parse(string text) => text.StartsWith("Group:", StringComparison.Ordinal) ? text : AccessRule.UserPrefix + UserOf(text);
+
+    /// <summary>The bare name where that means the same principal, otherwise all of it.</summary>
+    public static string Show(string principal) => Parse(UserOf(principal)) == principal ? UserOf(principal) : principal;
+}

@@ -1,0 +1,27 @@
+using System.CommandLine;
+using ActorBroker.Cli.Input;
+using ActorBroker.Client;
+
+namespace ActorBroker.Cli.Commands.Security;
+
+/// <summary><c>users set USER</c></summary>
+internal static class UsersSetCommand
+{
+    public static Argument<string> User() => new("USER")
+    {
+        Description = "NAME or User:NAME.",
+        CustomParser = parsed => Principals.UserOf(parsed.Tokens[0].Value),
+    };
+
+    public static Command Create(CliIo io)
+    {
+        var user = User();
+        return new Command("set", "Create a user or change its password, typed or from standard input. Open connections stay.") { user }.Does(io, async context =>
+        {
+            var name = context.Get(user);
+            await context.Admin.SetPasswordAsync(name, await PasswordInput.ReadAsync(io, name, context.Cancellation), ct: context.Cancellation);
+            context.Report(
+                $"password set for user {name}; to grant permissions: actorbroker acls allow {name} …", new() { ["user"] = name });
+        });
+    }
+}

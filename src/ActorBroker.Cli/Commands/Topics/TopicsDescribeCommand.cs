@@ -1,0 +1,87 @@
+using System.Buffers.Text;
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using ActorBroker.Cli.Administration;
+using ActorBroker.Cli.Output;
+using ActorBroker.Client;
+using Offsets = System.Collections.Generic.IReadOnlyDictionary<int, long>;
+
+namespace ActorBroker.Cli.Commands.Topics;
+
+/// <summary><c>topics describe NAME</c></summary>
+internal static class TopicsDescribeCommand
+{
+    public static Command Create(CliIo io)
+    {
+        var name = SharedOptions.Topic();
+        return new Command("describe", "Show a topic: partitions, leaders, epochs, offsets, settings.") { name }.Does(io, async context =>
+        {
+            var topic = await context.Admin.TopicAsync(context.Get(name), context.Cancellation);
+            var starts = await context.Admin.AnsweredOffsetsAsync(topic.Name, [.. topic.Led()], OffsetSpec.Earliest, context.Cancellation);
+            var ends = await context.Admin.AnsweredOffsetsAsync(topic.Name, [.. starts.Keys], OffsetSpec.Latest, context.Cancellation);
+            var configs = await context.Admin.DescribeConfigsAsync(topic.Name, ct: context.Cancellation).IfServedAsync() ?? [];
+            if (ends.Count < topic.Led().Count())
+            {
+                await context.Io.WarnAsync("some leaders do not respond: this is the last known state, and they may be down. `actorbroker doctor` says more");
+            }
+
+            if (context.IsJson) context.Json.Write(ToJson(topic, starts, ends, configs));
+            else WriteText(context.Output, topic, starts, ends, configs);
+        });
+    }
+
+    private static void WriteText(ByteOutput output, TopicDescription topic, Offsets starts, Offsets ends, IReadOnlyList<ConfigEntry> configs)
+    {
+        var records = ends.Sum(end => end.Value - starts[end.Key]);
+        var unresponsive = topic.Partitions.Length - ends.Count;
+        var unknown = unresponsive == 0 ? "" : $" (and {Words.Count(unresponsive, "partition")} that did not respond)";
+        output.WriteLine($"topic {topic.Name}: {Words.Count(topic.Partitions.Length, "partition")}, "
+            + $"replication factor {topic.ReplicationFactor()}, {Words.Count(records, "offset")} in use{unknown}, id {Id(topic.Id)}");
+        output.WriteLine();
+        var table = new TextTable("PARTITION", "LEADER", "EPOCH", "START", "END", "REPLICAS", "IN SYNC", "OFFLINE");
+        foreach (var partition in topic.Partitions)
+        {
+            table.Add(
+                partition.Number, partition.Leader, partition.Epoch, At(starts, partition), At(ends, partition), partition.Replicas, partition.InSync, partition.Offline);
+        }
+
+        table.WriteTo(output);
+        if (configs.Count == 0) return;
+        output.WriteLine();
+        var settings = new TextTable("SETTING", "VALUE", "FROM");
+        foreach (var config in configs) settings.Add(config.Name, config.Value, Origin(config.Source));
+        settings.WriteTo(output);
+    }
+
+    private static JsonObject ToJson(TopicDescription topic, Offsets starts, Offsets ends, IReadOnlyList<ConfigEntry> configs) => new()
+    {
+        ["topic"] = topic.Name,
+        ["id"] = Id(topic.Id),
+        ["internal"] = topic.IsInternal,
+        ["replicationFactor"] = topic.ReplicationFactor(),
+        ["partitions"] = topic.Partitions.ToJson(partition =>
+        {
+            var json = partition.ToJson();
+            json["start"] = At(starts, partition);
+            json["end"] = At(ends, partition);
+            return json;
+        }),
+        ["configs"] = configs.ToDictionary(config => config.Name, config => config.Value).ToJson(),
+    };
+
+    /// <summary>Where a setting's value is set.</summary>
+    private static string Origin(ConfigSource source) => source switch
+    {
+        ConfigSource.Topic => "topic",
+        ConfigSource.Node => "node",
+        ConfigSource.Cluster => "cluster",
+        ConfigSource.NodeFile => "node's file",
+        ConfigSource.BuiltIn => "default",
+        _ => "broker",
+    };
+
+    private static long? At(Offsets offsets, PartitionDescription partition) => offsets.TryGetValue(partition.Number, out var offset) ? offset : null;
+
+    /// <summary>As Kafka's tools print it: base64 of the bytes, safe in URLs, without padding.</summary>
+    private static string Id(Guid id) => Base64Url.EncodeToString(id.ToByteArray(bigEndian: true));
+}
