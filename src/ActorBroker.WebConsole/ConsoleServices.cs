@@ -1,8 +1,8 @@
 using ActorBroker.Client;
 using ActorBroker.Cluster;
 using ActorBroker.Limits;
-using ActorBroker.WebConsole.Figures;
 using ActorBroker.WebConsole.Http;
+using ActorBroker.WebConsole.Metrics;
 
 namespace ActorBroker.WebConsole;
 

@@ -1,8 +1,8 @@
 using System.ComponentModel;
 using ActorBroker.Client;
 using ActorBroker.Messages;
-using ActorBroker.WebConsole.Figures;
 using ActorBroker.WebConsole.Http;
+using ActorBroker.WebConsole.Metrics;
 
 namespace ActorBroker.WebConsole.Api;
 

@@ -2,8 +2,8 @@ using System.ComponentModel;
 using ActorBroker.Cli.Doctor;
 using ActorBroker.Messages;
 using ActorBroker.Sessions.Rights;
-using ActorBroker.WebConsole.Figures;
 using ActorBroker.WebConsole.Http;
+using ActorBroker.WebConsole.Metrics;
 using FindingSeverity = ActorBroker.Cli.Doctor.Severity;
 
 namespace ActorBroker.WebConsole.Api;

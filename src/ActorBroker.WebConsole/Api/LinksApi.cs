@@ -2,8 +2,8 @@ using System.ComponentModel;
 using System.Globalization;
 using ActorBroker.Client.Connectors;
 using ActorBroker.Client.Links;
-using ActorBroker.WebConsole.Figures;
 using ActorBroker.WebConsole.Http;
+using ActorBroker.WebConsole.Metrics;
 
 namespace ActorBroker.WebConsole.Api;
 

@@ -2,8 +2,8 @@ using System.ComponentModel;
 using ActorBroker.Client;
 using ActorBroker.Cluster;
 using ActorBroker.Messages;
-using ActorBroker.WebConsole.Figures;
 using ActorBroker.WebConsole.Http;
+using ActorBroker.WebConsole.Metrics;
 
 namespace ActorBroker.WebConsole.Api;
 

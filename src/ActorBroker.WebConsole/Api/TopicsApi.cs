@@ -2,8 +2,8 @@ using ActorBroker.Cli.Administration;
 using ActorBroker.Client;
 using ActorBroker.Messages;
 using ActorBroker.Topics;
-using ActorBroker.WebConsole.Figures;
 using ActorBroker.WebConsole.Http;
+using ActorBroker.WebConsole.Metrics;
 
 namespace ActorBroker.WebConsole.Api;
 

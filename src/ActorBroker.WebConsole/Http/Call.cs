@@ -5,7 +5,7 @@ using ActorBroker.Cluster;
 using ActorBroker.Messages;
 using ActorBroker.Sessions.Rights;
 using ActorBroker.Topics;
-using ActorBroker.WebConsole.Figures;
+using ActorBroker.WebConsole.Metrics;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorBroker.WebConsole.Http;

@@ -27,7 +27,7 @@ public static class Layers
         ["ActorBroker.Client"] = ["Errors", "Serialization", "Groups", "Wire", "Cluster", "Admin", "Links", "DeadLetters", "Retrying", "Consuming", "Producing", "Processing", "Sharing", "Connectors"],
         ["ActorBroker.Connect"] = ["Schemas", "Rows", "Codecs", "Text", "Running", "Files", "Http", "Postgres", "Lake", "Mirror", "Search", "Sql", "Tables", "Catalogs", "Testing"],
         ["ActorBroker.Streams"] = ["Flows", "State", "Tasks", "Windows", "Queries", "Topologies", "Running", "Testing"],
-        ["ActorBroker.WebConsole"] = ["Figures", "Http", "Records", "Api"],
+        ["ActorBroker.WebConsole"] = ["Metrics", "Http", "Records", "Api"],
     };
 
     /// <summary>What a layer does without, besides.</summary>

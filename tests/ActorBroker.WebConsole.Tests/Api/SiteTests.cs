@@ -5,8 +5,8 @@ using ActorBroker.Limits;
 using ActorBroker.Node;
 using ActorBroker.Node.Tests;
 using ActorBroker.WebConsole.Api;
-using ActorBroker.WebConsole.Figures;
 using ActorBroker.WebConsole.Http;
+using ActorBroker.WebConsole.Metrics;
 using Microsoft.AspNetCore.Http;
 using Microsoft.OpenApi;
 

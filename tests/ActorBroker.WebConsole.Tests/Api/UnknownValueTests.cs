@@ -1,5 +1,5 @@
 using ActorBroker.Client;
-using ActorBroker.WebConsole.Figures;
+using ActorBroker.WebConsole.Metrics;
 
 namespace ActorBroker.WebConsole.Tests.Api;
 

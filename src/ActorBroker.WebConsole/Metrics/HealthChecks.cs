@@ -2,7 +2,7 @@ using ActorBroker.Cli.Administration;
 using ActorBroker.Cli.Doctor;
 using ActorBroker.Client;
 
-namespace ActorBroker.WebConsole.Figures;
+namespace ActorBroker.WebConsole.Metrics;
 
 /// <summary>Runs the checks of <c>actorbroker doctor</c> while the console is in use, once for all users.</summary>
 /// <remarks>Thread-safe.</remarks>

@@ -2,7 +2,7 @@ using System.Threading.Channels;
 using ActorBroker.Client;
 using ActorBroker.Messages;
 
-namespace ActorBroker.WebConsole.Figures;
+namespace ActorBroker.WebConsole.Metrics;
 
 internal enum Measure
 {

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 
-namespace ActorBroker.WebConsole.Figures;
+namespace ActorBroker.WebConsole.Metrics;
 
 /// <summary>A ring buffer of many time series that are sampled together. A series that is always 0 takes no memory.</summary>
 /// <remarks>One writer, any number of readers. The ring has one slot more than is shown: the one that is being written.</remarks>

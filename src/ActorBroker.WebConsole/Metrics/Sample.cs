@@ -3,7 +3,7 @@ using ActorBroker.Cluster;
 using ActorBroker.Messages;
 using ActorBroker.Topics;
 
-namespace ActorBroker.WebConsole.Figures;
+namespace ActorBroker.WebConsole.Metrics;
 
 /// <summary>Records and bytes per second.</summary>
 internal readonly record struct Rates(double RecordsIn, double BytesIn, double RecordsOut, double BytesOut)

@@ -1,7 +1,7 @@
 using ActorBroker.Client;
 using ActorBroker.Messages;
 
-namespace ActorBroker.WebConsole.Figures;
+namespace ActorBroker.WebConsole.Metrics;
 
 /// <param name="Lag">Null if it has never been known.</param>
 /// <param name="IsStale">The lag is unknown now, and <paramref name="Lag"/> is the last known one.</param>
