@@ -1,8 +1,6 @@
 using System.Text;
 using ActorBroker.Client;
-using ActorBroker.Client.Links;
 using ActorBroker.Log;
-using ActorBroker.Messages;
 using Akka.Actor;
 
 namespace ActorBroker.MultiNode.Specs;
