@@ -11,12 +11,12 @@ using Akka.Actor;
 
 namespace ActorBroker.Partitions;
 
-/// <summary>What a <see cref="PartitionActor"/> is given for its whole life.</summary>
+/// <summary>The identity, settings and dependencies that a <see cref="PartitionActor"/> is created with.</summary>
 /// <param name="Flusher">Makes data durable off the message-processing threads, see <see cref="FlushActor"/>.</param>
 /// <param name="Cleaner">The node's <see cref="CleanerActor"/>.</param>
-/// <param name="Pace">Of replicas that catch up; shared by all partitions of the node.</param>
+/// <param name="Pace">Throttles replicas that catch up; shared by all partitions of the node.</param>
 /// <param name="Unreadable">Shared by all partitions of the node.</param>
-/// <param name="Peers">The ways to the partition's other replicas.</param>
+/// <param name="Peers">The links to the partition's other replicas.</param>
 /// <param name="Coordinators">Gets <see cref="CheckTransaction"/> and <see cref="WriteDeadLetters"/>.</param>
 internal sealed record PartitionIdentity(
     TopicPartition Name, Guid TopicId, NodeId Node, TopicSettings Topic, PartitionSettings Settings, NodeStorage Storage, IActorRef Flusher, IActorRef Cleaner,

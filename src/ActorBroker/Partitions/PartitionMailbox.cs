@@ -7,7 +7,7 @@ using Akka.Dispatch.MessageQueues;
 
 namespace ActorBroker.Partitions;
 
-/// <summary>Mailbox of a partition's actor: a node has thousands, and in most of them nothing waits.</summary>
+/// <summary>The mailbox of a partition's actor. It is small, because a node has thousands and most are empty.</summary>
 internal sealed class PartitionMailbox(Settings settings, Config config) : MailboxType(settings, config), IProducesMessageQueue<SmallMessageQueue>
 {
     private static readonly Deploy Deployment =

@@ -9,7 +9,7 @@ namespace ActorBroker.Partitions;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IPartitionMessage;
 
-/// <summary>How many replicas must have a batch before its producer is told.</summary>
+/// <summary>How many replicas must have a batch before it is acknowledged.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum Acks : sbyte
 {
@@ -18,7 +18,7 @@ public enum Acks : sbyte
     Leader = 1,
 }
 
-/// <summary>Why an append wrote nothing. Bugs are exceptions; these are not bugs.</summary>
+/// <summary>Why an append was refused. These are expected errors; bugs throw exceptions.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum AppendError
 {
@@ -28,13 +28,13 @@ public enum AppendError
     OutOfOrderSequence,
     InvalidProducerEpoch,
 
-    /// <summary>No such transaction is open, or the partition does not belong to it, or the batch does not belong to the one that is open.</summary>
+    /// <summary>The transaction is not open, does not include the partition, or is not the batch's transaction.</summary>
     InvalidTransaction,
 
     /// <summary>The coordinator does not know this producer under its transactional id.</summary>
     UnknownTransactionalId,
 
-    /// <summary>Whoever coordinates the transaction cannot say now whether it is open.</summary>
+    /// <summary>The transaction coordinator cannot verify the transaction now.</summary>
     CoordinatorBusy,
     Overloaded,
     TimedOut,
@@ -51,7 +51,7 @@ public enum FetchError
     NotLeader,
     OffsetOutOfRange,
 
-    /// <summary>A follower does not have it, or not yet: the leader knows.</summary>
+    /// <summary>The offset is beyond a follower's log; the leader may have it.</summary>
     OffsetNotAvailable,
     FencedLeaderEpoch,
     UnknownLeaderEpoch,
@@ -62,8 +62,7 @@ public enum FetchError
     RemoteDataLost,
 }
 
-/// <summary>Command: put one checked batch at the end of the log.
-/// Answered by <see cref="Appended"/> or <see cref="AppendRefused"/>, also for <see cref="Acks.None"/>.</summary>
+/// <summary>Command: append one validated batch to the log. Answered by <see cref="Appended"/> or <see cref="AppendRefused"/>, also for <see cref="Acks.None"/>.</summary>
 /// <param name="Batch">Ownership passes to the receiver, which disposes it.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Append(RequestId Id, BatchLease Batch, Acks Acks) : IPartitionMessage
@@ -71,16 +70,16 @@ public sealed record Append(RequestId Id, BatchLease Batch, Acks Acks) : IPartit
     /// <summary>The only epoch in which it may be written; <see cref="LeaderEpoch.None"/>: in any.</summary>
     public LeaderEpoch CurrentEpoch { get; init; } = LeaderEpoch.None;
 
-    /// <summary>An earlier batch of its producer is not known to be written: it is refused where the partition does not know the producer.</summary>
+    /// <summary>An earlier batch of its producer is not known to be written, so it is refused if the partition does not know the producer.</summary>
     public bool IsAfterUnwritten { get; init; }
 
-    /// <summary>Null: the batch is in none, or it ends one.</summary>
+    /// <summary>Null if the batch is not transactional, or is a transaction marker.</summary>
     public BatchTransaction? Transaction { get; init; }
 
-    /// <summary>A control batch with those of the producer's records that wait, which is written right before the others, or not at all; null: there is none.</summary>
+    /// <summary>A control batch with the producer's delayed records, written atomically just before the batch; null if none.</summary>
     public byte[]? Held { get; init; }
 
-    /// <summary>Records that the producer sent, where some of them wait; 0: as many as the batch has offsets.</summary>
+    /// <summary>The number of records that the producer sent, if some are delayed; 0 means one per offset of the batch.</summary>
     public int RecordsSent { get; init; }
 
     /// <summary>Set for a linked topic: <see cref="Batch"/> is any number of batches, which keep their offsets.</summary>
@@ -104,58 +103,51 @@ public sealed record AppendRefused(RequestId Id, AppendError Error, Offset LogSt
     internal bool IsUnderReplicated { get; init; }
 }
 
-/// <summary>Command: read whole batches from <paramref name="From"/> on.
-/// Answered by exactly one <see cref="Fetched"/> or <see cref="FetchRefused"/>; before that, when
-/// <paramref name="BytesMin"/> is not there yet, by <see cref="FetchParked"/>, once or more.</summary>
-/// <param name="BytesMax">Soft limit: a first batch above it comes whole. 0: nothing is read, only positions are told.</param>
-/// <param name="BytesMin">0: answer at once. Otherwise the fetch waits in the partition until so many bytes are there,
-/// or <see cref="CompleteFetch"/> comes.</param>
-/// <param name="CurrentEpoch">The epoch the client believes in; <see cref="LeaderEpoch.None"/>: not checked.</param>
+/// <summary>Command: read whole batches from <paramref name="From"/> on. Answered by exactly one <see cref="Fetched"/> or <see cref="FetchRefused"/>, preceded by one or more <see cref="FetchParked"/> while fewer than <paramref name="BytesMin"/> bytes are available.</summary>
+/// <param name="BytesMax">Soft limit: a larger first batch is returned whole. 0 reads nothing and returns only the offsets.</param>
+/// <param name="BytesMin">0: reply at once. Otherwise the fetch is parked until this many bytes are available, or <see cref="CompleteFetch"/> arrives.</param>
+/// <param name="CurrentEpoch">The client's current leader epoch; <see cref="LeaderEpoch.None"/>: not checked.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Fetch(RequestId Id, Offset From, int BytesMax, int BytesMin, LeaderEpoch CurrentEpoch) : IPartitionMessage
 {
     /// <summary>Its consumer got <see cref="FetchParked"/> while the partition was passivated.</summary>
     internal bool WasParked { get; init; }
 
-    /// <summary>Only <see cref="FetchParked"/> tells that there is enough; it waits for <see cref="CompleteFetch"/> nevertheless. For a client
-    /// that cannot take what all partitions it asks might have. It is refused, and answered when it reads nothing, as any other.</summary>
+    /// <summary>Stays parked until <see cref="CompleteFetch"/> even with enough data, which <see cref="FetchParked"/> reports. Used when the response could not hold the data of all requested partitions. Errors and empty reads are returned as usual.</summary>
     public bool WaitsForCompletion { get; init; }
 
-    /// <summary>The client cannot take an answer whose batches have no record: such batches are passed over, and no news for it.</summary>
+    /// <summary>The client cannot handle a response with only empty batches, so they are skipped and do not complete the fetch.</summary>
     public bool NeedsRecords { get; init; }
 
-    /// <summary>The client polls, or has other partitions in its request: a slow object store yields an empty answer.</summary>
+    /// <summary>The client polls, or has other partitions in its request: a slow object store yields an empty response.</summary>
     internal bool IsImpatient { get; init; }
 
     /// <summary>A first batch above the byte limit is not read: the response already has records of another partition.</summary>
     internal bool IsLimitHard { get; init; }
 
-    /// <summary>Nothing is read behind the first open transaction, and what was aborted is named.</summary>
+    /// <summary>The <c>read_committed</c> isolation level: reads up to the last stable offset, and lists aborted transactions.</summary>
     public bool IsCommittedOnly { get; init; }
 
     /// <summary>0, <see cref="LinkNames.WithDelayed"/> or <see cref="LinkNames.FromPending"/>.</summary>
     internal sbyte DelayedRecords { get; init; }
 
-    /// <summary>A node whose replica the consumer had better read, even if it follows (KIP-392). The leader names it in <see cref="Fetched.ReadAt"/> and reads
-    /// nothing, if that replica has come as far. All other followers refuse.</summary>
+    /// <summary>The preferred read replica (KIP-392). If it has caught up, the leader reads nothing and returns it in <see cref="Fetched.ReadAt"/>. Other followers refuse the fetch.</summary>
     public NodeId Near { get; init; } = NodeId.None;
 
-    /// <summary>What the batches are read for is taken from here before they are read, as many bytes as the reply has; who gets it gives
-    /// them back. A fetch that finds no room is parked until there is. Null: not counted.</summary>
+    /// <summary>The memory budget, charged with the reply's bytes before the read. The receiver releases them. A fetch is parked while the budget is exhausted. Null: no limit.</summary>
     internal LimitShare? Memory { get; init; }
 }
 
-/// <summary>Reply, not the last one: the fetch waits. <paramref name="Available"/> bytes are there already. Comes again when more is there, until it is
-/// enough, and when the positions change while there is nothing.</summary>
-/// <param name="IsShortOfMemory">There is enough for it, but no memory to read it (<see cref="Fetch.Memory"/>).</param>
+/// <summary>Interim reply: the fetch is parked, with <paramref name="Available"/> bytes available. Repeated as that grows to the minimum, and when the offsets change while nothing is available.</summary>
+/// <param name="IsShortOfMemory">Enough data is available, but no memory to read it (<see cref="Fetch.Memory"/>).</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FetchParked(RequestId Id, long Available, Offset HighWatermark, Offset LogStart, bool IsShortOfMemory = false) : IPartitionMessage, IReply
 {
-    /// <summary>Nothing before it belongs to an open transaction.</summary>
+    /// <summary>The last stable offset.</summary>
     public Offset LastStable { get; init; } = HighWatermark;
 }
 
-/// <summary>Command: answer the parked fetch with what is there. No effect when it was answered before.</summary>
+/// <summary>Command: complete the parked fetch with the available data. No effect if it has already completed.</summary>
 /// <param name="BytesMax">As in <see cref="Fetch"/>, if it is less.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CompleteFetch(RequestId Id, int BytesMax = int.MaxValue) : IPartitionMessage
@@ -164,23 +156,23 @@ public sealed record CompleteFetch(RequestId Id, int BytesMax = int.MaxValue) : 
     internal bool IsLimitHard { get; init; }
 }
 
-/// <summary>Command: forget the parked fetch; nobody wants an answer any more. No effect when it was answered before.</summary>
+/// <summary>Command: drop the parked fetch without a reply. No effect if it has already completed.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AbandonFetch(RequestId Id) : IPartitionMessage;
 
 /// <summary>Reply: whole batches, or none.</summary>
-/// <param name="Batches">Ownership passes to the receiver, which disposes it; null when there is nothing.</param>
-/// <param name="Next">Where the next fetch goes on.</param>
+/// <param name="Batches">Ownership passes to the receiver, which disposes it; null if nothing was read.</param>
+/// <param name="Next">The next fetch offset.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Fetched(RequestId Id, BatchLease? Batches, Offset Next, Offset HighWatermark, Offset LogStart) : IPartitionMessage, IReply
 {
-    /// <summary>Where the consumer should ask from now on; <see cref="NodeId.None"/>: here.</summary>
+    /// <summary>The preferred read replica; <see cref="NodeId.None"/>: keep fetching from this node.</summary>
     public NodeId ReadAt { get; init; } = NodeId.None;
 
-    /// <summary>Nothing before it belongs to an open transaction.</summary>
+    /// <summary>The last stable offset.</summary>
     public Offset LastStable { get; init; } = HighWatermark;
 
-    /// <summary>Aborted transactions with records in <see cref="Batches"/>, for who asked for what is committed only.</summary>
+    /// <summary>The aborted transactions with records in <see cref="Batches"/>, for a <c>read_committed</c> fetch.</summary>
     public IReadOnlyList<AbortedTransaction> Aborted { get; init; } = [];
 
     /// <summary>Bytes that were taken from <see cref="Fetch.Memory"/>.</summary>
@@ -222,27 +214,27 @@ public enum OffsetQuestion
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FindOffset(RequestId Id, OffsetQuestion Question, long Timestamp, LeaderEpoch CurrentEpoch) : IPartitionMessage
 {
-    /// <summary>The log ends for it at the first open transaction.</summary>
+    /// <summary>The <c>read_committed</c> isolation level: the search ends at the last stable offset.</summary>
     public bool IsCommittedOnly { get; init; }
 
-    /// <summary><see cref="OffsetQuestion.Latest"/> is answered when most replicas have confirmed that this one still leads.</summary>
+    /// <summary><see cref="OffsetQuestion.Latest"/> waits until a majority has confirmed that this replica still leads.</summary>
     public bool ConfirmsLeader { get; init; }
 }
 
 /// <summary>Reply: the offset, or <see cref="Offset.None"/> when no record fits.</summary>
-/// <param name="Timestamp">Of the record that was found; −1 where none was looked for.</param>
+/// <param name="Timestamp">The record's timestamp; −1 unless the lookup was by timestamp.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record OffsetFound(RequestId Id, Offset Offset, long Timestamp, LeaderEpoch Epoch) : IPartitionMessage, IReply;
 
-/// <summary>Command: how large is the log? Answered by <see cref="LogMeasured"/> or <see cref="FetchRefused"/>; a partition that sleeps goes on sleeping.</summary>
+/// <summary>Command: get the log's size, without activating a passivated partition. Answered by <see cref="LogMeasured"/> or <see cref="FetchRefused"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MeasureLog(RequestId Id) : IPartitionMessage;
 
-/// <summary>Reply: the log's segments have so many bytes together.</summary>
+/// <summary>Reply: the total size of the log's segments.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LogMeasured(RequestId Id, long Bytes) : IPartitionMessage, IReply;
 
-/// <summary>Command: where does an epoch end here (KIP-101, KIP-320)? Answered by <see cref="EpochEndFound"/> or <see cref="FetchRefused"/>.</summary>
+/// <summary>Command: find the end offset of a leader epoch (KIP-101, KIP-320). Answered by <see cref="EpochEndFound"/> or <see cref="FetchRefused"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FindEpochEnd(RequestId Id, LeaderEpoch Epoch, LeaderEpoch CurrentEpoch) : IPartitionMessage;
 
@@ -250,16 +242,16 @@ public sealed record FindEpochEnd(RequestId Id, LeaderEpoch Epoch, LeaderEpoch C
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record EpochEndFound(RequestId Id, EpochEnd End) : IPartitionMessage, IReply;
 
-/// <summary>Command: forget the records before an offset. Answered by <see cref="RecordsDeleted"/> or <see cref="FetchRefused"/>.</summary>
+/// <summary>Command: delete the records before an offset. Answered by <see cref="RecordsDeleted"/> or <see cref="FetchRefused"/>.</summary>
 /// <param name="Before">The new log start; <see cref="Offset.None"/>: the high watermark.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DeleteRecords(RequestId Id, Offset Before) : IPartitionMessage;
 
-/// <summary>Reply: the log begins here now: before the offset that was asked for, where a record waits there.</summary>
+/// <summary>Reply: the new log start. It is below the requested offset if a delayed record is still pending there.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RecordsDeleted(RequestId Id, Offset LogStart) : IPartitionMessage, IReply;
 
-/// <summary>Command: delete segments whose time is over. Not answered.</summary>
+/// <summary>Command: delete the segments that retention no longer keeps. No reply.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ApplyRetention : IPartitionMessage;
 
@@ -281,5 +273,5 @@ internal sealed record DrainTick
     public static readonly DrainTick Instance = new();
 }
 
-/// <summary>Tick: data is as old as the flush interval allows.</summary>
+/// <summary>Tick: the flush interval has elapsed for unflushed data.</summary>
 internal sealed record FlushTick;

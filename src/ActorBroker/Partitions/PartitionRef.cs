@@ -8,18 +8,18 @@ using Akka.Dispatch.SysMsg;
 
 namespace ActorBroker.Partitions;
 
-/// <summary>Where a partition is reached for as long as this node has it, whether its <see cref="PartitionActor"/> is there or sleeps.</summary>
+/// <summary>A stable reference to a partition on this node, whether its <see cref="PartitionActor"/> is running or it is passivated.</summary>
 /// <remarks>
-/// Told from any thread; opened, closed and ended by <see cref="PartitionHostActor"/> alone. Awake, it passes messages on. Otherwise it
-/// keeps them, has the partition woken, and gives them to it before any later one, so that no message is lost and those of one
-/// sender keep their order:
+/// Any thread may send to it; only <see cref="PartitionHostActor"/> opens, closes and ends it. While open, it forwards messages.
+/// Otherwise it buffers them, requests activation, and delivers them before any later message. No message is lost, and each sender's
+/// order is kept:
 /// <list type="bullet">
-/// <item>kept messages and the way they will go are one reference, exchanged in one step: a message is either among those that
-/// <see cref="Open"/> hands over, or comes behind them;</item>
-/// <item>who passes a message on is counted while it does: <see cref="TryClose"/> succeeds only when every message that went past it
-/// is in the actor's mailbox.</item>
+/// <item>The buffer and the routing state are one reference, swapped atomically. A message is either among those that
+/// <see cref="Open"/> delivers, or follows them.</item>
+/// <item>Senders are counted while they forward. <see cref="TryClose"/> succeeds only when every forwarded message is in the actor's
+/// mailbox.</item>
 /// </list>
-/// Watched, it says when the node does not have the partition any more.
+/// Watchers see it terminate when the node no longer hosts the partition.
 /// </remarks>
 internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long uid, int waitingMax) : MinimalActorRef
 {
@@ -36,10 +36,10 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
 
     public TopicPartition Name => name;
 
-    /// <summary>Of the partition, active or passivated.</summary>
+    /// <summary>The partition's metrics, which survive passivation.</summary>
     public PartitionFigures Figures { get; init; } = new(new TopicTraffic());
 
-    /// <summary>Made anew each time: it is rarely asked for, and there may be very many partitions.</summary>
+    /// <summary>Not cached: it is rarely needed, and a node may have very many partitions.</summary>
     public override ActorPath Path => (owner.Path / name.ToString()).WithUid(uid);
 
     public override IActorRefProvider Provider => ((IInternalActorRef)owner).Provider;
@@ -50,7 +50,7 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
     /// <summary>Messages go to an actor.</summary>
     public bool IsOpen => Volatile.Read(ref _way) is Awake;
 
-    /// <summary>True when a message that takes a partition to answer came since the last <see cref="CountQuietTicks"/>.</summary>
+    /// <summary>Whether a message that keeps the partition active has arrived since the last <see cref="CountQuietTicks"/>.</summary>
     public bool IsUsed => Volatile.Read(ref _isUsed);
 
     /// <summary>Raft messages without records go to the host, and do not activate the replica.</summary>
@@ -60,7 +60,7 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
         set => _hostRunsRaft = value;
     }
 
-    /// <summary>Ticks for which no message came, this one included.</summary>
+    /// <summary>Counts a tick, and returns the number of consecutive idle ticks.</summary>
     public int CountQuietTicks()
     {
         _quietTicks = IsUsed ? 0 : _quietTicks + 1;
@@ -68,7 +68,7 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
         return _quietTicks;
     }
 
-    /// <summary>Messages go to this actor from now on, behind those that wait.</summary>
+    /// <summary>Delivers the buffered messages to the actor, and forwards all later ones.</summary>
     public void Open(IActorRef actor)
     {
         _quietTicks = 0;
@@ -89,7 +89,7 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
         }
     }
 
-    /// <summary>Messages wait from now on, and all that came before are in the actor's mailbox. False: one is on its way; nothing has changed.</summary>
+    /// <summary>Starts buffering; all earlier messages are then in the actor's mailbox. Returns false, and stays open, if a message is being forwarded.</summary>
     public bool TryClose()
     {
         var awake = Volatile.Read(ref _way) as Awake;
@@ -126,7 +126,7 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
         return false;
     }
 
-    /// <summary>The node does not have the partition any more, or it has failed: what waits and what comes is refused.</summary>
+    /// <summary>The partition has left this node or has failed: buffered and future messages are refused.</summary>
     public void End(AppendError append = AppendError.NotLeader, FetchError fetch = FetchError.NotLeader)
     {
         var before = Interlocked.Exchange(ref _way, Ended.With(append, fetch));
@@ -151,7 +151,7 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
             ImmutableInterlocked.Update(ref _watchers, (watchers, added) => (watchers ?? []).Add(added), watch.Watcher);
             if (Volatile.Read(ref _way) is Ended)
             {
-                TellTerminated(watch.Watcher);    // once more does no harm
+                TellTerminated(watch.Watcher);    // a duplicate notification is harmless
             }
         }
         else if (message is Unwatch unwatch)
@@ -289,7 +289,7 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
     private void TellTerminated(IInternalActorRef watcher) =>
         watcher.SendSystemMessage(new DeathWatchNotification(this, existenceConfirmed: true, addressTerminated: false));
 
-    /// <summary>What becomes of a message.</summary>
+    /// <summary>The routing state, which decides what happens to a message.</summary>
     private abstract class Way;
 
     private sealed class Awake(IActorRef actor) : Way
@@ -308,9 +308,9 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
         public static Ended With(AppendError append, FetchError fetch) => append == AppendError.NotLeader ? Gone : new Ended(append, fetch);
     }
 
-    /// <summary>A message that waits, and through it all before it.</summary>
+    /// <summary>An immutable linked list of the buffered messages, newest first.</summary>
     /// <param name="passivated">The log while the partition is passivated and only parked fetches wait; otherwise null.</param>
-    /// <param name="before">Null with <paramref name="message"/>: nothing waits.</param>
+    /// <param name="before">Null, like <paramref name="message"/>, for the empty list.</param>
     private sealed class Waiting(PassivatedLog? passivated, Waiting? before, object? message, IActorRef? sender) : Way
     {
         public PassivatedLog? Passivated => passivated;

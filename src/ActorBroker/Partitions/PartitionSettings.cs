@@ -4,9 +4,9 @@ using ActorBroker.Replication;
 namespace ActorBroker.Partitions;
 
 /// <summary>broker.partition.* – documented in reference.conf, where the defaults are.</summary>
-/// <param name="OpeningMax">Partitions that open or delete their files at a time.</param>
-/// <param name="IdleTimeout">A partition without a message for so long is put to sleep; null: none is.</param>
-/// <param name="AwakeMax">With more partitions awake, those without a message sleep at once.</param>
+/// <param name="OpeningMax">The limit of partitions that open or delete their files at once.</param>
+/// <param name="IdleTimeout">A partition that is idle for this long is passivated; null disables passivation.</param>
+/// <param name="AwakeMax">Above this many active partitions, idle ones are passivated sooner.</param>
 public sealed record PartitionSettings(
     int AppendsPendingMax,
     int WriteBytesMax,

@@ -4,10 +4,10 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Partitions;
 
-/// <summary>Command: tell which idempotent and transactional producers are known. Answered by <see cref="ProducersListed"/> or <see cref="FetchRefused"/>.</summary>
+/// <summary>Command: list the known idempotent and transactional producers. Answered by <see cref="ProducersListed"/> or <see cref="FetchRefused"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ListProducers(RequestId Id) : IPartitionMessage;
 
-/// <summary>Reply: those that wrote lately, and all with an open transaction.</summary>
+/// <summary>Reply: the producers that wrote recently or have an open transaction.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ProducersListed(RequestId Id, ImmutableArray<KnownProducer> Producers) : IPartitionMessage, IReply;

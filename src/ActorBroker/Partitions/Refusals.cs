@@ -4,10 +4,10 @@ using Akka.Actor;
 
 namespace ActorBroker.Partitions;
 
-/// <summary>The answer to every message that a partition's clients wait for an answer to, where there is no log that could answer.</summary>
+/// <summary>Refuses partition requests when no log is available to serve them.</summary>
 internal static class Refusals
 {
-    /// <returns>False: nobody waits for an answer to such a message.</returns>
+    /// <returns>False if the message is neither a client request nor a Raft message.</returns>
     public static bool Refuse(object message, IActorRef? sender, IActorRef self, AppendError append, FetchError fetch)
     {
         switch (message)

@@ -5,8 +5,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Partitions;
 
-/// <summary>Where mail from other nodes comes in for this node's replicas.</summary>
-/// <remarks>Any thread.</remarks>
+/// <summary>Routes inbound Raft messages and heartbeats from other nodes.</summary>
+/// <remarks>Thread-safe.</remarks>
 /// <param name="watch">The node's <see cref="PeerWatchActor"/>.</param>
 internal sealed class ReplicaDoor(PublishedImage image, PartitionDirectory partitions, IActorRef watch)
 {
@@ -15,7 +15,7 @@ internal sealed class ReplicaDoor(PublishedImage image, PartitionDirectory parti
     /// <summary>A node has closed a connection to this one.</summary>
     public void OnHungUp(int node) => watch.Tell(new PeerHungUp(node), ActorRefs.NoSender);
 
-    /// <summary>Tells the partition's actor the mail; drops it when this node has no such partition.</summary>
+    /// <summary>Sends the message to its partition, or drops it if this node has no such partition.</summary>
     public void Deliver(ReplicaMail mail)
     {
         if (image.Current.Topic(mail.TopicId) is { } topic

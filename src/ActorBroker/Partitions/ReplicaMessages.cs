@@ -22,25 +22,25 @@ internal sealed record ReplicaUnquiesced
 }
 
 /// <summary>Command to a <see cref="PartitionActor"/>: transfer leadership, if it leads. Not answered.</summary>
-/// <param name="To">That one, and no other.</param>
+/// <param name="To">The required successor; null for the most suitable voter.</param>
 internal sealed record HandOverLeadership(NodeId? To = null);
 
-/// <summary>Command to <see cref="PartitionHostActor"/>: if this node leads the partition, let that node lead it.</summary>
+/// <summary>Command to <see cref="PartitionHostActor"/>: if this node leads the partition, transfer leadership to the given node.</summary>
 internal sealed record HandOverPartition(Guid TopicId, int Partition, NodeId To);
 
-/// <summary>Event from a <see cref="PartitionActor"/> to its parent: it takes part in this epoch, and does not lead.</summary>
-/// <param name="Leader">Who does; <see cref="NodeId.None"/> while that is open.</param>
+/// <summary>Event from a <see cref="PartitionActor"/> to its parent: it is a follower in this epoch.</summary>
+/// <param name="Leader"><see cref="NodeId.None"/> while no leader is known.</param>
 internal sealed record FollowerBegun(LeaderEpoch Epoch, NodeId Leader);
 
 /// <summary>Event from a <see cref="PartitionActor"/> that is offline: clients should use this leader.</summary>
-/// <param name="Leader"><see cref="NodeId.None"/>: this node hears of none, and may be cut off.</param>
+/// <param name="Leader"><see cref="NodeId.None"/> if no leader has contacted this node, which may be isolated.</param>
 internal sealed record ClientsRedirected(LeaderEpoch Epoch, NodeId Leader);
 
-/// <summary>Event from the leader of a partition's group: it has the members that the move wants. Repeated until the metadata says so.</summary>
+/// <summary>Event from a partition's leader: its Raft group has the members that the reassignment requires. Repeated until the metadata shows it.</summary>
 internal sealed record GroupChanged(long Move, Guid TopicId, int Partition, int Epoch);
 
-/// <summary>Command to <see cref="PartitionHostActor"/>: let other nodes lead what they hold, too. Answered by <see cref="LeadershipHandedOver"/>.</summary>
+/// <summary>Command to <see cref="PartitionHostActor"/>: transfer the leadership of all replicated partitions. Answered by <see cref="LeadershipHandedOver"/>.</summary>
 internal sealed record HandOverLeaderships;
 
-/// <summary>Reply: other nodes lead what they can lead, or did not take it in time.</summary>
+/// <summary>Reply: the leadership transfers have completed or timed out.</summary>
 internal sealed record LeadershipHandedOver;

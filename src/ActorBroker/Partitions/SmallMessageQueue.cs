@@ -6,12 +6,11 @@ using Akka.Dispatch.MessageQueues;
 
 namespace ActorBroker.Partitions;
 
-/// <summary>The messages that wait for one actor. It takes no room before the first one, and little after it; Akka's begins with room for 32, a kilobyte.</summary>
-/// <remarks>Any thread. The lock is held for as long as it takes to put a message into an array. Whoever has put one there and then finds the actor at work may rely on the
-/// actor finding it afterwards: the lock orders the two.</remarks>
+/// <summary>A mailbox queue that allocates nothing before the first message, and little after it. Akka's starts with 32 slots, a kilobyte.</summary>
+/// <remarks>Thread-safe; the lock covers only an array operation. It also orders enqueueing and dequeueing, so a sender that finds the actor running can rely on it seeing the message.</remarks>
 internal sealed class SmallMessageQueue : IMessageQueue, IUnboundedDequeBasedMessageQueueSemantics
 {
-    /// <summary>Room for more messages than this, which a burst has left behind, is given back.</summary>
+    /// <summary>Larger buffers, left by a burst, are trimmed when the queue is empty.</summary>
     private const int CapacityKept = 1024;
 
     private readonly Queue<Envelope> _messages = [];
@@ -44,7 +43,7 @@ internal sealed class SmallMessageQueue : IMessageQueue, IUnboundedDequeBasedMes
         }
     }
 
-    /// <summary>For an actor that had put messages aside.</summary>
+    /// <summary>Used to unstash messages.</summary>
     public void EnqueueFirst(Envelope envelope)
     {
         lock (_gate)

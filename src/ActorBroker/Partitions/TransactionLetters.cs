@@ -5,7 +5,7 @@ using ActorBroker.Replication;
 
 namespace ActorBroker.Partitions;
 
-/// <summary>Question to the node that coordinates a transactional id: <see cref="CheckTransaction"/>. Answered by <see cref="TransactionCheckAnswered"/>.</summary>
+/// <summary>Forwards a <see cref="CheckTransaction"/> to the transaction coordinator's node. Answered by <see cref="TransactionCheckAnswered"/>.</summary>
 internal sealed record AskTransactionCheck(
     [property: JsonPropertyName("Call")] long Call,
     [property: JsonPropertyName("Partition")] TopicPartition Partition,
@@ -15,15 +15,14 @@ internal sealed record AskTransactionCheck(
     [property: JsonPropertyName("MayJoin")] bool MayJoin) : INodeLetter;
 
 /// <summary>Reply to <see cref="AskTransactionCheck"/>.</summary>
-/// <param name="Error">Of the coordinator; 0: none.</param>
+/// <param name="Error">The coordinator's error code; 0 for none.</param>
 internal sealed record TransactionCheckAnswered(
     [property: JsonPropertyName("Call")] long Call,
     [property: JsonPropertyName("Error")] int Error) : INodeLetter;
 
-/// <summary>Command to the node that leads these partitions: a producer's transaction is over there. Answered by <see cref="PartitionsTold"/>, as they are told; repeated until
-/// all are.</summary>
-/// <param name="Number">Higher for each transaction of the id.</param>
-/// <param name="Marker">The control batch that says how it ended.</param>
+/// <summary>Command to the leader of these partitions: write a transaction marker. Answered by <see cref="PartitionsTold"/> as markers are committed, and repeated until all are.</summary>
+/// <param name="Number">Increases with each transaction of the transactional id.</param>
+/// <param name="Marker">The commit or abort control batch.</param>
 internal sealed record TellPartitions(
     [property: JsonPropertyName("TransactionalId")] string TransactionalId,
     [property: JsonPropertyName("Number")] long Number,
@@ -32,7 +31,7 @@ internal sealed record TellPartitions(
     [property: JsonPropertyName("Marker")] byte[] Marker,
     [property: JsonPropertyName("Partitions")] ImmutableArray<TopicPartition> Partitions) : INodeLetter;
 
-/// <summary>Reply: these partitions know how the transaction ended, or are no more.</summary>
+/// <summary>Reply: these partitions have the marker, or no longer exist.</summary>
 internal sealed record PartitionsTold(
     [property: JsonPropertyName("TransactionalId")] string TransactionalId,
     [property: JsonPropertyName("Number")] long Number,

@@ -3,9 +3,9 @@ using ActorBroker.Replication;
 
 namespace ActorBroker.Partitions;
 
-/// <summary>Command from another node: write a record of its own to a partition that this one leads. It may be lost on its way.</summary>
-/// <param name="From">That node.</param>
-/// <param name="Correlation">Other than 0: it wants to hear <see cref="WrittenForNode"/>. Nodes of before there was such an answer never ask for it.</param>
+/// <summary>Command from another node: write its record to a partition that this node leads. It may be lost.</summary>
+/// <param name="From">The sending node.</param>
+/// <param name="Correlation">Nonzero to request a <see cref="WrittenForNode"/>. Older nodes always send 0.</param>
 internal sealed record WriteForNode(
     [property: JsonPropertyName("Topic")] string Topic,
     [property: JsonPropertyName("Partition")] int Partition,
@@ -13,7 +13,7 @@ internal sealed record WriteForNode(
     [property: JsonPropertyName("From")] int From = -1,
     [property: JsonPropertyName("Correlation")] long Correlation = 0) : INodeLetter;
 
-/// <summary>Reply: the record of a <see cref="WriteForNode"/> is committed. It may be lost on its way, too.</summary>
+/// <summary>Reply: the record of a <see cref="WriteForNode"/> is committed. It may be lost too.</summary>
 internal sealed record WrittenForNode(
     [property: JsonPropertyName("Topic")] string Topic,
     [property: JsonPropertyName("Partition")] int Partition,

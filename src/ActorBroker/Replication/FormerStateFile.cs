@@ -6,14 +6,13 @@ using ActorBroker.Storage;
 namespace ActorBroker.Replication;
 
 /// <summary>
-/// Where an earlier version kept the hard state of one actor: a file beside its log. It counts until <see cref="HardStates"/> have a newer state.
+/// The legacy file for one actor's hard state, beside its log. It is used until <see cref="HardStates"/> has a newer state.
 /// <code>
 /// file   "ABSTATE1", deletedTo int64, then frames
 /// frame  length int32 (of what follows crc) | crc32c uint32 (of what follows) | sequenceNr int64 | serializerId int32
 ///        | manifestBytes uint16 | manifest UTF-8 | payload
 /// </code>
-/// All numbers are little endian. A frame that the file ends in the middle of was never acknowledged. A whole frame with a wrong checksum is
-/// damage and stops the actor.
+/// All numbers are little endian. A truncated last frame was never acknowledged. A complete frame with a wrong checksum is corruption, and stops the actor.
 /// </summary>
 internal static class FormerStateFile
 {
@@ -24,7 +23,7 @@ internal static class FormerStateFile
     private const int FrameBytesMin = FrameBytesBeforePayload + 14;
     private const int FrameBytesMax = 64 * ByteSizes.MiB;
 
-    /// <summary>The only event that does not say everything by itself.</summary>
+    /// <summary>The only event that is not a complete state.</summary>
     private const string Promise = "handed-over-1";
 
     private static ReadOnlySpan<byte> Magic => "ABSTATE1"u8;
@@ -89,7 +88,7 @@ internal static class FormerStateFile
 
         if (length > rest.Length - FrameBytesBeforePayload)
         {
-            // Torn, unless it is the length that was damaged: then whole frames lie behind it.
+            // A torn write, unless the length itself is corrupt: then valid frames follow.
             return HoldsFrame(bytes, at + 1)
                 ? throw new LogCorruptException(path, at, $"a frame of {length} bytes is larger than the file, and others follow it")
                 : false;
@@ -98,7 +97,7 @@ internal static class FormerStateFile
         var body = rest.Slice(FrameBytesBeforePayload, length);
         if (Crc32C.Of(body) != BinaryPrimitives.ReadUInt32LittleEndian(rest[4..]))
         {
-            // The last frame may be a write that the power cut short; one with frames behind it was acknowledged.
+            // The last frame may be torn by a power failure. A frame with successors was acknowledged.
             return NothingFrom(bytes, at + FrameBytesBeforePayload + length)
                 ? false
                 : throw new LogCorruptException(path, at, "the checksum of an event is wrong");
@@ -123,7 +122,7 @@ internal static class FormerStateFile
         return true;
     }
 
-    /// <summary>True when a whole frame with a valid checksum begins at or behind a position.</summary>
+    /// <summary>Whether a complete frame with a valid checksum starts at or after a position.</summary>
     private static bool HoldsFrame(byte[] bytes, int from)
     {
         for (var at = from; bytes.Length - at >= FrameBytesMin; at++)
@@ -141,6 +140,6 @@ internal static class FormerStateFile
         return false;
     }
 
-    /// <summary>The end of the file, or the zeros a power cut leaves where the file had grown and its data was still to come.</summary>
+    /// <summary>Whether only zeros follow, which a power failure leaves where the file had grown but its data was not written.</summary>
     private static bool NothingFrom(byte[] bytes, int at) => !bytes.AsSpan(at).ContainsAnyExcept((byte)0);
 }

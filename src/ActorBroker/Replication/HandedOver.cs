@@ -1,7 +1,6 @@
 namespace ActorBroker.Replication;
 
-/// <summary>Event of a partition's hard state: it promised to take nothing more, so that another node can take over. Ends with the next
-/// <see cref="TermStarted"/>, which begins when the cluster has decided that the move does not happen.</summary>
-/// <param name="Move">Number of the move.</param>
+/// <summary>Event in a partition's hard state: it promised to accept no more records, so that another node can take over. The next <see cref="TermStarted"/> ends the promise, after the reassignment is cancelled.</summary>
+/// <param name="Move">The reassignment's number.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HandedOver(long Move) : IStored;

@@ -4,20 +4,17 @@ using ActorBroker.Storage;
 
 namespace ActorBroker.Replication;
 
-/// <summary>Hard state of all persistent actors of a node, votes and terms, in one file that is only appended to: thousands that change at once need one
-/// flush. All of it is in memory, too, since it is little for each.</summary>
+/// <summary>The Raft hard states (terms and votes) of all of a node's replicas, in one append-only file, so that thousands of changes share one flush. The states are small, and are also kept in memory.</summary>
 /// <remarks>
-/// <para>Owner: the <see cref="StateJournal"/>; blocks. Every method throws <see cref="LogIOException"/> when the disk refuses.</para>
-/// <para>The file lies with the metadata, without which a node's partitions are of no use either. It is made anew by the first write, when it has
-/// grown to twice its size, and after a failure, when nobody knows what is in it.</para>
-/// <para>Damage is set aside in <c>hard.states.damaged</c>. While that is there, actors whose state may have been in the damaged part are refused, and
-/// no others.</para>
+/// <para>Owner: the <see cref="StateJournal"/>. Every method blocks, and throws <see cref="LogIOException"/> on a disk error.</para>
+/// <para>The file is in the metadata folder, without which a node's partitions are unusable anyway. It is compacted at the first write, when it has doubled in size, and after a failure, which leaves its content unknown.</para>
+/// <para>A corrupt file is renamed to <c>hard.states.damaged</c>. While that exists, only the actors whose state may have been in the corrupt part fail to recover.</para>
 /// </remarks>
 internal sealed class HardStates : IDisposable
 {
     public const string FileName = "hard.states";
 
-    /// <summary>A smaller file is not worth the work.</summary>
+    /// <summary>Less growth than this is not worth a compaction.</summary>
     private const long GrowthBytesMin = ByteSizes.MiB;
 
     private readonly NodeStorage _storage;
@@ -36,7 +33,7 @@ internal sealed class HardStates : IDisposable
         var content = bytes is null ? null : HardStatesFile.Read(bytes);
         if (content is { DamagedAt: >= 0 })
         {
-            storage.Files.Rename(path, DamagedPath);    // it counts until there is another one
+            storage.Files.Rename(path, DamagedPath);    // it is read from there until a new file exists
         }
 
         if (storage.Files.ReadAll(DamagedPath) is { } damaged)
@@ -49,7 +46,7 @@ internal sealed class HardStates : IDisposable
         _states = StatesOf(content?.Events ?? []);
     }
 
-    /// <summary>What is set aside because it is damaged; null: nothing.</summary>
+    /// <summary>The corrupt file that was set aside, if any.</summary>
     public HardStatesFile? Damage { get; }
 
     /// <summary>Called for a disk error that loses no state, and that no writer learns of.</summary>
@@ -62,7 +59,7 @@ internal sealed class HardStates : IDisposable
 
     public static string PathIn(NodeStorage storage) => Path.Combine(storage.MetadataFolder, FileName);
 
-    /// <summary>Which topic each partition's folder was for when this node last took part in it, as a member of its cluster. Only reads, also while the file is in use.</summary>
+    /// <summary>The topic that each partition folder last belonged to, according to the stored states. Read-only, and safe while the file is in use.</summary>
     public static Dictionary<string, Guid> TopicsOfFolders(NodeStorage storage) =>
         TopicsOfFolders(HardStatesFile.Read(storage.Files.ReadAll(PathIn(storage))).Events.Select(each => each.Id));
 
@@ -112,8 +109,8 @@ internal sealed class HardStates : IDisposable
         }
     }
 
-    /// <summary>The events of an actor, from the last whole state on; a list of the caller's own.</summary>
-    /// <exception cref="LogCorruptException">There may have been others, which are damaged.</exception>
+    /// <summary>A copy of an actor's events, from its last complete state on.</summary>
+    /// <exception cref="LogCorruptException">Some of its events may have been in the corrupt part.</exception>
     public IReadOnlyList<StateEvent> Find(string id)
     {
         var isKnown = _states.TryGetValue(KeyOf(id), out var state);
@@ -156,7 +153,7 @@ internal sealed class HardStates : IDisposable
         }
     }
 
-    /// <summary>Leaves one state for each, so that damage to the file is damage to few.</summary>
+    /// <summary>Compacts the file to one state per actor, so that later corruption affects few of them.</summary>
     public void Close()
     {
         if (_file is not null)
@@ -166,7 +163,7 @@ internal sealed class HardStates : IDisposable
         }
     }
 
-    /// <summary>Gives the file back. The next write makes it anew.</summary>
+    /// <summary>Closes the file. The next write recreates it.</summary>
     public void Dispose()
     {
         _file?.Dispose();
@@ -188,7 +185,7 @@ internal sealed class HardStates : IDisposable
         Dispose();
     }
 
-    /// <summary>Writes a new file, without what is void and without partitions that are not here any more, and puts it in the old one's place.</summary>
+    /// <summary>Replaces the file with one that omits superseded events and deleted partitions.</summary>
     private void Renew()
     {
         var (files, path) = (_storage.Files, PathIn(_storage));
@@ -206,7 +203,7 @@ internal sealed class HardStates : IDisposable
         catch (LogIOException cause) when (_file is not null)
         {
             CompactionFailed?.Invoke(cause);
-            _renewAt += GrowthBytesMin;    // the old one is as it was, and may have room for what is small
+            _renewAt += GrowthBytesMin;    // the old file is intact, and small writes may still fit
             return;
         }
 
@@ -248,12 +245,12 @@ internal sealed class HardStates : IDisposable
         }
         else
         {
-            next = next with { Id = state[0].Id };    // the copy dies young
+            next = next with { Id = state[0].Id };    // share the string, so that the copy is collected
             state.RemoveRange(0, next.IsWhole ? state.Count : 0);
             state.Add(next);
         }
     }
 
-    /// <summary>One for each folder: of two topics that had it, the later one counts.</summary>
+    /// <summary>One key per folder: if two topics have used it, the later one wins.</summary>
     private static string KeyOf(string id) => id.LastIndexOf(NodeStorage.TopicMark) is > 0 and var end ? id[..end] : id;
 }

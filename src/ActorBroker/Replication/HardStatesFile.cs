@@ -5,16 +5,15 @@ using ActorBroker.Log;
 namespace ActorBroker.Replication;
 
 /// <summary>
-/// The bytes of <see cref="HardStates"/>.
+/// The file format of <see cref="HardStates"/>.
 /// <code>
 /// file   "ABSTATE2" | base end int64 | crc32c uint32 (of both) | events
 /// event  length int32 (of the body) | crc32c uint32 (of what follows) | write int64 | body
 /// body   is whole byte | sequence number int64 | serializer int32 | id bytes uint16 | manifest bytes uint16 | id, manifest UTF-8 | payload
 /// </code>
-/// All numbers are little endian. Up to its base end the file was made in one step, and has one whole state of each actor. What follows was
-/// appended; <c>write</c> is the position where the write began that an event came with.
+/// All numbers are little endian. The part up to the base end was written atomically, with one complete state per actor. The rest was appended; <c>write</c> is the start position of the write that included the event.
 /// </summary>
-/// <remarks>So what a crash leaves of the last write, which nobody relied on, is told from damage to what was durable.</remarks>
+/// <remarks>That distinguishes a torn last write, which was never acknowledged, from corruption of durable data.</remarks>
 internal sealed class HardStatesFile
 {
     public const int HeaderBytes = 20;
@@ -26,16 +25,16 @@ internal sealed class HardStatesFile
 
     private HardStatesFile(List<StateEvent> events, long damagedAt, long doubtfulBefore) => (Events, DamagedAt, DoubtfulBefore) = (events, damagedAt, doubtfulBefore);
 
-    /// <summary>All that can be read, in order.</summary>
+    /// <summary>The readable events, in order.</summary>
     public List<StateEvent> Events { get; }
 
-    /// <summary>Where the first damage is; −1: nothing that was durable is damaged.</summary>
+    /// <summary>The position of the first corruption; −1 if all durable data is intact.</summary>
     public long DamagedAt { get; }
 
     /// <summary>An actor whose last event lies before this position may have had a later one, which was damaged.</summary>
     public long DoubtfulBefore { get; }
 
-    /// <summary>Reads whatever is there; never throws.</summary>
+    /// <summary>Reads all valid events; never throws.</summary>
     public static HardStatesFile Read(ReadOnlySpan<byte> bytes)
     {
         var events = new List<StateEvent>();
@@ -76,7 +75,7 @@ internal sealed class HardStatesFile
         return new HardStatesFile(events, damagedAt, gaps.LastOrDefault(gap => gap >= baseEnd));
     }
 
-    /// <summary>A whole file, for what has one state each.</summary>
+    /// <summary>Encodes a compacted file.</summary>
     /// <returns>The bytes, and the events with their positions in them.</returns>
     public static (byte[] Bytes, List<StateEvent> Placed) Write(IEnumerable<StateEvent> events)
     {
@@ -90,8 +89,8 @@ internal sealed class HardStatesFile
         return (bytes, placed);
     }
 
-    /// <summary>Events that are written together.</summary>
-    /// <param name="position">In the file, of the first one.</param>
+    /// <summary>Encodes the events of one write.</summary>
+    /// <param name="position">The file position of the first event.</param>
     /// <param name="write">Where the write begins.</param>
     public static List<StateEvent> Append(MemoryStream to, IEnumerable<StateEvent> events, long position, long write)
     {

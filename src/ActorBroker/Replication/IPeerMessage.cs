@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace ActorBroker.Replication;
 
-/// <summary>What two nodes tell each other.</summary>
+/// <summary>A message between nodes.</summary>
 internal interface IPeerMessage;
 
 /// <summary>A message with bytes that are not JSON.</summary>

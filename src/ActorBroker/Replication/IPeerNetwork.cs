@@ -2,18 +2,18 @@ using System.Text.Json.Serialization;
 
 namespace ActorBroker.Replication;
 
-/// <summary>How a node reaches the others; a simulation has its own.</summary>
+/// <summary>Opens connections to other nodes. The simulation replaces it.</summary>
 internal interface IPeerNetwork
 {
-    /// <exception cref="IOException">Nobody listens there, or the way is closed.</exception>
+    /// <exception cref="IOException">The connection was refused, or the address is unreachable.</exception>
     Task<IPeerConnection> ConnectAsync(PeerPlace place, CancellationToken end);
 }
 
-/// <summary>A connection to another node's Kafka listener. Requests may be sent ahead; answers come in their order.</summary>
-/// <remarks>One may send while another one receives. Disposing ends what they wait for.</remarks>
+/// <summary>A connection to another node's Kafka listener. Requests may be pipelined; responses arrive in order.</summary>
+/// <remarks>One send and one receive may run concurrently. Disposing aborts both.</remarks>
 internal interface IPeerConnection : IDisposable
 {
-    /// <summary>Bytes that the other node has taken, or its system for it; rises while a long request is being sent.</summary>
+    /// <summary>The bytes that the other end has accepted. It grows while a long request is being sent.</summary>
     long BytesTaken { get; }
 
     /// <summary>Sends a frame, its length included. One at a time.</summary>
@@ -21,14 +21,14 @@ internal interface IPeerConnection : IDisposable
     /// <exception cref="IOException">The connection is lost.</exception>
     Task SendAsync(IReadOnlyList<ReadOnlyMemory<byte>> frame);
 
-    /// <summary>Waits for the next answer. One at a time.</summary>
-    /// <returns>Without its length.</returns>
-    /// <exception cref="IOException">The connection is lost, or what came is no answer.</exception>
+    /// <summary>Waits for the next response. One at a time.</summary>
+    /// <returns>The frame without its length prefix.</returns>
+    /// <exception cref="IOException">The connection is lost, or the frame is invalid.</exception>
     Task<byte[]> ReceiveAsync();
 }
 
-/// <summary>An address at which a node may be reached by the others.</summary>
-/// <param name="IsTls">It speaks TLS there.</param>
+/// <summary>An address at which other nodes can reach a node.</summary>
+/// <param name="IsTls">The listener uses TLS.</param>
 internal sealed record PeerPlace(
     [property: JsonPropertyName("Host")] string Host,
     [property: JsonPropertyName("Port")] int Port,

@@ -1,6 +1,6 @@
 namespace ActorBroker.Replication;
 
-/// <summary>The ways to the partitions' replicas on other nodes. Any thread.</summary>
+/// <summary>Sends to the replicas on other nodes. Thread-safe.</summary>
 internal interface IReplicaPeers
 {
     /// <summary>The first <see cref="ClusterVersion"/> in which Raft's control entries take no offsets.</summary>
@@ -9,7 +9,7 @@ internal interface IReplicaPeers
     /// <summary>The metadata version that every node understands; 0 while a node is older than version 9. It never decreases.</summary>
     int ClusterVersion => ControlEntriesSince;
 
-    /// <summary>Sends to the node of <c>Message.To</c>, or drops the mail (nobody there, too much waiting): Raft repeats itself. Takes over the records.</summary>
+    /// <summary>Sends to the node of <c>Message.To</c>, and takes ownership of the records. Drops the message if the node is unreachable or the queue is full; Raft retries.</summary>
     void Send(ReplicaMail mail);
 
     /// <summary>Sends to the heartbeat's node, or drops it: another one follows.</summary>

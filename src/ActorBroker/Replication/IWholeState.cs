@@ -1,5 +1,5 @@
 namespace ActorBroker.Replication;
 
-/// <summary>An event that says all there is to know of an actor's hard state: those before it are forgotten.</summary>
+/// <summary>An event that holds an actor's complete hard state, and supersedes all earlier events.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IWholeState : IStored;

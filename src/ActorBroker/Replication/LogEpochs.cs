@@ -4,11 +4,10 @@ using ActorBroker.Raft;
 
 namespace ActorBroker.Replication;
 
-/// <summary>The epochs of a <see cref="PartitionLog"/> as its <see cref="RaftCore"/> wants them: with that of the record before the log's start.</summary>
+/// <summary>The epochs of a <see cref="PartitionLog"/> for its <see cref="RaftCore"/>, including that of the record before the log start.</summary>
 internal static class LogEpochs
 {
-    /// <remarks>A log whose epochs had to be made again from its batches does not know that one. The epoch of its first batch takes its place: no log can
-    /// have that epoch there, so nobody agrees by mistake; at worst one log begins anew without need.</remarks>
+    /// <remarks>A log whose epochs were rebuilt from its batches lacks that epoch, so its first batch's epoch is used. A wrong value cannot match another log by mistake; at worst, a log is reset needlessly.</remarks>
     public static ImmutableArray<EpochStart> Of(PartitionLog log)
     {
         var first = log.FirstBatch.Value;
@@ -21,7 +20,7 @@ internal static class LogEpochs
 
         if (epochs.Count == 0 && first > 0)
         {
-            epochs.Add(new EpochStart(0, first - 1));    // an empty copy of a sole replica, which nobody will compare with another log
+            epochs.Add(new EpochStart(0, first - 1));    // an empty copy of a single replica, never compared with another log
         }
 
         return epochs.ToImmutable();

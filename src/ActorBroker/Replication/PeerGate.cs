@@ -2,15 +2,15 @@ using ActorBroker.Kafka.Messages;
 
 namespace ActorBroker.Replication;
 
-/// <summary>The listening end of one peer link: lets in who proves which node it is. The other end is <see cref="PeerHandshake"/>.</summary>
+/// <summary>The accepting end of a peer link's handshake: authenticates the connecting node. The other end is <see cref="PeerHandshake"/>.</summary>
 /// <remarks>Owner: the connection's session.</remarks>
-/// <param name="self">This node's number.</param>
+/// <param name="self">This node's ID.</param>
 internal sealed class PeerGate(int self, PeerKey key)
 {
     private int _claimed;
     private byte[]? _expected;
 
-    /// <summary>The node at the other end; null until it has proved that it is.</summary>
+    /// <summary>The node at the other end; null until it is authenticated.</summary>
     public int? Peer { get; private set; }
 
     /// <returns>Null: refused, for <paramref name="refusal"/>.</returns>
@@ -33,7 +33,7 @@ internal sealed class PeerGate(int self, PeerKey key)
         return new PeerHelloResponse { Nonce = nonce, Proof = PeerKey.ProofOfListener(ticket, hello.Nonce.Span, nonce), MessagesVersionMax = PeerHandshake.MessagesVersion };
     }
 
-    /// <summary>There is one attempt.</summary>
+    /// <summary>Verifies the peer's proof. Only one attempt is allowed.</summary>
     public bool LetIn(PeerProofRequest proof)
     {
         var isRight = _expected is { } expected && PeerKey.AreEqual(proof.Proof.Span, expected);

@@ -6,23 +6,23 @@ using ActorBroker.Topics;
 
 namespace ActorBroker.Replication;
 
-/// <summary>The opening end of a peer link: each side proves to the other which node it is. The other end is <see cref="PeerGate"/>.</summary>
+/// <summary>The connecting end of a peer link's mutual authentication. The other end is <see cref="PeerGate"/>.</summary>
 /// <remarks><code>hello(from, to, nonce) → nonce, proof; proof → ok; messages → ok; messages → ok …</code></remarks>
 internal static class PeerHandshake
 {
-    /// <summary>Highest version of <see cref="PeerMessagesRequest"/> that this program speaks. Both ends use the lower one of theirs.</summary>
+    /// <summary>The highest supported version of <see cref="PeerMessagesRequest"/>. A link uses the lower of its two ends' versions.</summary>
     public const short MessagesVersion = 3;
 
-    /// <summary>The first version with messages of partitions' replicas as they are now: in sessions.</summary>
+    /// <summary>The first version that carries partitions' Raft messages with peer sessions.</summary>
     public const short ReplicasVersion = 2;
 
-    /// <summary>Largest request that a node takes from another, whatever it takes from clients: the largest batch that a topic may allow.</summary>
+    /// <summary>The largest peer request, independent of the limit for clients. It fits the largest batch that a topic may allow.</summary>
     public const int FrameBytesMax = TopicSetting.BatchBytesMax + ByteSizes.MiB;
 
     private const short HandshakeVersion = 0;
 
-    /// <param name="ticket">That <paramref name="node"/> has given this one.</param>
-    /// <returns>The version in which messages are sent; null when whoever listens has not made the ticket: another node, or the same one started again.</returns>
+    /// <param name="ticket">Issued to this node by <paramref name="node"/>.</param>
+    /// <returns>The negotiated message version; null if the listener did not issue the ticket, because it is another node or has restarted.</returns>
     /// <exception cref="IOException">The link is lost, or refused.</exception>
     public static async Task<short?> RunAsync(IPeerConnection connection, int self, int node, byte[] ticket, byte[] nonce)
     {
@@ -38,8 +38,8 @@ internal static class PeerHandshake
         return Math.Min(MessagesVersion, answer.MessagesVersionMax);
     }
 
-    /// <summary>Sends a request and waits for its answer, on a connection where nothing else is under way.</summary>
-    /// <exception cref="IOException">The link is lost, or what came is no answer.</exception>
+    /// <summary>Sends a request and waits for its response. No other request may be in flight.</summary>
+    /// <exception cref="IOException">The link is lost, or the response is invalid.</exception>
     public static async Task<T> AskAsync<T>(IPeerConnection connection, int self, short version, IRequest request)
         where T : class, IResponse
     {
@@ -49,8 +49,8 @@ internal static class PeerHandshake
         return await ReceiveAsync<T>(connection, request.Api, version).ConfigureAwait(false);
     }
 
-    /// <summary>The answer to the oldest request that has none.</summary>
-    /// <exception cref="IOException">The link is lost, or what came is no answer.</exception>
+    /// <summary>Receives the response to the oldest request in flight.</summary>
+    /// <exception cref="IOException">The link is lost, or the response is invalid.</exception>
     public static async Task<T> ReceiveAsync<T>(IPeerConnection connection, ApiKey key, short version)
         where T : class, IResponse => Read<T>(key, version, await connection.ReceiveAsync().ConfigureAwait(false));
 

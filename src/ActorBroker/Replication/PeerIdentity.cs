@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace ActorBroker.Replication;
 
-/// <summary>What a node is for the others.</summary>
-/// <param name="Places">Where they reach its Kafka listener, to be tried in this order.</param>
-/// <param name="Network">How it reaches them.</param>
+/// <summary>A node's identity, key and addresses for peer links.</summary>
+/// <param name="Places">The addresses of its Kafka listener, in the order that peers try them.</param>
+/// <param name="Network">Opens its connections to them.</param>
 internal sealed record PeerIdentity(int Node, PeerKey Key, ImmutableArray<PeerPlace> Places, IPeerNetwork Network);

@@ -3,10 +3,9 @@ using System.Security.Cryptography;
 
 namespace ActorBroker.Replication;
 
-/// <summary>A node's secret, as old as its process. From it comes a ticket for each other node, which gets it when both are members of one cluster
-/// and proves with it who it is. Neither secret nor tickets are stored, logged, or told to anybody else.</summary>
-/// <remarks>Any thread. A proof is an HMAC over the numbers that both sides have drawn, so one that was overheard is of no use.</remarks>
-/// <param name="secret">32 bytes that nobody can guess.</param>
+/// <summary>A node's per-process secret. It derives a ticket for each other cluster member, with which that node authenticates its links. Secret and tickets are never stored or logged, and a ticket is sent only to its node.</summary>
+/// <remarks>Thread-safe. A proof is an HMAC over both sides' nonces, so it cannot be replayed.</remarks>
+/// <param name="secret">32 cryptographically random bytes.</param>
 internal sealed class PeerKey(byte[] secret)
 {
     public const int Bytes = 32;
@@ -16,18 +15,18 @@ internal sealed class PeerKey(byte[] secret)
     /// <summary>What the node needs to open a link to this one.</summary>
     public byte[] TicketFor(int node) => Derive(Purpose.Ticket, node);
 
-    /// <summary>A number that is used once and that nobody can foresee.</summary>
+    /// <summary>A unique, unpredictable nonce.</summary>
     public byte[] NewNonce() => Derive(Purpose.Nonce, Interlocked.Increment(ref _nonces));
 
-    /// <summary>Shows that the one who listens has made the ticket.</summary>
+    /// <summary>Proves that the listener issued the ticket.</summary>
     public static byte[] ProofOfListener(byte[] ticket, ReadOnlySpan<byte> openersNonce, ReadOnlySpan<byte> listenersNonce) =>
         Prove(ticket, Purpose.Listener, openersNonce, listenersNonce);
 
-    /// <summary>Shows that the one who opens the link has got the ticket.</summary>
+    /// <summary>Proves that the connecting node holds the ticket.</summary>
     public static byte[] ProofOfOpener(byte[] ticket, ReadOnlySpan<byte> openersNonce, ReadOnlySpan<byte> listenersNonce) =>
         Prove(ticket, Purpose.Opener, openersNonce, listenersNonce);
 
-    /// <summary>Takes as long for a wrong proof as for the right one.</summary>
+    /// <summary>Compares in constant time.</summary>
     public static bool AreEqual(ReadOnlySpan<byte> proof, ReadOnlySpan<byte> expected) => CryptographicOperations.FixedTimeEquals(proof, expected);
 
     private static byte[] Prove(byte[] ticket, Purpose purpose, ReadOnlySpan<byte> openersNonce, ReadOnlySpan<byte> listenersNonce)

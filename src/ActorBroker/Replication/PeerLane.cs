@@ -6,10 +6,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Replication;
 
-/// <summary>One connection of a link, what waits for it, and what was sent on it and is not answered yet.</summary>
-/// <remarks>Owner: the link's actor, which gets <see cref="Opened"/>, <see cref="Sent"/>, <see cref="Answered"/> and <see cref="Lost"/>, and passes them back.
-/// Requests are sent ahead of the answers to earlier ones, up to a limit; what comes beyond it goes together with the next one. Of short requests with mail only
-/// some are answered: the others need not wake this node again.</remarks>
+/// <summary>One connection of a peer link, with its send queues and its requests in flight.</summary>
+/// <remarks>Owner: the link's actor, which receives <see cref="Opened"/>, <see cref="Sent"/>, <see cref="Answered"/> and <see cref="Lost"/> and passes them back. Requests are pipelined up to a limit; further messages are batched into the next request. Only some small Raft requests ask for a response, which saves wake-ups on this node.</remarks>
 internal sealed class PeerLane
 {
     /// <summary>One request holds at most this (a single larger message excepted).</summary>
@@ -20,16 +18,16 @@ internal sealed class PeerLane
     /// <summary>About a millisecond of a gigabit link.</summary>
     private const int PromptBytesMax = 128 * ByteSizes.KiB;
 
-    /// <summary>After so many requests, bytes or so much time without one that is answered, the next one is.</summary>
+    /// <summary>A request asks for a response after this many requests, bytes or this much time without one.</summary>
     private const int RequestsUnansweredMax = 7;
     private const int BytesUnansweredMax = 256 * ByteSizes.KiB;
     private static readonly TimeSpan UnansweredMax = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>A node that does not answer for so long, nor takes more of a long request, is taken for lost, and the connection with it.</summary>
+    /// <summary>The connection is closed if the node neither responds nor accepts more of a long request for this long.</summary>
     private static readonly TimeSpan SilentMax = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ConnectWithin = TimeSpan.FromSeconds(2);
 
-    /// <summary>With more round trips, and signatures to make and check: on a busy machine each attempt would be given up, and begun again.</summary>
+    /// <summary>TLS needs more round trips and signatures, so on a busy machine every attempt would exceed the shorter timeout.</summary>
     private static readonly TimeSpan ConnectWithTlsWithin = TimeSpan.FromSeconds(5);
 
     private readonly PeerIdentity _self;
@@ -40,10 +38,10 @@ internal sealed class PeerLane
     private readonly PeerQueue<PeerLetter> _letters;
     private readonly PeerQueue<ReplicaMail> _mails;
 
-    /// <summary>Sent and not answered, in this order.</summary>
+    /// <summary>The unacknowledged requests, oldest first.</summary>
     private readonly Queue<PeerRequest> _ahead = [];
 
-    /// <summary>Mail that waits or is not answered, by partition.</summary>
+    /// <summary>The number of queued or unacknowledged Raft messages per partition.</summary>
     private readonly Dictionary<(Guid Topic, int Partition), int> _mailsOf = [];
     private IPeerConnection? _connection;
     private byte[] _openedWith = [];
@@ -59,7 +57,7 @@ internal sealed class PeerLane
     private long _heardAt;
     private long _taken;
 
-    /// <param name="node">At the other end.</param>
+    /// <param name="node">The node at the other end.</param>
     public PeerLane(PeerIdentity self, int node, IActorRef link, TimeProvider clock)
     {
         (_self, _node, _link, _clock, _client) = (self, node, link, clock, $"node-{self.Node}");
@@ -71,35 +69,35 @@ internal sealed class PeerLane
         });
     }
 
-    /// <summary>Failures to open it since it was open last.</summary>
+    /// <summary>Consecutive connection failures.</summary>
     public int Failures { get; private set; }
 
-    /// <summary>Failures to open it, ever.</summary>
+    /// <summary>All connection failures.</summary>
     public int FailuresTotal { get; private set; }
 
     public bool IsOpen => _connection is not null;
 
-    /// <summary>There is something to send, and nothing under way that would do it.</summary>
+    /// <summary>Messages are queued, and the connection is neither open nor opening.</summary>
     public bool MustOpen => !IsOpen && !_isOpening && !IsEmpty;
 
-    /// <summary>This node's, which each heartbeat reports. Older nodes ignore that field.</summary>
+    /// <summary>This node's disk space, whose pressure each heartbeat reports. Older nodes ignore that field.</summary>
     public DiskSpace? Space { get; init; }
 
     private bool IsEmpty => _letters.IsEmpty && _mails.IsEmpty && _heartbeat is null;
 
-    /// <summary>The next <see cref="Send"/> has mail, and nothing in it waits behind a large transfer.</summary>
+    /// <summary>The next <see cref="Send"/> has Raft messages, and none of them waits behind a large transfer.</summary>
     public bool SendsPromptly =>
         IsOpen && !_isSending && !_mails.IsEmpty && _ahead.Count < RequestsAheadMax && _bytesAhead + _mails.Bytes <= PromptBytesMax;
 
-    /// <summary>An answer is to come.</summary>
+    /// <summary>A response is outstanding.</summary>
     public bool IsWaiting => _answersAhead > 0;
 
-    /// <summary>Whether something for this partition is on its way here.</summary>
+    /// <summary>Whether this connection has queued or unacknowledged messages of the partition.</summary>
     public bool HasMailOf(Guid topic, int partition) => _mailsOf.ContainsKey((topic, partition));
 
     public void Add(PeerLetter letter) => _letters.Add(letter, letter.Body.Length);
 
-    /// <summary>The latest one counts.</summary>
+    /// <summary>Replaces any unsent heartbeat.</summary>
     public void Add(PeerHeartbeat heartbeat)
     {
         // One without a session only opens the connection, and must not replace a real one.
@@ -109,7 +107,7 @@ internal sealed class PeerLane
         }
     }
 
-    /// <summary>Takes over the records.</summary>
+    /// <summary>Takes ownership of the records.</summary>
     public void Add(ReplicaMail mail)
     {
         CollectionsMarshal.GetValueRefOrAddDefault(_mailsOf, (mail.TopicId, mail.Partition), out _)++;
@@ -123,7 +121,7 @@ internal sealed class PeerLane
         OpenAsync(ticket.Ticket, place).PipeTo(_link, _link, failure: cause => new Lost(this, null, cause));
     }
 
-    /// <summary>Sends what waits, as far as it may.</summary>
+    /// <summary>Sends the queued messages, up to the pipelining limits.</summary>
     public void Send()
     {
         while (_connection is { } connection && !_isSending && _ahead.Count < RequestsAheadMax && _bytesAhead < BytesAheadMax && TakeWaiting() is { } request)
@@ -167,7 +165,7 @@ internal sealed class PeerLane
 
         if (!IsWaiting)
         {
-            Close();    // an answer to nothing
+            Close();    // an unexpected response
             return;
         }
 
@@ -186,13 +184,13 @@ internal sealed class PeerLane
         while (!request.IsAnswered);
     }
 
-    /// <summary>What was under way is lost, since nobody knows whether it has arrived. Letters that wait go with the next connection.</summary>
-    /// <returns>Whether it could not be opened; false: it had been open, or is open again.</returns>
+    /// <summary>Drops the requests in flight, whose delivery is unknown. Queued RPCs wait for the next connection.</summary>
+    /// <returns>True if connecting failed; false if the connection had been open, or the report is stale.</returns>
     public bool OnLost(Lost lost)
     {
         if (lost.Connection != _connection)
         {
-            return false;    // told twice, by who sent and by who listened
+            return false;    // both the sender and the receiver report a loss
         }
 
         var wasOpen = IsOpen;
@@ -207,7 +205,7 @@ internal sealed class PeerLane
         return !wasOpen;
     }
 
-    /// <summary>Gives the connection up when an answer is overdue, and not because a long request is still on its way.</summary>
+    /// <summary>Closes the connection if a response is overdue, unless a long request is still making progress.</summary>
     public void CheckSilence()
     {
         if (_connection is not { } connection || !IsWaiting)
@@ -234,7 +232,7 @@ internal sealed class PeerLane
         }
     }
 
-    /// <summary>For good.</summary>
+    /// <summary>Closes the connection and drops the queued Raft messages.</summary>
     public void Dispose()
     {
         Close();
@@ -243,7 +241,7 @@ internal sealed class PeerLane
 
     private void Close()
     {
-        _connection?.Dispose();    // ends what is being sent, which then gives its records back
+        _connection?.Dispose();    // aborts the current send, which then releases its records
         _connection = null;
         _isSending = false;
         (_bytesAhead, _answersAhead) = (0, 0);
@@ -265,7 +263,7 @@ internal sealed class PeerLane
         }
     }
 
-    /// <summary>All that fits into one request, what the controller says first; null: nothing waits.</summary>
+    /// <summary>Builds one request from the queues, RPCs before Raft messages; null if they are empty.</summary>
     private PeerRequest? TakeWaiting()
     {
         if (IsEmpty)
@@ -347,7 +345,7 @@ internal sealed class PeerLane
         }
     }
 
-    /// <summary>Tells the link of each answer, until there is an end to them.</summary>
+    /// <summary>Reports each response to the link, until the connection is lost.</summary>
     private async Task<Lost> ListenAsync(IPeerConnection connection, short version)
     {
         try
@@ -364,15 +362,15 @@ internal sealed class PeerLane
         }
     }
 
-    /// <param name="Version">Of the requests that follow.</param>
+    /// <param name="Version">The negotiated request version.</param>
     internal sealed record Opened(PeerLane Lane, IPeerConnection Connection, short Version);
 
     /// <summary>The next request may follow.</summary>
     internal sealed record Sent(PeerLane Lane, IPeerConnection Connection);
 
-    /// <summary>The oldest request has arrived.</summary>
+    /// <summary>A response has acknowledged the oldest requests.</summary>
     internal sealed record Answered(PeerLane Lane, IPeerConnection Connection);
 
-    /// <param name="Connection">Null: there was none yet.</param>
+    /// <param name="Connection">Null if connecting failed.</param>
     internal sealed record Lost(PeerLane Lane, IPeerConnection? Connection, Exception Cause);
 }

@@ -5,15 +5,11 @@ using Akka.Serialization;
 
 namespace ActorBroker.Replication;
 
-/// <summary>The way to one other node: whoever tells this actor an <see cref="IPeerMessage"/> tells it that node, and a <see cref="ReplicaMail"/> goes to
-/// a partition there. Messages may be lost, and are then lost for good.
-/// Those of one kind that arrive keep their order, except acknowledgements of appends; votes and answers may overtake records.
-/// </summary>
-/// <remarks>Two connections to the node's Kafka listener, each opened when there is something to send: what is short never waits behind records. Its parent
-/// hears <see cref="TicketWanted"/> and answers with <see cref="PeerTicket"/>.</remarks>
+/// <summary>The outbound link to one node. It sends each <see cref="IPeerMessage"/> to that node, and each <see cref="ReplicaMail"/> to a partition there. Delivery is at most once. Messages of one kind keep their order, except acknowledgements of appends; votes and responses may overtake records.</summary>
+/// <remarks>It has two connections to the node's Kafka listener, opened on demand, so that small messages never wait behind records. It sends <see cref="TicketWanted"/> to its parent, which replies with <see cref="PeerTicket"/>.</remarks>
 internal sealed class PeerLinkActor : UntypedActor, IWithTimers
 {
-    /// <summary>Failures in a row after which the parent is told.</summary>
+    /// <summary>Consecutive failures after which the parent is notified.</summary>
     private const int FailuresTold = 50;
 
     private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(50);
@@ -25,8 +21,7 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
     private readonly PeerLane _short;
     private readonly PeerLane _records;
 
-    /// <summary>Those that may take either connection: one that arrives late only says less than the leader already knows. That does not
-    /// hold for a promise to quiesce, nor for a compaction offset, which can fall.</summary>
+    /// <summary>Acknowledgements that may take either connection, because a late one only repeats what the leader knows. That does not hold for a promise to quiesce, nor for a compaction offset, which can decrease.</summary>
     private readonly List<ReplicaMail> _acknowledgements = [];
     private PeerTicket? _ticket;
     private bool _isCollecting;
@@ -104,7 +99,7 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
         Continue(_short);
     }
 
-    /// <summary>Records have a connection of their own. The question whether they have arrived stays behind them: it would have them sent again.</summary>
+    /// <summary>Records use a separate connection. A heartbeat that probes for them must follow them, or it would cause a needless resend.</summary>
     private void OnMail(ReplicaMail mail)
     {
         if (mail is { Message: AppendResponse { Outcome: AppendOutcome.Matched, IsQuiet: false }, CleanedTo: 0 })
@@ -155,7 +150,7 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
         Continue(_records);
     }
 
-    /// <summary>Sends what waits, or does what has to come before.</summary>
+    /// <summary>Sends the queued messages, or first gets a ticket and connects.</summary>
     private void Continue(PeerLane lane)
     {
         if (lane != _short && lane != _records)
@@ -194,7 +189,7 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
         {
             if (lane.FailuresTotal % _ticket.Places.Length == 0)
             {
-                Context.Parent.Tell(new TicketWanted(_node));    // it may have been started again
+                Context.Parent.Tell(new TicketWanted(_node));    // the node may have restarted
             }
 
             if (lane == _short && lane.Failures % FailuresTold == 0)
@@ -218,10 +213,10 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
         }
     }
 
-    /// <param name="Lane">To be opened again, if there is something to send.</param>
+    /// <param name="Lane">The connection to reopen, if it has queued messages.</param>
     private sealed record Retry(PeerLane Lane);
 
-    /// <summary>Looks whether an answer is overdue.</summary>
+    /// <summary>Tick: check for overdue responses.</summary>
     private sealed record SilenceTick;
 
     private sealed record Collected

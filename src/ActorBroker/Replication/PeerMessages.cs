@@ -3,13 +3,12 @@ using System.Text.Json.Serialization;
 
 namespace ActorBroker.Replication;
 
-/// <summary>Question of a node, to a member of its Akka cluster: how do I open a link to you? Answered by <see cref="PeerTicket"/>, at the address that
-/// the asked one knows of the member, or not at all.</summary>
+/// <summary>Request to an Akka cluster member for a link ticket. The member sends <see cref="PeerTicket"/> to the address that it knows for the requester, or nothing.</summary>
 internal sealed record AskPeerTicket([property: JsonPropertyName("Node")] int Node) : IPeerMessage;
 
-/// <summary>Reply: the way to the node that sends this, and what proves there who comes.</summary>
+/// <summary>Reply: the sender's addresses, and the ticket that authenticates a link to it.</summary>
 /// <param name="Places">To be tried in this order.</param>
-/// <param name="Events">Which events of the metadata log the node knows, see <see cref="Cluster.MetadataState.EventsVersion"/>.</param>
+/// <param name="Events">The node's <see cref="Cluster.MetadataState.EventsVersion"/>.</param>
 /// <param name="KeepsReceipts">As metadata leader it recognises commands that other leaders have executed.</param>
 /// <param name="For">The node that may use it; another may have taken over its address. Null before release 1.2.0.</param>
 internal sealed record PeerTicket(
@@ -26,12 +25,12 @@ internal sealed record TicketRevoked;
 /// <summary>Event: a link needs a <see cref="PeerTicket"/> of its node.</summary>
 internal sealed record TicketWanted(int Node);
 
-/// <summary>Event from a <see cref="PeerLinkActor"/> to its parent: the node does not answer, however often it is called. Repeated.</summary>
+/// <summary>Event from a <see cref="PeerLinkActor"/> to its parent: connecting to the node keeps failing. Repeated.</summary>
 internal sealed record NodeUnheard(int Node, string Places, string Reason);
 
 /// <summary>Event: a node has sent messages on its link to this one.</summary>
 internal sealed record PeerDelivery(int From, ImmutableArray<PeerLetter> Letters);
 
-/// <summary>A message as it travels.</summary>
+/// <summary>A serialized peer message.</summary>
 /// <param name="Kind">The serializer's manifest.</param>
 internal sealed record PeerLetter(string Kind, byte[] Body);

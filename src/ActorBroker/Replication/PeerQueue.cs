@@ -1,16 +1,16 @@
 namespace ActorBroker.Replication;
 
-/// <summary>What waits to be sent to another node: never much, and not for long. What does not fit is dropped at once, what got old before anything else.</summary>
+/// <summary>A send queue that is bounded in size and age. Expired items are dropped first; a new item that still does not fit is dropped.</summary>
 /// <remarks>Owner: the link's actor.</remarks>
-/// <param name="onDropped">Gets what will not be sent.</param>
+/// <param name="onDropped">Called for each dropped item.</param>
 internal sealed class PeerQueue<T>(TimeProvider clock, Action<T> onDropped)
 {
     private const int BytesMax = 64 * ByteSizes.MiB;
 
-    /// <summary>What each thing takes in memory beside its bytes.</summary>
+    /// <summary>The estimated memory overhead per item.</summary>
     private const int Overhead = 256;
 
-    /// <summary>What waits for longer is not worth sending: whoever sent it has given up, or asked again.</summary>
+    /// <summary>Older items are dropped, because their senders have timed out or retried.</summary>
     private static readonly TimeSpan KeptFor = TimeSpan.FromSeconds(5);
 
     private readonly Queue<(T Item, int Bytes, long Since)> _waiting = [];
@@ -36,7 +36,7 @@ internal sealed class PeerQueue<T>(TimeProvider clock, Action<T> onDropped)
         _bytes += bytes + Overhead;
     }
 
-    /// <summary>Takes the next thing if it has at most so many bytes.</summary>
+    /// <summary>Takes the next item if it is within the byte limit.</summary>
     public bool TryTake(long bytesMax, out T item, out int bytes)
     {
         if (_waiting.TryPeek(out var next) && next.Bytes <= bytesMax)

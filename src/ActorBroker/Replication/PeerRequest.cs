@@ -4,28 +4,28 @@ using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Replication;
 
-/// <summary>A request on its way to another node. It has the records of its mail where they are, and gives them back when they are sent.</summary>
+/// <summary>An encoded request to another node. It references its messages' records without copying, and releases them once sent.</summary>
 internal sealed class PeerRequest : IDisposable
 {
     private readonly WireWriter _frame = new();
 
-    /// <param name="client">What this node calls itself.</param>
+    /// <param name="client">This node's client id.</param>
     public PeerRequest(short version, string client, PeerMessagesRequest body, List<ReplicaMail> mails, long bytes)
     {
         RequestEncoder.Encode(_frame, version, 0, client, body);
         (Mails, Bytes, IsAnswered) = (mails, bytes, !body.NeedsNoAnswer);
     }
 
-    /// <summary>False: the answer to a later one says that this one has arrived, too.</summary>
+    /// <summary>False if it gets no response; that of a later request acknowledges it.</summary>
     public bool IsAnswered { get; }
 
-    /// <summary>Their records are gone once they are sent.</summary>
+    /// <summary>Their records are released once they are sent.</summary>
     public List<ReplicaMail> Mails { get; }
 
-    /// <summary>Of all that is in it.</summary>
+    /// <summary>The total size of its messages.</summary>
     public long Bytes { get; }
 
-    /// <summary>Sends it, and ends it whatever comes of that.</summary>
+    /// <summary>Sends the request, and disposes it even on failure.</summary>
     /// <exception cref="IOException">The connection is lost.</exception>
     public async Task SendAsync(IPeerConnection connection)
     {

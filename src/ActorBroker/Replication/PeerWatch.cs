@@ -1,19 +1,17 @@
 namespace ActorBroker.Replication;
 
-/// <summary>What a node knows of another one: whether they hear each other. Both ends have one.</summary>
-/// <remarks>Each end has a number for the other, and says in every heartbeat its own and the other's as it heard it. Who hears its own present number knows that
-/// the other has heard all that went before. Who hears nothing for a while, or anything else than was agreed on, has lost the other and draws another number, which
-/// tells the other end of the loss, even if that one hears well and was not heard.</remarks>
-/// <param name="draw">Gives a number that no node has had, and not 0.</param>
+/// <summary>Tracks whether this node and one peer receive each other's heartbeats. Both ends have one.</summary>
+/// <remarks>Each end picks a session number, and every heartbeat carries it with the last number received from the peer. A node that sees its current number echoed knows that the peer has seen all earlier changes. After silence, or numbers other than the agreed ones, a node declares the peer lost and picks a new number. That reports the loss to the peer, even if only one direction had failed.</remarks>
+/// <param name="draw">Returns a nonzero number that no node has used.</param>
 /// <param name="missingMax">See <see cref="RaftTiming.MissedNodeHeartbeatsMax"/>.</param>
 internal sealed class PeerWatch(Func<long> draw, int missingMax = PeerWatch.MissingMax)
 {
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Heartbeats in a row that may fail to come, two seconds of them: a node that is busy is not lost, and thousands of groups would wake.</summary>
+    /// <summary>Consecutive heartbeats that may be missed: two seconds. A false alarm about a busy node would unquiesce thousands of groups.</summary>
     public const int MissingMax = 10;
 
-    /// <summary>The same while the other node has hung up, as one does that has ended.</summary>
+    /// <summary>The same limit after the peer has closed a connection, as a stopped process does.</summary>
     public const int MissingMaxInDoubt = 2;
 
     private PeerSession _numbers = new(draw(), 0);
@@ -24,10 +22,10 @@ internal sealed class PeerWatch(Func<long> draw, int missingMax = PeerWatch.Miss
     /// <summary><see cref="PeerSession.None"/> while the other node is lost.</summary>
     public PeerSession Session => _isAgreed ? _numbers : PeerSession.None;
 
-    /// <summary>What to say to the other node.</summary>
+    /// <summary>The numbers for the next heartbeat.</summary>
     public PeerSession Numbers => _numbers;
 
-    /// <returns>Whether to answer at once: the other node may not know yet what this one knows.</returns>
+    /// <returns>Whether to send a heartbeat at once, because the peer may not know the current numbers.</returns>
     public bool Hear(PeerSession numbers)
     {
         var before = Session;
@@ -45,7 +43,7 @@ internal sealed class PeerWatch(Func<long> draw, int missingMax = PeerWatch.Miss
     /// <summary>The other node has closed a connection to this one.</summary>
     public void Doubt() => _isInDoubt = true;
 
-    /// <summary>Notices silence. Called once each <see cref="Interval"/>; time in which this node itself stood still does not count against the other.</summary>
+    /// <summary>Counts a missed heartbeat. Called once per <see cref="Interval"/>, so this node's own pauses do not count against the peer.</summary>
     public void Look()
     {
         if (++_missing > (_isInDoubt ? MissingMaxInDoubt : missingMax))

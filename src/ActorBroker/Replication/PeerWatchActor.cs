@@ -4,18 +4,17 @@ using Akka.Event;
 
 namespace ActorBroker.Replication;
 
-/// <summary>Command to <see cref="PeerWatchActor"/>: look after these nodes, which share partitions with this one. Who asks hears <see cref="PeersSeen"/>.</summary>
+/// <summary>Command to <see cref="PeerWatchActor"/>: monitor these nodes, which share partitions with this one. The sender receives <see cref="PeersSeen"/>.</summary>
 internal sealed record WatchPeers(ImmutableHashSet<int> Nodes);
 
-/// <summary>Command to <see cref="PeerWatchActor"/>: a replica of this node has ended for good. All others shall look who leads them, here and elsewhere, so every
-/// session ends.</summary>
+/// <summary>Command to <see cref="PeerWatchActor"/>: end every session, because a local replica has failed. All quiesced groups with a replica here then check their leader.</summary>
 internal sealed record EndSessions;
 
-/// <summary>Event to <see cref="PeerWatchActor"/>: a node has closed a connection that it had opened. It may have ended.</summary>
+/// <summary>Event to <see cref="PeerWatchActor"/>: a node has closed its connection to this one, and may have stopped.</summary>
 internal sealed record PeerHungUp(int Node);
 
-/// <summary>Event: with some node there is a session, or there is none any more.</summary>
-/// <param name="Sessions">With all nodes that are looked after; <see cref="PeerSession.None"/> with those that are lost.</param>
+/// <summary>Event: a peer session has begun or ended.</summary>
+/// <param name="Sessions">One per monitored node; <see cref="PeerSession.None"/> for a lost one.</param>
 internal sealed record PeersSeen(ImmutableDictionary<int, PeerSession> Sessions)
 {
     public static readonly PeersSeen Empty = new(ImmutableDictionary<int, PeerSession>.Empty);
@@ -28,7 +27,7 @@ internal sealed record PeersSeen(ImmutableDictionary<int, PeerSession> Sessions)
     public bool Reaches(int node) => SessionWith(node) != PeerSession.None;
 }
 
-/// <summary>Notices for all partitions of a node when another node is lost: one heartbeat for each pair of nodes, in place of one for each group.</summary>
+/// <summary>Detects lost nodes for all partitions, with one heartbeat per pair of nodes instead of one per Raft group.</summary>
 internal sealed class PeerWatchActor : ReceiveActor, IWithTimers
 {
     private readonly IReplicaPeers _peers;
@@ -85,7 +84,7 @@ internal sealed class PeerWatchActor : ReceiveActor, IWithTimers
         }
     }
 
-    /// <summary>However many replicas have ended since the last time, the sessions end once.</summary>
+    /// <summary>The sessions end at most once per tick, however many replicas have failed.</summary>
     private void OnTick()
     {
         foreach (var (node, watch) in _watches)

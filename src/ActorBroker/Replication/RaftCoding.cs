@@ -5,7 +5,7 @@ using Wire = ActorBroker.Kafka.Messages.PeerRaftMessage;
 
 namespace ActorBroker.Replication;
 
-/// <summary>Messages of a Raft group as they travel, see <see cref="Wire"/>. Records travel beside them.</summary>
+/// <summary>Encodes Raft messages; see <see cref="Wire"/>. Records are sent separately.</summary>
 internal static class RaftCoding
 {
     private const short Version = 0;
@@ -19,7 +19,7 @@ internal static class RaftCoding
         }
     }
 
-    /// <summary>Reads a message and leaves the reader behind it.</summary>
+    /// <summary>Reads a message and advances the reader past it.</summary>
     /// <exception cref="SerializationException">The bytes are no message, or one that this version does not know.</exception>
     public static (Guid Group, RaftMessage Message) Read(ref WireReader reader)
     {
@@ -136,7 +136,7 @@ internal static class RaftCoding
         return (wire.GroupId, message);
     }
 
-    /// <summary>What every sender keeps to, and a replica relies on.</summary>
+    /// <summary>The invariants that every sender keeps and a replica relies on.</summary>
     private static bool IsPossible(RaftMessage message) => message switch
     {
         VoteRequest m => m.ForEpoch == (m.IsPreVote ? m.Epoch + 1L : m.Epoch),

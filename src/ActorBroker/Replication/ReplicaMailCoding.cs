@@ -6,19 +6,19 @@ using Wire = ActorBroker.Kafka.Messages.PeerMessagesRequest.PartitionMail;
 
 namespace ActorBroker.Replication;
 
-/// <summary>A <see cref="ReplicaMail"/> as it travels: the Raft message, whose group is the topic's id, and the records as they are.</summary>
+/// <summary>Encodes a <see cref="ReplicaMail"/>: the Raft message, with the topic's id as its group, and the raw records.</summary>
 internal static class ReplicaMailCoding
 {
-    /// <summary>A message without records takes about so much on its way.</summary>
+    /// <summary>The approximate encoded size of a message without records.</summary>
     private const int MessageBytes = 128;
 
     [ThreadStatic]
     private static WireWriter? _writer;
 
-    /// <summary>What the mail counts with against limits.</summary>
+    /// <summary>The size that counts against queue and request limits.</summary>
     public static int BytesOf(ReplicaMail mail) => MessageBytes + (mail.Records?.Length ?? 0) + (mail.Producers?.Length ?? 0);
 
-    /// <returns>It holds the records' bytes where they are: their lease has to live as long.</returns>
+    /// <returns>It references the records without copying, so their lease must outlive it.</returns>
     public static Wire Write(ReplicaMail mail)
     {
         using var writer = _writer ??= new WireWriter();
@@ -38,7 +38,7 @@ internal static class ReplicaMailCoding
     }
 
     /// <summary>Reads all but the records, which stay in <paramref name="mail"/>.</summary>
-    /// <param name="from">The node that sent it: it speaks for its own replicas alone.</param>
+    /// <param name="from">The authenticated sender, which may send only for its own replicas.</param>
     /// <param name="to">This node.</param>
     public static bool TryRead(Wire mail, int from, int to, out Guid topicId, [NotNullWhen(true)] out RaftMessage? message, out string refusal)
     {

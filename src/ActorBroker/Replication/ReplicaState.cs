@@ -3,11 +3,11 @@ using ActorBroker.Raft;
 
 namespace ActorBroker.Replication;
 
-/// <summary>Hard state of this node's replica of a log: the metadata's, or a partition's. The last one counts.</summary>
+/// <summary>The stored Raft hard state of this node's replica of the metadata log or of a partition. The latest one wins.</summary>
 /// <param name="GroupId">The cluster's id, or the topic's.</param>
-/// <param name="Incarnation">Of this replica.</param>
-/// <param name="Boot">The machine's when this was written, see <see cref="Log.Files.ILogFiles.Boot"/>. Null: not known, or not asked for.</param>
-/// <param name="Power">Null: no power cut took anything.</param>
+/// <param name="Incarnation">This replica's incarnation.</param>
+/// <param name="Boot">The machine's boot id at the time of writing; see <see cref="Log.Files.ILogFiles.Boot"/>. Null if unknown or not needed.</param>
+/// <param name="Power">Null if the replica has had no power loss.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReplicaState(
     [property: JsonPropertyName("ClusterId")] Guid GroupId, int Incarnation, int Epoch, StoredReplica? Vote, long CommitHint, StoredMembership[] Memberships,

@@ -5,10 +5,8 @@ using ActorBroker.Raft;
 
 namespace ActorBroker.Replication;
 
-/// <summary>One replica of a log: carries out on a <see cref="PartitionLog"/> and between nodes what its <see cref="RaftCore"/> says.
-/// A Raft term is the leader epoch of a batch, and the high watermark is what is committed. Produce path 6/7.</summary>
-/// <remarks>Owner: an actor, which owns the <see cref="PartitionLog"/>, too, and reads it as it likes; not thread-safe. A failure of the disk is an
-/// exception, and the end of this replica until its owner makes a new one from what is durable.</remarks>
+/// <summary>One replica of a log: executes the effects of its <see cref="RaftCore"/> on a <see cref="PartitionLog"/> and the network. The Raft term is the batches' leader epoch, and the commit offset is the high watermark.</summary>
+/// <remarks>Owner: an actor, which also owns the <see cref="PartitionLog"/> and may read it freely; not thread-safe. A disk error throws and leaves this instance unusable; the owner then recovers a new one from the durable state.</remarks>
 internal sealed class ReplicatedLog
 {
     /// <summary>Up to this size, copying proposed batches is cheaper than the system call that would read them back.</summary>
@@ -29,8 +27,8 @@ internal sealed class ReplicatedLog
     private long _flushGeneration;
     private long _flushedGeneration;
 
-    /// <param name="log">Just opened, all of it durable.</param>
-    /// <param name="epochs">Of the log's records, and of the one before them.</param>
+    /// <param name="log">Just opened, and entirely durable.</param>
+    /// <param name="epochs">The epochs of the log's records, and of the record before them.</param>
     /// <param name="mayLackTail">See <see cref="LogState.MayLackTail"/>.</param>
     public ReplicatedLog(
         ReplicaId self, RaftOptions options, HardState stored, PartitionLog log, ImmutableArray<EpochStart> epochs,
@@ -51,12 +49,12 @@ internal sealed class ReplicatedLog
 
     public ReplicaId? Leader => _core.Leader;
 
-    /// <summary>Whether the message brings what the present leader has.</summary>
+    /// <summary>Whether the message is an append request from the current leader.</summary>
     public bool IsOfLeader(RaftMessage message) => message is AppendRequest && Leader == message.From && Epoch == message.Epoch;
 
     public Raft.Membership Membership => _core.Membership.Membership;
 
-    /// <summary>The change that brought the present members cannot be lost any more.</summary>
+    /// <summary>The latest membership change is committed.</summary>
     public bool IsMembershipCommitted => _core.IsMembershipCommitted;
 
     public long Commit => _core.Commit;
@@ -69,20 +67,19 @@ internal sealed class ReplicatedLog
 
     public IReadOnlyList<FollowerStatus> Followers => _core.Followers;
 
-    /// <summary>Its group has no traffic: it sends nothing and needs no ticks, until <see cref="IReplicatedLogHost.Woke"/>.</summary>
+    /// <summary>The group is quiesced: it sends nothing and needs no ticks until <see cref="IReplicatedLogHost.Woke"/>.</summary>
     public bool IsQuiet => _core.IsQuiet;
 
-    /// <summary>Nothing may be told to the replica while its state is on its way to the disk.</summary>
+    /// <summary>The hard state is being persisted, and the replica accepts no input.</summary>
     public bool IsBusy => _isPersisting;
 
-    /// <summary>It leads, and is not about to hand over: what is staged now will be written.</summary>
+    /// <summary>It leads and is not transferring leadership, so staged batches will be written.</summary>
     public bool TakesProposals => _core.TakesProposals;
 
-    /// <summary>A record counts for a majority only once it is flushed here. Otherwise as soon as it is written: then the owner sees to it, by
-    /// <see cref="Flush"/>, that it does not stay unflushed for longer than it may.</summary>
+    /// <summary>If true, a local record counts toward the majority only once it is flushed. Otherwise it counts once written, and the owner calls <see cref="Flush"/> according to the flush policy.</summary>
     public bool CountsOnlyFlushed { get; set; } = true;
 
-    /// <summary>Leader: so many replicas hold everything before it, and it is committed.</summary>
+    /// <summary>On the leader, the end of the committed records that this many replicas hold.</summary>
     public long EndHeldBy(int replicas) => replicas <= 1 ? _core.Commit : Math.Min(_core.Commit, _core.EndHeldBy(replicas));
 
     /// <summary>See <see cref="RaftCore.MarkLeadership"/>.</summary>
@@ -96,10 +93,10 @@ internal sealed class ReplicatedLog
     /// <summary>See <see cref="RaftCore.HasLedSince"/>.</summary>
     public bool HasLedSince(long mark) => _core.HasLedSince(mark);
 
-    /// <summary>A flush is under way.</summary>
+    /// <summary>A flush is in progress.</summary>
     public bool IsFlushing => _isFlushing;
 
-    /// <summary>Everything before it counts for a majority as far as this replica is concerned.</summary>
+    /// <summary>The end of the local records that count toward the majority.</summary>
     public long DurableEnd => _core.DurableEnd;
 
     /// <inheritdoc cref="RaftCore.DefersTimeouts"/>
@@ -111,8 +108,8 @@ internal sealed class ReplicatedLog
 
     public void Tick() => Act(core => core.Tick());
 
-    /// <summary>Takes a message of another replica. One whose records are damaged is dropped: its sender repeats it.</summary>
-    /// <param name="records">Batches of an <see cref="AppendRequest"/>. Untouched for as long as this replica <see cref="IsBusy"/>.</param>
+    /// <summary>Processes a message from another replica. A message with corrupt records is dropped, and its sender retries.</summary>
+    /// <param name="records">The batches of an <see cref="AppendRequest"/>. They must stay unchanged while this replica <see cref="IsBusy"/>.</param>
     public void Step(RaftMessage message, ReadOnlyMemory<byte> records)
     {
         if (message is AppendRequest { HasRecords: true } append
@@ -129,10 +126,10 @@ internal sealed class ReplicatedLog
         }
     }
 
-    /// <summary>Leads in the epoch of its hard state without asking anybody, see <see cref="RaftCore.LeadOn"/>. Before anything else.</summary>
+    /// <summary>Leads in the stored epoch without an election; see <see cref="RaftCore.LeadOn"/>. Must be the first input.</summary>
     public void LeadOn() => Act(static core => core.LeadOn());
 
-    /// <summary>See <see cref="RaftCore.AwaitLeader"/>. Before anything else.</summary>
+    /// <summary>See <see cref="RaftCore.AwaitLeader"/>. Must be the first input.</summary>
     public void AwaitLeader() => Act(static core => core.AwaitLeader());
 
     /// <summary>See <see cref="RaftCore.Ticks"/>.</summary>
@@ -141,12 +138,12 @@ internal sealed class ReplicatedLog
     /// <summary>The log as a new <see cref="RaftCore"/> would be given it.</summary>
     public LogState LogState => new(_log.FirstBatch.Value, _log.Offsets.End.Value, LogEpochs.Of(_log));
 
-    /// <summary>Lets a replica that was passivated resume its role. Before anything else.</summary>
+    /// <summary>Resumes the role of a passivated replica. Must be the first input.</summary>
     public void Resume(Action<RaftCore> resume) => Act(resume);
 
     /// <summary>Puts a batch at the log's end, stamped with its offsets and epoch.</summary>
-    /// <param name="batch">One whole batch of no idempotent producer, up to a segment large.</param>
-    /// <returns>The offset of its first record; −1 when this replica does not lead, or is about to hand over.</returns>
+    /// <param name="batch">One whole batch without a producer id, no larger than a segment.</param>
+    /// <returns>The offset of its first record; −1 if this replica does not lead, or is transferring leadership.</returns>
     public long Propose(Memory<byte> batch)
     {
         if (!TakesProposals)
@@ -160,8 +157,7 @@ internal sealed class ReplicatedLog
         return result.BaseOffset.Value;
     }
 
-    /// <summary>Writes what the owner has staged in the log, in this epoch and while the replica <see cref="TakesProposals"/>, and sends it on its way.
-    /// Nothing else may be told to the replica in between.</summary>
+    /// <summary>Writes and replicates the batches that the owner has staged in this epoch, while the replica <see cref="TakesProposals"/>. The replica must get no other input between staging and this call.</summary>
     public void ProposeStaged()
     {
         Check.That(!_isPersisting && !_isActing);
@@ -217,10 +213,10 @@ internal sealed class ReplicatedLog
     /// <summary>See <see cref="RaftCore.Wake"/>.</summary>
     public void Wake() => Act(static core => core.Wake());
 
-    /// <summary>Lets the others hear at once how far the log is committed.</summary>
+    /// <summary>Sends the commit offset to the followers at once.</summary>
     public void Announce() => Act(core => core.Announce());
 
-    /// <summary>The state is durable: goes on with what waited for it.</summary>
+    /// <summary>The hard state is durable: executes the effects that waited for it.</summary>
     public void Persisted()
     {
         Check.That(_isPersisting);
@@ -232,7 +228,7 @@ internal sealed class ReplicatedLog
         }
     }
 
-    /// <summary>Begins to flush what is written, unless that is under way or needless.</summary>
+    /// <summary>Starts a background flush, unless one is running or nothing is unflushed.</summary>
     public void Flush()
     {
         if (!_isFlushing && _log.Offsets.Flushed < _log.Offsets.End)
@@ -253,7 +249,7 @@ internal sealed class ReplicatedLog
         CarryOut();
     }
 
-    /// <summary>Flushes all that is written, and blocks until it is.</summary>
+    /// <summary>Flushes synchronously.</summary>
     public void FlushAtOnce()
     {
         _log.Flush();
@@ -261,7 +257,7 @@ internal sealed class ReplicatedLog
         CarryOut();
     }
 
-    /// <summary>The log has begun anew, as <see cref="IReplicatedLogHost.StartOver"/> asked.</summary>
+    /// <summary>The log has been reset, as <see cref="IReplicatedLogHost.StartOver"/> requested.</summary>
     public void StartedOver()
     {
         _flushGeneration++;
@@ -269,16 +265,15 @@ internal sealed class ReplicatedLog
         CarryOut();
     }
 
-    /// <param name="startOffset">Where it was to begin.</param>
+    /// <param name="startOffset">The requested log start.</param>
     public void StartOverFailed(long startOffset)
     {
         _core.StartOverFailed(startOffset);
         CarryOut();
     }
 
-    /// <summary>Deletes the first records. What is left of their last batch is on the disk before: otherwise a power cut could leave a log that begins in the middle of
-    /// a batch that is gone, and no leader could go on from there.</summary>
-    /// <param name="start">At most what is committed.</param>
+    /// <summary>Deletes the records before an offset. It flushes first, because a power failure could otherwise leave the log start inside a lost batch, from where no leader could replicate.</summary>
+    /// <param name="start">At most the commit offset.</param>
     public void DeleteBefore(Offset start)
     {
         if (_log.Offsets.Flushed < start)
@@ -324,7 +319,7 @@ internal sealed class ReplicatedLog
         CarryOut();
     }
 
-    /// <summary>In order, one by one. Stops at a state that must be durable first; <see cref="Persisted"/> goes on.</summary>
+    /// <summary>Executes the core's effects in order. Pauses at a hard state that must be durable first; <see cref="Persisted"/> resumes.</summary>
     private void CarryOut()
     {
         if (_isPersisting || _isActing)
@@ -356,10 +351,10 @@ internal sealed class ReplicatedLog
         _wasQuiet = _core.IsQuiet;
     }
 
-    /// <summary>The log has records that do not count yet.</summary>
+    /// <summary>The log has records that do not count toward the majority yet.</summary>
     private bool IsAhead => _core.DurableEnd < _core.LogEnd && _log.Offsets.End.Value > _core.DurableEnd && _core.Role != RaftRole.Stopped;
 
-    /// <returns>Whether there may be something to carry out.</returns>
+    /// <returns>Whether the core may have new effects.</returns>
     private bool CountWritten()
     {
         if (CountsOnlyFlushed || !IsAhead)
@@ -371,7 +366,7 @@ internal sealed class ReplicatedLog
         return true;
     }
 
-    /// <summary>Who counts must not be lost in a power cut, whatever the topic thinks of its records. Seldom enough to wait for the disk.</summary>
+    /// <summary>A membership change must survive a power failure under any flush policy. It is rare enough to flush synchronously.</summary>
     private void FlushMembership(bool isOne)
     {
         if (isOne && !CountsOnlyFlushed)
@@ -436,11 +431,11 @@ internal sealed class ReplicatedLog
                 _host.SafetyViolated(violated.What);
                 break;
             default:
-                break;    // a membership in force, the leader's log start, a hand-over that did not happen: nobody here waits for them
+                break;    // no host needs the other effects: membership, leader's log start, failed transfer
         }
     }
 
-    /// <summary>What is committed may end before the log's start: where records were deleted up to the middle of a batch.</summary>
+    /// <summary>The commit offset can be below the log start, if records were deleted up to the middle of a batch.</summary>
     private void NoteCommit(long commit) => _log.Offsets.Committed(Offset.Max(new Offset(commit), _log.Offsets.HighWatermark));
 
     private void Append(Memory<byte> batch, long offset, int epoch)
@@ -449,7 +444,7 @@ internal sealed class ReplicatedLog
         Check.That(_log.Append(batch, new LeaderEpoch(epoch)).Verdict == AppendVerdict.Appended);
     }
 
-    /// <summary>Appends the leader's batches from an offset on, which is this log's end; what is before it is here already.</summary>
+    /// <summary>Appends the leader's batches from this log's end on, and skips the earlier ones, which it already has.</summary>
     private void AppendReceived(long from)
     {
         for (var rest = _received; !rest.IsEmpty;)

@@ -10,10 +10,8 @@ using Akka.Persistence.Journal;
 
 namespace ActorBroker.Replication;
 
-/// <summary>Journal plug-in for the hard state of all the node's persistent actors: <see cref="HardStates"/>. An event is on the disk before it is
-/// acknowledged; all that wait when the disk is free are written and flushed together.</summary>
-/// <remarks>Does its I/O inline, on a dispatcher of its own. The base class calls from anywhere, so calls become messages to this actor.
-/// A failure is told to who waits for it, and to no others: the circuit breaker never opens, see reference.conf.</remarks>
+/// <summary>The Akka.Persistence journal for the node's hard states, backed by <see cref="HardStates"/>. An event is durable before it is acknowledged, and queued events share one write and flush.</summary>
+/// <remarks>It does its I/O inline, on a dedicated dispatcher. The base class calls from any thread, so calls become messages to this actor. A failure affects only the waiting callers: the circuit breaker never opens, see reference.conf.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StateJournal : AsyncWriteJournal
 {
@@ -49,7 +47,7 @@ public sealed class StateJournal : AsyncWriteJournal
         try
         {
             await write.Done.Task.ConfigureAwait(false);
-            return null!;    // all were taken
+            return null!;    // all were accepted
         }
         catch (LogIOException cause) when (DiskErrors.IsDiskFull(cause) && NodeStorage.PartitionOf(events[0].Id) is not null)
         {
@@ -83,7 +81,7 @@ public sealed class StateJournal : AsyncWriteJournal
                 _collected.Add(write);
                 if (_collected.Count == 1)
                 {
-                    _self.Tell(WriteTick.Instance);    // behind all that waits now
+                    _self.Tell(WriteTick.Instance);    // queued behind the writes that are already in the mailbox
                 }
 
                 return true;
@@ -167,7 +165,7 @@ public sealed class StateJournal : AsyncWriteJournal
         }
     }
 
-    /// <summary>A disk that refuses is the caller's trouble; the next one tries again.</summary>
+    /// <summary>A disk error fails only this call; the next call tries again.</summary>
     private void Answer<T>(TaskCompletionSource<T> answer, Func<HardStates, T> ask)
     {
         try
@@ -211,7 +209,7 @@ public sealed class StateJournal : AsyncWriteJournal
             serializer.ToBinary(message.Payload));
     }
 
-    /// <exception cref="LogCorruptException">The event is whole, and holds something else than its manifest says.</exception>
+    /// <exception cref="LogCorruptException">The event's checksum is valid, but its payload does not match its manifest.</exception>
     private object Read(StateEvent read)
     {
         try

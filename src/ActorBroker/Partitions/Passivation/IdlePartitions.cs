@@ -10,7 +10,7 @@ internal sealed class IdlePartitions(PartitionSettings settings, IReadOnlyDictio
     /// <summary>A partition is passivated after between this many and one more ticks without a message.</summary>
     public const int TicksPerTimeout = 4;
 
-    /// <summary>How many close their logs at a time, as a part of those that may open theirs: nobody waits for the former.</summary>
+    /// <summary>The ratio of concurrent log openings to closings. Closings get fewer slots, because no client waits for them.</summary>
     private const int OpeningsPerClosing = 4;
 
     /// <summary>Replica ticks between two extra checks while more than twice the limit is active.</summary>
@@ -57,7 +57,7 @@ internal sealed class IdlePartitions(PartitionSettings settings, IReadOnlyDictio
         KeepActive(partition);
         if (IsCrowded && settings.IdleTimeout is not null && !partition.Route.IsUsed)
         {
-            // It was opened because nobody knew its state, and not because somebody needs it.
+            // It was opened only to learn its state, and no client has used it.
             _candidates.Enqueue(partition);
             GoOn();
         }
@@ -72,14 +72,14 @@ internal sealed class IdlePartitions(PartitionSettings settings, IReadOnlyDictio
         }
     }
 
-    /// <summary>What waited for a partition goes to it.</summary>
+    /// <summary>Opens the route, which delivers the buffered messages.</summary>
     public void KeepActive(HostedPartition partition)
     {
         partition.Route.Open(partition.Actor!);
         OnDecided(partition);
     }
 
-    /// <summary>A partition's actor has ended, or goes on: the next one can be passivated.</summary>
+    /// <summary>A passivation has completed or was declined, which frees its slot.</summary>
     public void OnDecided(HostedPartition partition)
     {
         if (partition.IsPassivating)

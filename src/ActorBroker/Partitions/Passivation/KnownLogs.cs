@@ -8,7 +8,7 @@ using Akka.Event;
 
 namespace ActorBroker.Partitions.Passivation;
 
-/// <summary>What is known of partitions without opening them: of those that were left asleep, and those that have never been there.</summary>
+/// <summary>The log states that are known without opening the log: partitions that were closed cleanly at shutdown, and new ones.</summary>
 /// <remarks>Owner: <see cref="PartitionHostActor"/>.</remarks>
 internal sealed class KnownLogs(NodeStorage storage, PartitionSettings settings)
 {
@@ -16,25 +16,25 @@ internal sealed class KnownLogs(NodeStorage storage, PartitionSettings settings)
     private Dictionary<Guid, int>? _partitionsAtStart;
     private HashSet<string>? _folders;
 
-    /// <summary>Reads what the node noted when it was stopped.</summary>
+    /// <summary>Reads the summaries that the node saved at shutdown.</summary>
     public void Read(ILoggingAdapter log)
     {
-        var book = PassivatedLogsFile.Take(storage, log);    // also where no partition sleeps: it must not be found later, when it is old
+        var book = PassivatedLogsFile.Take(storage, log);    // consumed even without passivation, so that a stale file is never read
         _book = settings.IdleTimeout is null ? [] : book;
     }
 
-    /// <param name="image">With the partitions that there are when the node starts.</param>
+    /// <param name="image">The image at the node's start.</param>
     public void OnStart(ClusterImage image) =>
         _partitionsAtStart = image.Topics.Values.ToDictionary(topic => topic.Id, topic => topic.Partitions.Length);
 
-    /// <summary>All partitions of the node's start are placed.</summary>
+    /// <summary>All partitions that existed at the node's start are hosted.</summary>
     public void OnStarted() => (_book, _folders) = ([], null);
 
     /// <summary>Whether the partition had a folder when the node started.</summary>
     public bool HadFolder(TopicPartition name) =>
         (_folders ??= [.. storage.Files.ListFolders(storage.PartitionsFolder)]).Contains(PartitionFolder.NameOf(name));
 
-    /// <summary>Null: open it.</summary>
+    /// <summary>Null if the log must be opened.</summary>
     public PassivatedLog? Find(TopicPartition name, Guid topicId, Assign assigned)
     {
         if (assigned.IsGroup)
@@ -62,8 +62,7 @@ internal sealed class KnownLogs(NodeStorage storage, PartitionSettings settings)
             : PassivatedLog.New(isFirstTerm ? assigned.EpochMin : new LeaderEpoch(Math.Max(0, assigned.EpochMin.Value) + 1));
     }
 
-    /// <summary>Whether nobody can have led the partition yet: it was created while this node ran. Then it begins in the epoch that everybody knows
-    /// already. One that was there when the node started may have lost its folder, and with it what others read in that epoch.</summary>
+    /// <summary>Whether the partition was created while this node ran, and so cannot have had a leader. It then starts in the metadata's epoch. An older partition may have lost its folder, and with it records that clients read in that epoch.</summary>
     public bool IsFirstTerm(TopicPartition name, Guid topicId, Assign assigned) =>
         assigned.IsFirstEpoch
         && _partitionsAtStart is { } atStart && name.Partition >= atStart.GetValueOrDefault(topicId);

@@ -7,19 +7,18 @@ using ActorBroker.Topics;
 
 namespace ActorBroker.Partitions.Passivation;
 
-/// <summary>What is known of a log that its partition closed cleanly: enough to lead again, to answer the usual questions and to see when
-/// retention has something to do, without opening it.</summary>
-/// <param name="Epoch">In which the replica leads; <see cref="LeaderEpoch.None"/> on a follower.</param>
-/// <param name="StartEpoch">Of the batch at <paramref name="Start"/>.</param>
-/// <param name="End">All before it is committed.</param>
+/// <summary>The summary of a cleanly closed log. It suffices to resume leading, serve common offset requests and schedule retention without opening the log.</summary>
+/// <param name="Epoch">The epoch that the replica leads; <see cref="LeaderEpoch.None"/> on a follower.</param>
+/// <param name="StartEpoch">The epoch of the batch at <paramref name="Start"/>.</param>
+/// <param name="End">The log end, which is also the high watermark.</param>
 /// <param name="OldestMs">Largest timestamp of the oldest segment that holds records.</param>
-/// <param name="OldestBytes">Of that segment; 0: there is none.</param>
-/// <param name="Bytes">Of all segments.</param>
-/// <param name="IsNew">There is no folder: the partition was made and has had no message yet. Its first term is begun with the first one.</param>
+/// <param name="OldestBytes">The size of that segment; 0 if the log is empty.</param>
+/// <param name="Bytes">The size of all segments.</param>
+/// <param name="IsNew">The partition is unused and has no folder yet. Its first term starts with its first message.</param>
 internal sealed record PassivatedLog(
     LeaderEpoch Epoch, Offset Start, LeaderEpoch StartEpoch, Offset End, long OldestMs, long OldestBytes, long Bytes, bool IsNew)
 {
-    /// <summary>Records wait in it, and no message will come when they are due: it is closed only with its node, and opened with it.</summary>
+    /// <summary>It has delayed records, and nothing would activate it when they are due. So it is closed only at shutdown, and opened at startup.</summary>
     public bool HasWaiting { get; init; }
 
     /// <summary>The replica has peers, so it needs them to confirm that it still leads.</summary>
@@ -35,10 +34,10 @@ internal sealed record PassivatedLog(
     /// <summary>The log start that clients see; <see cref="Start"/> is the local one.</summary>
     public Offset WholeStart => Remote?.StartWith(Start) ?? Start;
 
-    /// <summary>A partition that nobody has used.</summary>
+    /// <summary>An unused partition.</summary>
     public static PassivatedLog New(LeaderEpoch epoch) => new(epoch, Offset.Zero, LeaderEpoch.None, Offset.Zero, -1, 0, 0, IsNew: true);
 
-    /// <summary>Of a leader's log, with nothing staged and all of it committed; before it is closed.</summary>
+    /// <summary>Summarizes a log before it is closed. Nothing may be staged or uncommitted.</summary>
     public static PassivatedLog Of(PartitionLog log, LeaderEpoch epoch, RemoteRoot? remote, TopicSettings topic)
     {
         var oldest = log.Oldest;
@@ -51,7 +50,7 @@ internal sealed record PassivatedLog(
         };
     }
 
-    /// <summary>Whether retention would delete the oldest segment, or might: opening the log tells.</summary>
+    /// <summary>Whether retention might delete the oldest segment. Only the open log can decide.</summary>
     public bool IsRetentionDue(TopicSettings topic, long nowMs) =>
         OldestBytes > 0 && Epoch != LeaderEpoch.None && TieringSettings.LocalRetention(topic) is var (age, bytes)
         && (nowMs - OldestMs > age?.TotalMilliseconds || Bytes - OldestBytes >= bytes);
@@ -79,7 +78,7 @@ internal sealed record PassivatedLog(
         (HasPeers || IsNew) && Epoch != LeaderEpoch.None && fetch.From == End && fetch.Near == NodeId.None
         && (fetch.CurrentEpoch == LeaderEpoch.None || fetch.CurrentEpoch == Epoch);
 
-    /// <summary>The answer to a question that needs no look into the log; null to every other message.</summary>
+    /// <summary>The reply to a request that the summary can serve; null for any other message.</summary>
     public IReply? Answer(object message) => message switch
     {
         FindOffset question when Epoch == LeaderEpoch.None => new FetchRefused(question.Id, FetchError.NotLeader, Offset.None, Offset.None),

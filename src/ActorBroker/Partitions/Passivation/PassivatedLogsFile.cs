@@ -9,7 +9,7 @@ using Akka.Event;
 namespace ActorBroker.Partitions.Passivation;
 
 /// <summary>
-/// The partitions that a node left asleep when it stopped, so that its next start need not open them.
+/// The summaries of the logs that a node closed at shutdown, so that its next start need not open them.
 /// <code>
 /// partitions.asleep   little endian
 ///   "ABSLEEP2" | count int32 | entries | CRC-32C of all before uint32
@@ -18,8 +18,7 @@ namespace ActorBroker.Partitions.Passivation;
 /// The entries of "ABSLEEP1" end after the is-new byte.
 /// </code>
 /// </summary>
-/// <remarks>Advice, and taken away before anything is done by it: a crash leaves no book. A partition that is woken looks at its own files,
-/// and goes on in its term only where they are as the book says.</remarks>
+/// <remarks>The file is only a hint, and is deleted before it is used, so a crash leaves none. An activated partition checks its own files, and resumes its term only if they match the summary.</remarks>
 internal static class PassivatedLogsFile
 {
     private const string Name = "partitions.asleep";
@@ -30,7 +29,7 @@ internal static class PassivatedLogsFile
     private static ReadOnlySpan<byte> Magic => "ABSLEEP2"u8;
     private static ReadOnlySpan<byte> FirstMagic => "ABSLEEP1"u8;
 
-    /// <summary>Reads the book and takes it away, durably. Empty when there is none, when it is damaged, or when it cannot be taken away.</summary>
+    /// <summary>Reads the file and deletes it durably. Empty if it is missing, corrupt or cannot be deleted.</summary>
     public static Dictionary<(Guid Topic, int Partition), PassivatedLog> Take(NodeStorage storage, ILoggingAdapter log)
     {
         var path = Path.Combine(storage.DataFolder, Name);
@@ -58,7 +57,7 @@ internal static class PassivatedLogsFile
         return [];
     }
 
-    /// <summary>Notes partitions that have closed their logs, except internal and tiered ones and those with delayed records.</summary>
+    /// <summary>Saves the partitions that have closed their logs, except internal and tiered ones and those with delayed records.</summary>
     public static void Write(NodeStorage storage, IEnumerable<HostedPartition> partitions, ILoggingAdapter log)
     {
         var asleep = partitions.Where(partition => !TopicNames.IsInternal(partition.Name.Topic)

@@ -22,7 +22,7 @@ internal sealed class PassivatedReplica(HostedPartition partition, byte[] summar
     /// <summary>Until then, a follower that is not quiesced withholds its vote.</summary>
     public long HearsLeaderUntil { get; set; }
 
-    /// <summary>When <see cref="PassivatedGroups"/> looks at it next.</summary>
+    /// <summary>When <see cref="PassivatedGroups"/> checks it next.</summary>
     public long DueAt { get; set; } = Never;
 
     /// <summary>When a non-preferred leader transfers its leadership.</summary>

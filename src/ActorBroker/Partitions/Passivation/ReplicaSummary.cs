@@ -25,7 +25,7 @@ namespace ActorBroker.Partitions.Passivation;
 /// Each number is stored plus one, as an unsigned LEB128.
 /// </summary>
 /// <param name="CleanedTo">How far this replica has compacted its log, or <see cref="NotCompacted"/>.</param>
-/// <param name="TombstonesMax">How far all replicas have.</param>
+/// <param name="TombstonesMax">How far all replicas have compacted their logs.</param>
 internal sealed record ReplicaSummary(
     int Incarnation, HardState Hard, LogState RaftLog, PassivatedLog Log, long CleanedTo, long TombstonesMax)
 {

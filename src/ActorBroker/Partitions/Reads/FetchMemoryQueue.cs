@@ -8,7 +8,7 @@ namespace ActorBroker.Partitions.Reads;
 /// <remarks>The partition's actor receives <see cref="RoomFree"/>. The queue holds only ids, also of abandoned fetches.</remarks>
 internal sealed class FetchMemoryQueue(IActorRef partition)
 {
-    /// <summary>A fetch that wants less is read when there is room for all of it; a larger one when there is room for so much.</summary>
+    /// <summary>A read starts once this much memory is available, or all that it wants if that is less.</summary>
     private const int ReadMin = 64 * ByteSizes.KiB;
 
     private readonly Queue<(IActorRef Consumer, RequestId Id)> _queue = new();
@@ -28,9 +28,8 @@ internal sealed class FetchMemoryQueue(IActorRef partition)
         _turn.Queue();
     }
 
-    /// <summary>Memory for one read, as much as there is room for; 0 when there is too little, or others wait. A little is there for a client that
-    /// holds nothing yet, whoever waits.</summary>
-    /// <param name="isFirst">It is for the first of those that wait here.</param>
+    /// <summary>Takes as much memory for one read as is available; 0 if that is too little or other fetches wait. A client that holds no memory can always use a small reserve.</summary>
+    /// <param name="isFirst">The read is at the head of this queue.</param>
     public int Take(LimitShare memory, int wanted, bool isFirst)
     {
         var least = Math.Min(wanted, ReadMin);
@@ -54,7 +53,7 @@ internal sealed class FetchMemoryQueue(IActorRef partition)
         }
     }
 
-    /// <summary>There was not enough: other partitions come first.</summary>
+    /// <summary>Too little memory was available: moves this partition to the back of the node's queue.</summary>
     public void WaitAgain()
     {
         _turn?.End();

@@ -3,11 +3,11 @@ using ActorBroker.Partitions.Tiering;
 
 namespace ActorBroker.Partitions.Reads;
 
-/// <summary>Answers questions about a leader's offsets from its log.</summary>
-/// <remarks>Called by the log's owner, with nothing staged where a time is looked for.</remarks>
+/// <summary>Serves offset and epoch lookups from a leader's log.</summary>
+/// <remarks>Called by the log's owner. A lookup by timestamp requires that nothing is staged.</remarks>
 internal static class OffsetAnswers
 {
-    /// <param name="unreadable">Not null: the answer is what the header of this batch tells.</param>
+    /// <param name="unreadable">Set if the result comes from the header of a batch whose records cannot be read.</param>
     public static OffsetFound Find(FindOffset command, PartitionLog log, TieredLog tier, LeaderEpoch epoch, out UnreadableBatch? unreadable)
     {
         var end = command.IsCommittedOnly ? log.LastStable : log.Offsets.HighWatermark;
@@ -35,7 +35,7 @@ internal static class OffsetAnswers
         return new OffsetFound(command.Id, offset, -1, LeaderEpoch.None);
     }
 
-    /// <summary>The present epoch begins at the log's end, even before its first batch: so those between the log's last one and it end there.</summary>
+    /// <summary>The current epoch starts at the log end even before its first batch, so the epochs since the log's last one end there.</summary>
     public static EpochEndFound Find(FindEpochEnd command, PartitionLog log, LeaderEpoch epoch)
     {
         var (wanted, last) = (command.Epoch, log.LastEpoch);

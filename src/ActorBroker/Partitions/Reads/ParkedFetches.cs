@@ -5,7 +5,7 @@ using Akka.Actor;
 namespace ActorBroker.Partitions.Reads;
 
 /// <summary>The one place where a fetch waits in an active partition: for records, for memory or for leader confirmation.</summary>
-/// <remarks>Owner: the partition's actor. The consumer that parked a fetch takes it back when its time is over.</remarks>
+/// <remarks>Owner: the partition's actor. The sender of a parked fetch completes it when its wait time has expired.</remarks>
 internal sealed class ParkedFetches
 {
     private readonly Dictionary<(IActorRef Consumer, RequestId Id), ParkedFetch> _parked = [];
@@ -19,7 +19,7 @@ internal sealed class ParkedFetches
 
     public void Remove(IActorRef consumer, RequestId id) => _parked.Remove((consumer, id));
 
-    /// <summary>The fetches as they are now; the list is valid until the next call, the collection may change meanwhile.</summary>
+    /// <summary>A snapshot that is valid until the next call. The collection may be changed while it is enumerated.</summary>
     public List<ParkedFetch> All()
     {
         _snapshot.Clear();
@@ -30,7 +30,7 @@ internal sealed class ParkedFetches
     public void Clear() => _parked.Clear();
 }
 
-/// <summary>A fetch that waits, and what its consumer was told last.</summary>
+/// <summary>A parked fetch, and the state last reported to its consumer.</summary>
 internal sealed class ParkedFetch(IActorRef consumer, Fetch fetch)
 {
     private long _available;
@@ -45,7 +45,7 @@ internal sealed class ParkedFetch(IActorRef consumer, Fetch fetch)
     /// <summary>The leadership mark that a majority must confirm before the fetch may be answered; null if there is none.</summary>
     public long? UnconfirmedSince { get; set; }
 
-    /// <summary>Whether the consumer would learn something from <see cref="Tell"/>. Once there is enough for it, more is nothing new.</summary>
+    /// <summary>Whether <see cref="Tell"/> would report a change. Growth beyond the fetch's minimum does not count.</summary>
     public bool IsNews(long available, PartitionLog log, Offset start) =>
         (available > _available && _available < Fetch.BytesMin)
         || (available == 0 && (log.Offsets.HighWatermark != _highWatermark || log.LastStable != _lastStable))

@@ -8,7 +8,7 @@ using Akka.Actor;
 namespace ActorBroker.Partitions.Reads;
 
 /// <summary>Serves fetches from the committed log, and parks those that cannot be answered yet.</summary>
-/// <remarks>Owner and only caller: its partition's actor, or the <see cref="LeaderRole"/> of that.</remarks>
+/// <remarks>Owner and only caller: the partition's actor, or its <see cref="LeaderRole"/>.</remarks>
 /// <param name="beforeRead">Called before anything is read from the log.</param>
 internal sealed class ReaderRole(
     ReplicatedLog raft, PartitionLog log, TieredLog tier, PartitionIdentity identity, Action beforeRead, IActorRef self)
@@ -16,10 +16,10 @@ internal sealed class ReaderRole(
     private readonly ParkedFetches _parked = new();
     private readonly FetchMemoryQueue _memoryQueue = new(self);
 
-    /// <summary>What a consumer hears that asks for an offset behind the log's end.</summary>
+    /// <summary>The error for a fetch offset beyond the log end.</summary>
     public FetchError BeyondEnd { get; init; } = FetchError.OffsetOutOfRange;
 
-    /// <summary>Fetches that wait.</summary>
+    /// <summary>The number of parked fetches.</summary>
     public int Count => _parked.Count;
 
     public void Serve(Fetch command, IActorRef consumer)
@@ -73,7 +73,7 @@ internal sealed class ReaderRole(
 
     public void OnAbandonFetch(AbandonFetch command, IActorRef consumer) => _parked.Remove(consumer, command.Id);
 
-    /// <summary>There is memory again for fetches that wait for it.</summary>
+    /// <summary>Resumes the fetches that wait for memory.</summary>
     public void OnRoomFree()
     {
         while (_memoryQueue.TryPeek(out var consumer, out var id))
@@ -93,7 +93,7 @@ internal sealed class ReaderRole(
         }
     }
 
-    /// <summary>The log may have more to read, or begin later: answers who waited for that, or tells them.</summary>
+    /// <summary>Completes or updates the parked fetches after the high watermark or the log start may have moved.</summary>
     public void Wake()
     {
         if (_parked.Count == 0)
@@ -101,7 +101,7 @@ internal sealed class ReaderRole(
             return;
         }
 
-        beforeRead();    // it may come back here, which it must not while they are looked at
+        beforeRead();    // it may re-enter this method, so call it before the loop
         foreach (var parked in _parked.All())
         {
             if (parked.UnconfirmedSince is { } mark)
@@ -133,7 +133,7 @@ internal sealed class ReaderRole(
         }
     }
 
-    /// <summary>Answers who waits for data with what there is. Who only wanted to be told hears that there is nothing, and asks again.</summary>
+    /// <summary>Completes all parked fetches with the available data. Those that wait for an explicit completion get an empty reply, and retry.</summary>
     public void AnswerAll()
     {
         foreach (var parked in _parked.All())
@@ -148,7 +148,7 @@ internal sealed class ReaderRole(
         Clear();
     }
 
-    /// <summary>Tells all who wait that they wait in vain.</summary>
+    /// <summary>Fails all parked fetches.</summary>
     public void RefuseAll(FetchError error)
     {
         foreach (var parked in _parked.All())
@@ -168,7 +168,7 @@ internal sealed class ReaderRole(
         _memoryQueue.Clear();
     }
 
-    /// <summary>Bytes that could be read now, as far as the fetch wants to know: most are content with any.</summary>
+    /// <summary>The readable bytes. Only 0 or 1 for the usual fetch that is satisfied by any data, which avoids measuring the log.</summary>
     private long Available(Fetch fetch) =>
         fetch.From >= EndFor(fetch) ? 0
         : fetch.BytesMin <= 1 ? 1
@@ -178,7 +178,7 @@ internal sealed class ReaderRole(
 
     private Offset EndFor(Fetch fetch) => fetch.IsCommittedOnly ? log.LastStable : log.Offsets.HighWatermark;
 
-    /// <summary>The fetch as it is for a client that needs records: from the first one on, or waiting for it at the end.</summary>
+    /// <summary>Advances the fetch offset past empty batches, if the client needs records.</summary>
     private Fetch PastEmpty(Fetch fetch) =>
         fetch.NeedsRecords && fetch.From >= tier.LocalStart
         && log.SkipEmpty(fetch.From, EndFor(fetch)) is var from && from != fetch.From ? fetch with { From = from } : fetch;
@@ -188,7 +188,7 @@ internal sealed class ReaderRole(
     private bool IsEnough(Fetch fetch, long available) =>
         (available >= fetch.BytesMin && !fetch.WaitsForCompletion) || IsOutOfRange(fetch.From);
 
-    /// <returns>Null: too many wait, and it was refused.</returns>
+    /// <returns>Null if it was refused because too many fetches are parked.</returns>
     private ParkedFetch? TryPark(Fetch fetch, IActorRef consumer)
     {
         if (_parked.Count >= identity.Settings.ParkedFetchesMax && _parked.Find(consumer, fetch.Id) is null)
@@ -200,8 +200,7 @@ internal sealed class ReaderRole(
         return _parked.Add(consumer, fetch);
     }
 
-    /// <summary>Answers, or parks the fetch until there is memory to read what it asks for. One that is parked already stays so until it is
-    /// answered: should the disk refuse, it is told with the others.</summary>
+    /// <summary>Replies, or parks the fetch until memory is available. A parked fetch is removed only after the reply, so that a disk error fails it with the others.</summary>
     private void Answer(Fetch fetch, IActorRef consumer)
     {
         if (TryAnswer(fetch, consumer))
@@ -215,7 +214,7 @@ internal sealed class ReaderRole(
         }
     }
 
-    /// <returns>False when there is no memory for what it asks for.</returns>
+    /// <returns>False if no memory is available for the read.</returns>
     private bool TryAnswer(Fetch fetch, IActorRef consumer, bool isFirst = false)
     {
         beforeRead();

@@ -5,8 +5,8 @@ using Akka.Event;
 
 namespace ActorBroker.Partitions.Reads;
 
-/// <summary>Tells people of stored batches whose records nobody can read: a few lines a minute, however often clients ask about them.</summary>
-/// <remarks>One a node; any thread.</remarks>
+/// <summary>Logs stored batches whose records cannot be read, rate-limited to a few lines a minute.</summary>
+/// <remarks>One per node; thread-safe.</remarks>
 internal sealed class UnreadableBatches(ILoggingAdapter log, TimeProvider clock)
 {
     private const int LinesMax = 5;

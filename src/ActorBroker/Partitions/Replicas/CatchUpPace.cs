@@ -5,18 +5,17 @@ using ActorBroker.Topics;
 
 namespace ActorBroker.Partitions.Replicas;
 
-/// <summary>Holds back what replicas get that are not in sync, where people limited that (KIP-73): all that this node sends them stays below what it may give, and what
-/// each of their nodes gets below what that may take.</summary>
-/// <remarks>Any thread. What several nodes send to one is not added up: each keeps to its rate for itself.</remarks>
-/// <param name="throttleOf">Any thread.</param>
+/// <summary>Throttles replication to out-of-sync replicas (KIP-73). The total sent obeys this node's leader rate, and the traffic to each node obeys that node's follower rate.</summary>
+/// <remarks>Thread-safe. Each sender enforces the follower rate separately, so several senders together can exceed it.</remarks>
+/// <param name="throttleOf">Called from any thread.</param>
 internal sealed class CatchUpPace(TimeProvider clock, Func<NodeId, NodeThrottle?> throttleOf)
 {
-    /// <summary>A replica that got nothing is thought of again with its next heartbeat: it may have so much ahead of its time.</summary>
+    /// <summary>The allowed burst. A throttled replica is retried only at its next heartbeat.</summary>
     private static readonly TimeSpan Ahead = TimeSpan.FromMilliseconds(250);
 
     private readonly long _beginning = clock.GetTimestamp();
 
-    /// <summary>When the bytes that were sent have had their time, by the node whose rate it is and whether it gives; since the beginning.</summary>
+    /// <summary>For each node and direction, the time since creation until which the sent bytes use up the rate.</summary>
     private readonly ConcurrentDictionary<(NodeId Node, bool IsGiver), TimeSpan> _paidUntil = [];
 
     /// <returns>How many of these bytes may be sent now.</returns>
@@ -29,7 +28,7 @@ internal sealed class CatchUpPace(TimeProvider clock, Func<NodeId, NodeThrottle?
         Pay((to, false), bytes, RateOfTaker(partition, to, topic));
     }
 
-    /// <summary>In bytes a second; null: no limit.</summary>
+    /// <summary>In bytes per second; null if unlimited.</summary>
     private long? RateOfGiver(int partition, NodeId node, TopicSettings topic) =>
         ReplicaList.Contains(topic.ThrottledLeaders, partition, node.Value) ? throttleOf(node)?.Leader : null;
 

@@ -6,29 +6,28 @@ using ActorBroker.Replication;
 
 namespace ActorBroker.Partitions.Replicas;
 
-/// <summary>What the leader of a partition's group has to do next so that the group has the members that the cluster's metadata wants.</summary>
-/// <remarks>A move that brings a replica ends when that one votes; only then the metadata drops the old one, by a move that takes it away. So there are never fewer
-/// than there were or shall be, and a replica's data is deleted only when the group goes on without it.
-/// A newcomer has the move's number as its incarnation: whatever a node had before, it comes as somebody else.</remarks>
+/// <summary>Plans the leader's next membership change toward the replicas in the metadata.</summary>
+/// <remarks>A reassignment that adds a replica ends when that replica is a voter. Only then does the metadata drop the old one, in a second step. So the replica count never falls below both the old and the new count, and data is deleted only after its replica has left the group.
+/// A new replica uses the reassignment's number as its incarnation, so it is never mistaken for an earlier replica on its node.</remarks>
 internal static class GroupPlan
 {
     public enum StepKind
     {
-        /// <summary>There is no move.</summary>
+        /// <summary>No reassignment is in progress.</summary>
         Nothing,
 
-        /// <summary>The group is as the move wants it.</summary>
+        /// <summary>The membership matches the reassignment.</summary>
         Done,
 
         /// <summary>Make the change; repeated until it is made.</summary>
         Change,
 
-        /// <summary>This replica goes: let another lead, who takes it away.</summary>
+        /// <summary>This leader is being removed: transfer leadership, and the successor removes it.</summary>
         HandOver,
     }
 
-    /// <param name="members">In force, and committed.</param>
-    /// <param name="replicas">Nodes that hold the partition, as the metadata says.</param>
+    /// <param name="members">The current, committed membership.</param>
+    /// <param name="replicas">The partition's replicas in the metadata.</param>
     public static (StepKind Kind, MembershipChange Change) Next(Raft.Membership members, ReplicaId self, ImmutableArray<NodeId> replicas, PartitionMove? move)
     {
         if (move is null)
@@ -39,11 +38,11 @@ internal static class GroupPlan
         return move.To != NodeId.None ? Bring(members, IdOf(move)) : TakeAway(members, self, move, isReplaced: move.IsWithdrawal && replicas.Contains(move.From));
     }
 
-    /// <summary>Who leads best when the leader does not any more.</summary>
-    /// <param name="partition">Its number: where several could, partitions in turn go to one and to the other.</param>
-    /// <param name="to">That node, and no other; null: any.</param>
+    /// <summary>The best target for a leadership transfer.</summary>
+    /// <param name="partition">The partition number, which breaks ties so that leaderships spread over the nodes.</param>
+    /// <param name="to">The required node; null for any.</param>
     /// <param name="mayLead">Excludes nodes; null excludes none.</param>
-    /// <returns>Null: nobody could.</returns>
+    /// <returns>Null if no voter is eligible.</returns>
     public static ReplicaId? Successor(
         ReplicatedLog leader, PartitionMove? move, int partition, NodeId? to, Func<int, bool>? mayLead = null)
     {
@@ -53,15 +52,15 @@ internal static class GroupPlan
         return voters.Length == 0 ? null : voters.MaxBy(each => (each.State == ProgressState.Replicate, each.DurableEnd, (each.Id.Node + partition) % 2)).Id;
     }
 
-    /// <summary>The replica that a move brings.</summary>
+    /// <summary>The replica that a reassignment adds.</summary>
     public static ReplicaId IdOf(PartitionMove move) => new(move.To.Value, checked((int)move.Number));
 
     private static (StepKind, MembershipChange) Bring(Raft.Membership members, ReplicaId newcomer) =>
         members.IsVoter(newcomer) ? (StepKind.Done, default)
         : (StepKind.Change, new MembershipChange(members.IsLearner(newcomer) ? ChangeKind.Promote : ChangeKind.AddLearner, newcomer));
 
-    /// <param name="isReplaced">The node keeps its latest replica that votes: it has lost the one before, or the one after did not come that far.</param>
-    /// <remarks>A leader may know of a move only after it is over. So whoever came by a later one stays.</remarks>
+    /// <param name="isReplaced">The node keeps its latest voting replica: an earlier one was lost, or a later one never became a voter.</param>
+    /// <remarks>A leader may learn of a reassignment after it has ended, so members added by later ones stay.</remarks>
     private static (StepKind, MembershipChange) TakeAway(Raft.Membership members, ReplicaId self, PartitionMove move, bool isReplaced)
     {
         var there = members.Voters.Concat(members.Learners).Where(member => member.Node == move.From.Value && member.Incarnation <= Math.Abs(move.Number))

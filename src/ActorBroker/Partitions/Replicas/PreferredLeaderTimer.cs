@@ -8,7 +8,7 @@ internal struct PreferredLeaderTimer
 
     private int _since;
 
-    /// <param name="isOne">This replica leads in the place of another one, which could.</param>
+    /// <param name="isOne">This replica is a non-preferred leader, and the preferred leader is in sync.</param>
     public bool IsOver(bool isOne, int ticks)
     {
         if (isOne && ticks - _since < LengthTicks)

@@ -2,7 +2,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Partitions.Replicas;
 
-/// <summary>A replica's source of chance, which says how long it waits for a leader: another one for each replica of a group, and the same at each start.</summary>
+/// <summary>The random source of election timeouts. Its seed differs between the replicas of a group, and is the same at each start.</summary>
 internal static class ReplicaRandom
 {
     public static Random Of(PartitionIdentity identity) =>

@@ -5,36 +5,36 @@ using ActorBroker.Replication;
 
 namespace ActorBroker.Partitions.Replicas;
 
-/// <summary>In which state a replica begins when it is told of its partition, for the first time since its node was started.</summary>
-/// <param name="State">Null: it has nothing that it could take part with, and somebody else takes its place on this node.</param>
+/// <summary>The Raft state in which a replica starts when it receives its assignment.</summary>
+/// <param name="State">Null if it has no usable state, and must be replaced by a new replica on this node.</param>
 internal sealed record ReplicaStart(HardState? State, int Incarnation)
 {
-    /// <summary>Who does not know how often power was cut counts the seconds since: more than there were cuts.</summary>
+    /// <summary>A replica without a stored count of power losses uses the seconds since this date, which exceeds any real count.</summary>
     private static readonly DateTimeOffset CutsSince = new(2025, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
-    /// <summary>The state is on the disk already. Otherwise it has to be, before anything is done in it.</summary>
+    /// <summary>The state is already durable. Otherwise it must be persisted before the replica acts.</summary>
     public bool IsStored { get; private init; }
 
-    /// <summary>What is here belongs to somebody that this replica is not.</summary>
+    /// <summary>The local data belongs to an earlier replica.</summary>
     public bool MustDelete { get; private init; }
 
-    /// <summary>Leads first: the group is new.</summary>
+    /// <summary>The initial leader of a new group, which needs no election.</summary>
     public ReplicaId? Appointed { get; private init; }
 
-    /// <summary>What people should know; null: all is as usual.</summary>
+    /// <summary>A message to log; null for a normal start.</summary>
     public string? Remark { get; private init; }
 
-    /// <param name="stored">What this node last knew of the partition; null: nothing.</param>
+    /// <param name="stored">The recovered hard state; null if none.</param>
     public static ReplicaStart Of(Assign assign, NodeId self, ReplicaState? stored, bool hasLog, DateTimeOffset now)
     {
         var replicas = assign.Replicas.Select(node => new ReplicaId(node.Value)).ToArray();
         if (assign.Move is { } move && move.To == self && GroupPlan.IdOf(move).Incarnation is var incarnation && stored?.Incarnation != incarnation)
         {
-            // It comes as somebody new, whatever was here before. Who leads the group tells it the rest.
+            // A reassignment's target starts as a new member and discards any local state. The leader sends it the rest.
             return new(HardState.New(new Raft.Membership(replicas.Where(replica => replica.Node != self.Value))), incarnation) { MustDelete = true };
         }
 
-        // What is stored then may be of a replica that was moved away earlier, and whose log was deleted for that.
+        // The stored state may then belong to a replica that was reassigned earlier, and whose log was deleted.
         var isWithdrawn = assign.Move is { IsWithdrawal: true } && !assign.Replicas.Contains(self);
         if (stored is not null)
         {
@@ -47,20 +47,20 @@ internal sealed record ReplicaStart(HardState? State, int Incarnation)
 
         if (isWithdrawn)
         {
-            // The move that was to bring it was taken back before this node heard of it: it has had nothing, and gets nothing.
+            // The reassignment was cancelled before this node saw it, so the replica has no data and gets none.
             return new(null, 0);
         }
 
         if (assign.IsFirstEpoch)
         {
-            // Nobody has led this partition before that one does, in the epoch that everybody knows.
+            // The partition has had no leader yet, so the appointed one leads in the metadata's epoch.
             var first = new ReplicaId(assign.FirstLeader.Value);
             return new(HardState.Appointed(new Raft.Membership(replicas), assign.EpochMin.Value, first), 0) { Appointed = first };
         }
 
         if (assign.Passivated is { IsNew: true, Epoch: var told } && !hasLog)
         {
-            // It was led here, by the only replica, and has had no message yet: nobody else has any of it.
+            // This node led the partition as its only replica and it is unused, so no other node has any of its data.
             var only = new ReplicaId(self.Value);
             return new(HardState.Appointed(new Raft.Membership([only]), told.Value, only), 0) { Appointed = only };
         }
@@ -72,7 +72,7 @@ internal sealed record ReplicaStart(HardState? State, int Incarnation)
             };
     }
 
-    /// <summary>What is known of a partition that had one replica until now, in its last term: all that there is of the group.</summary>
+    /// <summary>The Raft state of a formerly single replica, derived from its last term.</summary>
     public static ReplicaState OfSole(Guid topic, NodeId self, TermStarted term)
     {
         var replica = new ReplicaId(self.Value);

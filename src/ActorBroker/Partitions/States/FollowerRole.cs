@@ -7,20 +7,20 @@ using Akka.Actor;
 
 namespace ActorBroker.Partitions.States;
 
-/// <summary>What a replica does for consumers of its rack while it follows a leader (KIP-392): shows them what it knows to be committed.</summary>
-/// <remarks>Owner: the partition's actor; one for each leader. Questions about offsets are the leader's.</remarks>
+/// <summary>Serves committed records from a follower to the consumers in its rack (KIP-392).</summary>
+/// <remarks>Owner: the partition's actor; one per leader. Only the leader serves offset lookups.</remarks>
 internal sealed class FollowerRole(
     ReplicatedLog raft, PartitionLog log, TieredLog tier, LeaderEpoch epoch, PartitionIdentity identity, IActorRef self)
 {
     private ReaderRole? _readers;
 
-    /// <summary>Made when the first consumer comes: most followers never have one.</summary>
+    /// <summary>Created lazily, because most followers never have a consumer.</summary>
     private ReaderRole Readers =>
         _readers ??= new(raft, log, tier, identity, static () => { }, self) { BeyondEnd = FetchError.OffsetNotAvailable };
 
     public bool IsIdle => _readers is not { Count: > 0 };
 
-    /// <returns>False: the message is no consumer's.</returns>
+    /// <returns>False if the message is not part of a fetch.</returns>
     public bool Serve(object message, IActorRef consumer)
     {
         switch (message)
@@ -48,9 +48,9 @@ internal sealed class FollowerRole(
         }
     }
 
-    /// <summary>More may be committed.</summary>
+    /// <summary>The high watermark may have advanced.</summary>
     public void Advance() => _readers?.Wake();
 
-    /// <summary>There is another leader, or the log ends: who waits is sent away.</summary>
+    /// <summary>Fails the parked fetches, because the leader has changed or the log is closing.</summary>
     public void End(FetchError error = FetchError.NotLeader) => _readers?.RefuseAll(error);
 }

@@ -14,9 +14,9 @@ using Akka.Actor;
 
 namespace ActorBroker.Partitions.States;
 
-/// <summary>What a replica does while it leads: takes appends, serves fetches, answers producers when what they sent is as safe as they asked for.</summary>
+/// <summary>Handles client requests on the leader: writes appends, acknowledges them according to their <c>acks</c>, and serves fetches.</summary>
 /// <remarks>Owner: <see cref="LeaderState"/>. A <see cref="LogIOException"/> takes the replica offline.</remarks>
-/// <param name="replica">Leads. Of the same log.</param>
+/// <param name="replica">The leading Raft replica of the same log.</param>
 internal sealed class LeaderRole(
     ReplicatedLog replica, PartitionLog log, TieredLog tier, FlushSchedule flushes, PartitionIdentity identity, TopicSettings topic,
     IActorRef self)
@@ -38,10 +38,10 @@ internal sealed class LeaderRole(
     private bool _hasReadersElsewhere;
     private long _announced;
 
-    /// <summary>In which it leads, to the end.</summary>
+    /// <summary>The leader epoch, fixed for this instance.</summary>
     public LeaderEpoch Epoch { get; } = new(replica.Epoch);
 
-    /// <summary>Replicas that do not keep up. Below the minimum ISR, appends with <c>acks=all</c> are refused.</summary>
+    /// <summary>The number of lagging replicas. Below the minimum ISR, appends with <c>acks=all</c> are refused.</summary>
     public int OutOfSync { get; set; }
 
     /// <summary>Null unless the log is tiered, or about to be.</summary>
@@ -52,14 +52,14 @@ internal sealed class LeaderRole(
     /// <summary>A DeleteRecords request waits for followers, so the group must not quiesce.</summary>
     public bool HasPendingDeletions => _deletions is { Count: > 0 };
 
-    /// <summary>Nobody waits for anything, and no disk is at work.</summary>
+    /// <summary>No request, flush, transaction or delayed record is pending.</summary>
     public bool IsIdle => !_isStopped && !replica.IsFlushing && _collected.Count == 0 && AcksCount == 0 && !_unknown.AwaitsRetry
         && (_readers?.Count ?? 0) + _unconfirmedOffsets.Count == 0 && log.FirstOpenTransaction == Offset.None && log.Waiting is null;
 
-    /// <summary>What it is given now will be written.</summary>
+    /// <summary>Whether due delayed records can be written now.</summary>
     public bool TakesReleases => TakesProposals && !_topic.Link.IsLinked && Tiering?.ServesClients != false && !IsDiskCritical;
 
-    /// <summary>Serves consumers. Made when the first comes.</summary>
+    /// <summary>Serves consumers. Created lazily.</summary>
     public ReaderRole Readers => _readers ??= new ReaderRole(replica, log, tier, identity, WriteCollected, self);
 
     private int Voters => replica.Membership.Voters.Length;
@@ -130,7 +130,7 @@ internal sealed class LeaderRole(
         }
     }
 
-    /// <summary>A transaction's coordinator has said whether it is open, and whether the partition belongs to it.</summary>
+    /// <summary>Continues or refuses the appends that waited for the coordinator to verify their transaction.</summary>
     public void OnTransactionChecked(TransactionChecked answer)
     {
         foreach (var (command, producer) in _starts?.TakeChecked(answer) ?? [])
@@ -147,7 +147,7 @@ internal sealed class LeaderRole(
         }
     }
 
-    /// <summary>Ends a producer's transaction here. Answered as an append.</summary>
+    /// <summary>Writes a transaction marker, which is acknowledged like an append.</summary>
     public void OnEndTransaction(EndTransaction command, IActorRef coordinator)
     {
         _starts?.Ended(command.ProducerId);
@@ -161,7 +161,7 @@ internal sealed class LeaderRole(
         OnAppend(new Append(command.Id, BatchLease.CopyOf(command.Marker.Span), Acks.All) { CurrentEpoch = command.CurrentEpoch }, coordinator);
     }
 
-    /// <summary>Writes a note about records that have waited, and behind it these records, if they are for this partition. Only while it <see cref="TakesReleases"/>.</summary>
+    /// <summary>Writes the control batch that releases delayed records, followed by those records if they stay in this partition. Requires <see cref="TakesReleases"/>.</summary>
     /// <returns>False: they are larger than a segment, and nothing is written.</returns>
     public bool TryRelease(byte[] note, byte[]? records)
     {
@@ -240,14 +240,14 @@ internal sealed class LeaderRole(
         }
         catch (LogIOException)
         {
-            // A flush has failed meanwhile, and the partition is about to hear of it.
+            // A flush has failed meanwhile, and the partition has not been notified yet.
             command.Batch.Dispose();
             Refuse(command, AppendError.DiskFailed, producer);
             throw;
         }
     }
 
-    /// <summary>Writes all that was collected, with one system call a segment, and answers or flushes.</summary>
+    /// <summary>Writes all collected batches with one system call per segment, and then flushes or acknowledges them.</summary>
     public void WriteCollected()
     {
         if (_collected.Count == 0)
@@ -270,7 +270,7 @@ internal sealed class LeaderRole(
         Advance();
     }
 
-    /// <summary>More may be written, or committed: answers who waited for that.</summary>
+    /// <summary>Completes the requests that waited for a write or a commit.</summary>
     public void Advance()
     {
         _traced?.Advance(new Offset(replica.DurableEnd), log.Offsets.HighWatermark, Voters);
@@ -414,7 +414,7 @@ internal sealed class LeaderRole(
         Advance();
     }
 
-    /// <summary>Writes what waits, flushes and marks the log as clean. Producers that wait are answered.</summary>
+    /// <summary>Writes the collected batches, flushes, completes the pending requests that it can, and marks the log as clean.</summary>
     public PassivatedLog Close()
     {
         StopAppends();
@@ -424,7 +424,7 @@ internal sealed class LeaderRole(
         return closed;
     }
 
-    /// <summary>Tells all who wait that they wait in vain. What was written stays in the log.</summary>
+    /// <summary>Fails all pending requests. Written records stay in the log.</summary>
     public void StepDown(AppendError appendError = AppendError.NotLeader, FetchError fetchError = FetchError.NotLeader)
     {
         RefuseAppends(appendError);
@@ -444,7 +444,7 @@ internal sealed class LeaderRole(
         Tiering = null;
     }
 
-    /// <summary>Tells all whose batches are not acknowledged yet that they will not be.</summary>
+    /// <summary>Fails all unacknowledged appends.</summary>
     public void RefuseAppends(AppendError error)
     {
         foreach (var batch in _collected)
@@ -492,7 +492,7 @@ internal sealed class LeaderRole(
         }
     }
 
-    /// <summary>Who deletes what was read must not take along what nobody has seen yet.</summary>
+    /// <summary>Limits a deletion so that it keeps the delayed records that are not delivered yet.</summary>
     private Offset NotPastWaiting(Offset before)
     {
         if (log.Waiting is { } waiting && waiting.Kept < before)
@@ -511,7 +511,7 @@ internal sealed class LeaderRole(
         : _collected.Count + AcksCount >= _settings.AppendsPendingMax ? AppendError.Overloaded
         : IsDiskCritical || (IsUnderMinInSync && command.Acks == Acks.All) ? AppendError.TooFewInSync
         : command.Copy is not null ? null
-        : Voters > 1 && !command.IsAfterUnwritten && _unknown.SendsAway(BatchView.Of(command.Batch)) ? AppendError.NotLeader    // the one answer that every client repeats in order
+        : Voters > 1 && !command.IsAfterUnwritten && _unknown.SendsAway(BatchView.Of(command.Batch)) ? AppendError.NotLeader    // the only error after which every client retries in order
         : null;
 
     private void Collect(BatchLease batch)
@@ -529,7 +529,7 @@ internal sealed class LeaderRole(
         }
         else if (_collected.Count == 1)
         {
-            self.Tell(DrainTick.Instance, self);    // lands behind all that waits now
+            self.Tell(DrainTick.Instance, self);    // queued behind the appends that are already in the mailbox
         }
     }
 
@@ -547,7 +547,7 @@ internal sealed class LeaderRole(
         return false;
     }
 
-    /// <summary>Followers hear with the next records what is committed. Where there are none on their way, consumers there need not wait for a heartbeat.</summary>
+    /// <summary>Followers normally learn the commit offset with the next records. If none are in flight, sends it now, so that their consumers need not wait for a heartbeat.</summary>
     private void TellReadersElsewhere()
     {
         if (_hasReadersElsewhere && replica.Commit > _announced && replica.Commit == replica.End && !replica.IsBusy)

@@ -3,8 +3,8 @@ using System.Globalization;
 namespace ActorBroker.Partitions.Tiering;
 
 /// <summary>The name of an object of one partition. Later objects sort later, and no name is used twice.</summary>
-/// <param name="Epoch">Of the leader that wrote it.</param>
-/// <param name="Stamp">Rises within an epoch; about the time in ms since 1970.</param>
+/// <param name="Epoch">The epoch of the leader that wrote it.</param>
+/// <param name="Stamp">Increases within an epoch; roughly the Unix time in milliseconds.</param>
 /// <param name="Nonce">Tells apart two runs of a single replica that resumes its epoch with its clock set back.</param>
 internal readonly record struct ObjectId(int Epoch, long Stamp, int Nonce)
 {

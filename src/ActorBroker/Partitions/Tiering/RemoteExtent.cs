@@ -1,13 +1,13 @@
 namespace ActorBroker.Partitions.Tiering;
 
 /// <summary>A remote segment, or a page that lists segments. It counts for [Base, End) only, even if the object holds more.</summary>
-/// <param name="Length">Of the object.</param>
-/// <param name="Bytes">Of the batches.</param>
+/// <param name="Length">The size of the object.</param>
+/// <param name="Bytes">The size of its batches.</param>
 /// <param name="MaxTimestamp">−1 if no record has a timestamp.</param>
-/// <param name="NewestMs">What retention counts from: the upload time stands in for missing timestamps.</param>
+/// <param name="NewestMs">The time that retention counts from; the upload time if timestamps are missing.</param>
 internal readonly record struct RemoteExtent(ObjectId Id, int Length, long Base, long End, long Bytes, long MaxTimestamp, long NewestMs)
 {
-    /// <summary>Of a segment, whose index precedes its batches.</summary>
+    /// <summary>The size of a segment's index, which precedes its batches.</summary>
     public int IndexLength => (int)(Length - Bytes);
 
     public static RemoteExtent OfPage(ObjectId id, int length, IReadOnlyList<RemoteExtent> segments) => new(

@@ -13,7 +13,7 @@ internal sealed class RemoteRequests(
     TieredLog tier, RemoteObjects objects, LostObjects lost, PartitionLog log, PartitionIdentity identity, ILoggingAdapter logger)
     : IDisposable
 {
-    /// <summary>Kafka's remote.fetch.max.wait.ms. The download goes on, and the consumer's next fetch finds it in the cache.</summary>
+    /// <summary>Kafka's remote.fetch.max.wait.ms. The download continues, and the consumer's next fetch finds it in the cache.</summary>
     private static readonly TimeSpan FetchWaitMax = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(20);
 
@@ -73,8 +73,8 @@ internal sealed class RemoteRequests(
         }
     }
 
-    /// <param name="local">The answer from the local log alone.</param>
-    /// <returns>False if that answer is final.</returns>
+    /// <param name="local">The result from the local log alone.</param>
+    /// <returns>False if that result is final.</returns>
     public bool TryFind(FindOffset request, OffsetFound local, IActorRef client, IActorRef self)
     {
         var isLargest = request.Question == OffsetQuestion.MaxTimestamp;

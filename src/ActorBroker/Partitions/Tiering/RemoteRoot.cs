@@ -4,7 +4,7 @@ using ActorBroker.Topics;
 namespace ActorBroker.Partitions.Tiering;
 
 /// <summary>The replicated state of a partition's remote tier. Its size is constant: the manifest has the list of segments.</summary>
-/// <param name="Epoch">Of the leader that proposed it. Roots are ordered by epoch and sequence.</param>
+/// <param name="Epoch">The epoch of the leader that proposed it. Roots are ordered by epoch and sequence.</param>
 /// <param name="FirstEpoch">Older objects belong to replicas that were lost altogether, and are never collected.</param>
 /// <param name="Start">The start of the whole log.</param>
 /// <param name="Floor">Below it the local log has only placeholders, after a restore or an unclean election.</param>

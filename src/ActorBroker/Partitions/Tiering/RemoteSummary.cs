@@ -2,10 +2,10 @@ using ActorBroker.Topics;
 
 namespace ActorBroker.Partitions.Tiering;
 
-/// <summary>What a manifest says in total: enough to see without the object store when retention or compaction is due.</summary>
+/// <summary>A manifest's totals, which show without the object store when retention or compaction is due.</summary>
 /// <param name="End">The offset after the last uploaded record.</param>
 /// <param name="CompleteMs">Every record that was stable at this time is uploaded; 0 if that is not known of any time.</param>
-/// <param name="OldestBytes">Of the first segment; 0 if there is none.</param>
+/// <param name="OldestBytes">The size of the first segment; 0 if there is none.</param>
 /// <param name="CleanedTo">No record before it is superseded by another one before it.</param>
 /// <param name="DirtySinceMs">When the first of the <paramref name="DirtyBytes"/> was uploaded.</param>
 /// <param name="DirtyNewestMs">The newest record of the first uncompacted segment.</param>

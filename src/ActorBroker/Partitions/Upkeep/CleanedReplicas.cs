@@ -4,16 +4,15 @@ using ActorBroker.Replication;
 
 namespace ActorBroker.Partitions.Upkeep;
 
-/// <summary>How far the replicas of a group have compacted their logs, as its leader hears it. A tombstone may go only when every replica has compacted past it: one
-/// that still had what the tombstone deletes would bring it back.</summary>
-/// <remarks>Owner: the partition's actor. What was heard of a replica stays true, since logs are compacted further and never less.</remarks>
+/// <summary>Tracks how far each replica has compacted its log. A tombstone may be removed only when every replica has compacted past it, or a replica that still has the deleted record could resurrect it.</summary>
+/// <remarks>Owner: the partition's actor. A replica's report stays valid, because compaction is never undone.</remarks>
 internal sealed class CleanedReplicas
 {
     private readonly Dictionary<ReplicaId, Offset> _cleaned = [];
     private Offset _tombstonesMax = Offset.Zero;
 
-    /// <summary>No tombstone from here on may go: what the leader hears from the others, and tells them.</summary>
-    /// <param name="replica">This one.</param>
+    /// <summary>Tombstones from this offset on must stay. The leader computes it from its followers' reports, and sends it to them.</summary>
+    /// <param name="replica">The local replica.</param>
     /// <param name="own">How far its log is compacted.</param>
     public Offset TombstonesMax(ReplicatedLog replica, Offset own) =>
         replica.IsLeader ? _tombstonesMax = Offset.Max(_tombstonesMax, LeastOf(replica.Membership, replica.Self, own)) : _tombstonesMax;

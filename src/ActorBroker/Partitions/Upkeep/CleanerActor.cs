@@ -10,7 +10,7 @@ internal sealed record AwaitCleaning
 }
 
 /// <summary>Command to a partition: it is its turn to be compacted, until <see cref="EndCleaning"/>.</summary>
-/// <param name="KeysMax">It may note so many keys.</param>
+/// <param name="KeysMax">The capacity of its key map.</param>
 internal sealed record BeginCleaning(int KeysMax);
 
 /// <summary>Command: carry out a step. Answered by <see cref="CleanedStep"/> or <see cref="CleaningFailed"/>.</summary>
@@ -18,7 +18,7 @@ internal sealed record RunCleaning(CleaningStep Step);
 
 internal sealed record CleanedStep(CleaningStep Step);
 
-/// <summary>Reply: the disk refused, or has something else than what was written. The log is as it was.</summary>
+/// <summary>Reply: the step failed on a disk error or corrupt data. The log is unchanged.</summary>
 internal sealed record CleaningFailed(CleaningStep Step, LogIOException Cause);
 
 /// <summary>Command: the partition's turn is over.</summary>
@@ -33,7 +33,7 @@ internal sealed record CancelCleaning;
 /// <summary>Reply: the cleaner no longer uses the partition's files.</summary>
 internal sealed record CleaningCancelled;
 
-/// <summary>Has one partition of the node after the other compact its log, and does the reading and writing for it, at a limited rate.</summary>
+/// <summary>Compacts the node's partitions one at a time, and does their reads and writes at a limited rate.</summary>
 internal sealed class CleanerActor : ReceiveActor, IWithTimers
 {
     private const int StepBytes = 2 * ByteSizes.MiB;
@@ -103,7 +103,7 @@ internal sealed class CleanerActor : ReceiveActor, IWithTimers
     {
         if (_step is not { } step)
         {
-            return;    // its partition has ended
+            return;    // its partition has stopped
         }
 
         try

@@ -5,9 +5,8 @@ using Akka.Event;
 
 namespace ActorBroker.Partitions.Upkeep;
 
-/// <summary>What a partition does to have its log compacted, whether it leads or follows: it decides when, and puts in place what the node's
-/// <see cref="CleanerActor"/> has made.</summary>
-/// <remarks>Owner: the partition's actor; one for each time that its log is open.</remarks>
+/// <summary>Schedules the compaction of a leader's or follower's log, and installs the segments that the node's <see cref="CleanerActor"/> writes.</summary>
+/// <remarks>Owner: the partition's actor; a new one each time the log is opened.</remarks>
 internal sealed class CleaningRole(PartitionLog log, PartitionIdentity identity, ILoggingAdapter logger, IActorContext context)
 {
     private static readonly TimeSpan RecheckMin = TimeSpan.FromSeconds(1), RecheckMax = TimeSpan.FromHours(1);
@@ -34,8 +33,8 @@ internal sealed class CleaningRole(PartitionLog log, PartitionIdentity identity,
         return true;
     }
 
-    /// <summary>Asks for a turn if that is worth it.</summary>
-    /// <param name="isTime">Look closely: time alone may have made the difference.</param>
+    /// <summary>Queues the log with the cleaner if compaction is due.</summary>
+    /// <param name="isTime">Check even if no segment has rolled, because time alone can make compaction due.</param>
     public void Consider(TopicSettings topic, Offset tombstonesMax, bool isTime)
     {
         if (!isTime && log.SegmentCount == _segments)

@@ -7,19 +7,18 @@ using Akka.Event;
 
 namespace ActorBroker.Partitions.Upkeep;
 
-/// <summary>What a partition does while records wait in its log: every replica keeps its index up to date, and the leader releases what is due.</summary>
-/// <remarks>Owner: the partition's actor, which has one only then. One release for each destination is under way at a time, until its note is committed: a dead-letter
-/// topic that takes nothing holds up no retry.</remarks>
+/// <summary>Handles a log's delayed records: every replica maintains its index, and the leader releases the due ones.</summary>
+/// <remarks>Owner: the partition's actor, only while the log has delayed records. Each destination has one release in flight, until its control batch is committed, so an unavailable dead-letter topic does not block retries.</remarks>
 /// <param name="context">The owner's.</param>
 internal sealed class DeliveryRole(WaitingRecords waiting, PartitionIdentity identity, ILoggingAdapter logger, IActorContext context)
 {
-    /// <summary>The clock is looked at so often in any case: somebody may have set it.</summary>
+    /// <summary>The longest wait between checks, because the wall clock may be changed.</summary>
     private const int WaitMaxMs = 1000;
 
-    /// <summary>Before compression. Below the least size of a segment, and what consumers ask for by default.</summary>
+    /// <summary>Before compression. Below the minimum segment size and consumers' default fetch size.</summary>
     private const int BatchBytesMax = 512 * ByteSizes.KiB;
 
-    /// <summary>After which dead letters are sent again: when they were refused, and when there was no answer.</summary>
+    /// <summary>When dead letters are resent: after a refusal, and without a response.</summary>
     private static readonly TimeSpan RefusedPause = TimeSpan.FromSeconds(1), Patience = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
 
@@ -29,7 +28,7 @@ internal sealed class DeliveryRole(WaitingRecords waiting, PartitionIdentity ide
     private TimeSpan _timerAt;
     private bool _isTickSent;
 
-    /// <summary>The last release left records that were due: the next follows as soon as it is committed. Others wait for the timer, and so gather into batches.</summary>
+    /// <summary>The last release left due records, so the next follows as soon as it is committed. Otherwise records wait for the timer, which batches them.</summary>
     private bool _isBehind;
     private Release? _deadLetters;
     private bool _areDeadLettersWritten;
@@ -42,7 +41,7 @@ internal sealed class DeliveryRole(WaitingRecords waiting, PartitionIdentity ide
 
     private long WallMs => ClusterClock.DueMsOf(_clock);
 
-    /// <summary>Does what there is to do after a message was dealt with, its own among them.</summary>
+    /// <summary>Runs after every message of the partition's actor, including this class's ticks.</summary>
     /// <param name="leader">Null: this replica follows.</param>
     public void After(object message, LeaderRole? leader, FlushSchedule flushes, TopicSettings topic)
     {
@@ -69,7 +68,7 @@ internal sealed class DeliveryRole(WaitingRecords waiting, PartitionIdentity ide
         }
     }
 
-    /// <summary>No tick comes any more.</summary>
+    /// <summary>Cancels the timer.</summary>
     public void End()
     {
         _timer?.Cancel();
@@ -88,7 +87,7 @@ internal sealed class DeliveryRole(WaitingRecords waiting, PartitionIdentity ide
         switch (message)
         {
             case DeliveryTick { IsOfTimer: true }:
-                _timer?.Cancel();    // another one, if this was cancelled too late
+                _timer?.Cancel();    // the tick may be from an earlier timer that was cancelled too late
                 _timer = null;
                 break;
             case DeliveryTick:
@@ -124,7 +123,7 @@ internal sealed class DeliveryRole(WaitingRecords waiting, PartitionIdentity ide
         var isStuck = isDue && !TryRelease(leader, topic, nowMs);
         if (hasWritten || (isDue && !isStuck))
         {
-            // Where this replica is the only one, it is committed already. What became due meanwhile does not follow at once, or there would be no end.
+            // A single replica has committed it already. Records that became due meanwhile wait for the timer, or this would never stop.
             context.Self.Tell(DrainTick.Instance, ActorRefs.NoSender);
         }
 
@@ -150,7 +149,7 @@ internal sealed class DeliveryRole(WaitingRecords waiting, PartitionIdentity ide
         return true;
     }
 
-    /// <returns>Whether a note was written.</returns>
+    /// <returns>Whether a release's control batch was written.</returns>
     private bool CarryDeadLetters(LeaderRole leader, TopicSettings topic, long nowMs)
     {
         if (_deadLetters is null && waiting.NextDueMs(Destination.DeadLetters) <= nowMs)
@@ -197,7 +196,7 @@ internal sealed class DeliveryRole(WaitingRecords waiting, PartitionIdentity ide
         }
     }
 
-    /// <summary>Not for what a change of leaders mends within seconds.</summary>
+    /// <summary>Warns only about lasting problems, because a failover resolves others within seconds.</summary>
     private void Warn(string what, string problem)
     {
         _troubleSince ??= Now;
@@ -217,7 +216,7 @@ internal sealed class DeliveryRole(WaitingRecords waiting, PartitionIdentity ide
         }
     }
 
-    /// <summary>Or earlier, where the timer is set already.</summary>
+    /// <summary>Keeps an existing timer that fires earlier.</summary>
     private void TickIn(long ms)
     {
         var (now, wait) = (Now, TimeSpan.FromMilliseconds(Math.Clamp(ms, 1, WaitMaxMs)));

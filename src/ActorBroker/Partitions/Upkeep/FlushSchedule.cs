@@ -6,7 +6,7 @@ using Akka.Actor;
 namespace ActorBroker.Partitions.Upkeep;
 
 /// <summary>Flushes a log in the background: when a segment is full, and as the topic's flush.ms and flush.messages demand.</summary>
-/// <remarks>Owner: the partition's actor, which passes on <see cref="FlushTick"/>. It has no timers of Akka's: they take room where none is set, too.</remarks>
+/// <remarks>Owner: the partition's actor, which forwards <see cref="FlushTick"/>. It avoids Akka's timers, which use memory even when none is set.</remarks>
 /// <param name="context">The owner's.</param>
 internal sealed class FlushSchedule(ReplicatedLog replica, PartitionLog log, IActorContext context)
 {
@@ -32,7 +32,7 @@ internal sealed class FlushSchedule(ReplicatedLog replica, PartitionLog log, IAc
         Flush();
     }
 
-    /// <summary>No tick comes any more.</summary>
+    /// <summary>Cancels the timer.</summary>
     public void End() => _tick?.Cancel();
 
     public void Flush()
