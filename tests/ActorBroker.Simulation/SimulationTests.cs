@@ -88,7 +88,7 @@ public sealed class SimulationTests(ITestOutputHelper output)
             ("delete-records", 3),
             ("clock-jumps", 1),
             ("clock-jumps --nodes 1", 1),
-            ("tiered-clock-jumps", 1),
+            ("tiered-clock-jumps --seed 2", 1),
             ("long-timeouts", 1),
             ("reused-addresses", 2),
             ("reused-addresses --seed 4", 1),

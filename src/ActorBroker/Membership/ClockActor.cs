@@ -14,7 +14,7 @@ internal sealed record CompareClocks;
 /// <remarks>Only the responses of one round are compared, so clocks that were wrong at different times never form a majority.</remarks>
 internal sealed class ClockActor : ReceiveActor, IWithTimers
 {
-    /// <summary>A round's responses count until the next one begins, which bounds their error by half of this.</summary>
+    /// <summary>A round's responses count until the next one begins, which bounds their error.</summary>
     private const long RoundMs = 2 * TimeSpan.MillisecondsPerSecond;
     private const long SaveMs = TimeSpan.MillisecondsPerMinute;
 
@@ -107,13 +107,13 @@ internal sealed class ClockActor : ReceiveActor, IWithTimers
             return;
         }
 
-        var middleMs = (response.SentMs + time.MonotonicMs) / 2;
+        var roundTripMs = time.MonotonicMs - response.SentMs;
         _samples[response.Node] = new ClockSample(
-            OffsetOf(response.MachineMs)!.Value, OffsetOf(response.EstimateMs), OffsetOf(response.SupportedMs));
+            OffsetOf(response.MachineMs)!.Value, OffsetOf(response.EstimateMs), OffsetOf(response.SupportedMs), roundTripMs);
         var nodeCount = Math.Max(image.Nodes.Values.Count(node => node.IsOnline), Math.Min(image.Nodes.Count, NodesMin));
         _clock.State = Advance(time).Compare(time, _samples.Values, nodeCount);
 
-        long? OffsetOf(long? timeMs) => timeMs is { } known ? Math.Clamp(known, 0, TimeMaxMs) - middleMs : null;
+        long? OffsetOf(long? timeMs) => timeMs is { } known ? Math.Clamp(known, 0, TimeMaxMs) - time.MonotonicMs : null;
     }
 
     private ClockState Advance(MachineTime time)

@@ -32,10 +32,11 @@ internal enum ClockMode
 internal readonly record struct ClockJump(long ByMs, long WaitedMs);
 
 /// <summary>One node's clocks as another node has measured them. Each is an offset from the measuring node's monotonic clock.</summary>
-/// <param name="Machine">The machine's time of day.</param>
+/// <param name="Machine">The machine's time of day, at least.</param>
 /// <param name="Estimate">Its <see cref="ClockState.Estimate"/>, once that is confirmed.</param>
 /// <param name="Supported">Its <see cref="ClockState.Supported"/>.</param>
-internal readonly record struct ClockSample(long Machine, long? Estimate = null, long? Supported = null);
+/// <param name="RoundTripMs">Each time may be later by this much, because it was read between the request and the response.</param>
+internal readonly record struct ClockSample(long Machine, long? Estimate = null, long? Supported = null, long RoundTripMs = 0);
 
 /// <summary>What a node believes about the time of day, and the rules that change it. Pure.</summary>
 /// <remarks>Times are kept as offsets from the monotonic clock, so a jump of the time of day changes nothing until these rules accept it.
@@ -138,8 +139,11 @@ internal sealed record ClockState(ClockSettings Settings)
         }
 
         // A majority has reached the first, and a majority has not passed the second. Both are the median if all of an odd number respond.
-        var (earliest, latest) = (clocks[^majority], clocks[majority - 1]);
-        var estimate = Mode == ClockMode.Unconfirmed ? peers.Select(peer => peer.Estimate).Append(Estimate).Max() : Estimate;
+        var earliest = clocks[^majority];
+        var latest = peers.Select(peer => peer.Machine + peer.RoundTripMs).Append(time.Offset).Order().ElementAt(majority - 1);
+        var estimate = Mode == ClockMode.Unconfirmed
+            ? peers.Select(peer => peer.Estimate + peer.RoundTripMs).Append(Estimate).Max()
+            : Estimate;
         var supported = peers.Select(peer => Mode == ClockMode.Majority ? null : peer.Supported).Append(Supported).Max();
         var deletion = Math.Clamp(supported ?? earliest, earliest, latest);
         return this with

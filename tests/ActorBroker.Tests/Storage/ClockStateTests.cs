@@ -58,6 +58,20 @@ public sealed class ClockStateTests
         Assert.Equal(((0L, 0L), (string?)null), (Errors, Problem));
     }
 
+    /// <param name="responseMs">The part of a round trip of two seconds that the response took.</param>
+    [Theory]
+    [InlineData(0)]
+    [InlineData(2 * Second)]
+    public void A_slow_round_trip_does_not_move_the_time(long responseMs)
+    {
+        Round(3, 0, 0);
+        _own = Year;
+        var slow = new ClockSample(OffsetOf(-responseMs), RoundTripMs: 2 * Second);
+        _state = _state.Compare(Machine, [slow, slow], 3);
+
+        Assert.Equal((0, 0), Errors);
+    }
+
     [Fact]
     public void A_majority_moves_the_time_at_once()
     {
