@@ -121,7 +121,8 @@ public sealed class PartitionLog : IDisposable
     /// <summary>Whether the log still has state for this producer.</summary>
     public bool HasProducer(long producerId) => _producers.Has(producerId);
 
-    /// <summary>Produce path 4/7. Takes one batch for the next <see cref="WriteStaged"/> and gives it its offsets.</summary>
+    /// <summary>Produce path 4/8 (a): checks the sequence numbers, stamps the offsets in place, and stages the batch for
+    /// <see cref="WriteStaged"/>. Next: <see cref="Segment.Append"/>, when the leader proposes the staged batches.</summary>
     /// <param name="batch">One whole batch that <see cref="BatchCheck"/> passed. Base offset and epoch are overwritten in place. The
     /// caller keeps the buffer alive and untouched until <see cref="WriteStaged"/> returns.</param>
     /// <param name="epoch">The leader's; not below the last one written.</param>

@@ -179,7 +179,9 @@ internal sealed class Leadership
         }
     }
 
-    /// <summary>Advances the commit index to what a majority holds durably, provided that the last such entry is of the current epoch (§5.4.2).</summary>
+    /// <summary>Produce path 7/8: advances the commit index to what a majority holds durably, provided that the last such entry is of the
+    /// current epoch (§5.4.2). The broker's <c>ReplicatedLog</c> turns the resulting <see cref="CommitMoved"/> into the high watermark.
+    /// Next: <c>PendingAcks.Release</c>, by way of <c>Replica.Settle</c>.</summary>
     public void AdvanceCommit()
     {
         var end = ReachedByMajority();

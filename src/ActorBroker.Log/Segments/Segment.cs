@@ -143,7 +143,8 @@ internal sealed class Segment : IDisposable
             : next - first;
     }
 
-    /// <summary>Produce path 5/7. Writes whole batches at the end: one write, then sparse index entries.</summary>
+    /// <summary>Produce path 4/8 (b): appends whole batches with one write, and then their sparse index entries. Next:
+    /// <c>ReplicatedLog.ProposeStaged</c>, which started this write.</summary>
     /// <param name="batches">In offset order, the first at <see cref="End"/>.</param>
     /// <param name="buffers">Their bytes; a list because the disk takes them all at once.</param>
     /// <param name="nowMs">The clock's time.</param>

@@ -143,6 +143,8 @@ internal sealed class PartitionActor : UntypedPersistentActor
         }
     }
 
+    /// <summary>Produce path 3/8 (a): passes each message to the current state. On the leader, <see cref="LeaderState.HandleWrite"/> takes
+    /// the append. Next: <see cref="LeaderRole.OnAppend"/>.</summary>
     protected override void OnCommand(object message)
     {
         _isClosing |= message is ClosePartition;

@@ -15,7 +15,8 @@ internal sealed class ReplicaDoor(PublishedImage image, PartitionDirectory parti
     /// <summary>A node has closed a connection to this one.</summary>
     public void OnHungUp(int node) => watch.Tell(new PeerHungUp(node), ActorRefs.NoSender);
 
-    /// <summary>Sends the message to its partition, or drops it if this node has no such partition.</summary>
+    /// <summary>Produce path 6/8 (b): sends the message to its partition's <see cref="PartitionActor"/>, or drops it if this node has no
+    /// such partition. Next: <see cref="Replicas.Replica.OnPeerMessage"/>.</summary>
     public void Deliver(ReplicaMail mail)
     {
         if (image.Current.Topic(mail.TopicId) is { } topic

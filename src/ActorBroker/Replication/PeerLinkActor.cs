@@ -99,7 +99,10 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
         Continue(_short);
     }
 
-    /// <summary>Records use a separate connection. A heartbeat that probes for them must follow them, or it would cause a needless resend.</summary>
+    /// <summary>Produce path 5/8 (b): queues the message for <see cref="PeerLane.Send"/>, which writes it to the other node's Kafka
+    /// listener. Next, on the follower: <c>PeerMessagesHandler.Handle</c>.</summary>
+    /// <remarks>Records use a separate connection. A heartbeat that probes for them must follow them, or it would cause a needless
+    /// resend.</remarks>
     private void OnMail(ReplicaMail mail)
     {
         if (mail is { Message: AppendResponse { Outcome: AppendOutcome.Matched, IsQuiet: false }, CleanedTo: 0 })

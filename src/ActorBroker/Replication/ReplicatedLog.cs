@@ -157,7 +157,10 @@ internal sealed class ReplicatedLog
         return result.BaseOffset.Value;
     }
 
-    /// <summary>Writes and replicates the batches that the owner has staged in this epoch, while the replica <see cref="TakesProposals"/>. The replica must get no other input between staging and this call.</summary>
+    /// <summary>Produce path 5/8 (a): proposes the staged batches to <see cref="RaftCore"/> and executes its effects: the local write, and
+    /// an <see cref="AppendRequest"/> with the same bytes for each follower, which <see cref="Partitions.Replicas.Replica"/> sends. Next:
+    /// <see cref="PeerLinkActor.OnMail"/>. A single replica sends nothing, and continues at <c>Leadership.AdvanceCommit</c>.</summary>
+    /// <remarks>Requires <see cref="TakesProposals"/>. The replica must get no other input between staging and this call.</remarks>
     public void ProposeStaged()
     {
         Check.That(!_isPersisting && !_isActing);
@@ -444,7 +447,10 @@ internal sealed class ReplicatedLog
         Check.That(_log.Append(batch, new LeaderEpoch(epoch)).Verdict == AppendVerdict.Appended);
     }
 
-    /// <summary>Appends the leader's batches from this log's end on, and skips the earlier ones, which it already has.</summary>
+    /// <summary>Produce path 6/8 (d): appends the leader's batches that this log lacks. Once they count (see
+    /// <see cref="CountsOnlyFlushed"/>), Raft sends an <see cref="AppendResponse"/> over the follower's own link. It reaches the leader's
+    /// <see cref="Step"/> by the same route as the request. Next, on the leader: <c>Leadership.AdvanceCommit</c> in
+    /// ActorBroker.Raft.</summary>
     private void AppendReceived(long from)
     {
         for (var rest = _received; !rest.IsEmpty;)

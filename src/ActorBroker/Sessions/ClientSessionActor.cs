@@ -10,7 +10,7 @@ using Akka.Event;
 
 namespace ActorBroker.Sessions;
 
-/// <summary>One Kafka connection. Produce path 1/7: decides when to read, dispatch and respond, and when the connection ends.</summary>
+/// <summary>One Kafka connection. It decides when to read, dispatch and respond, and when the connection ends.</summary>
 /// <remarks>It stops reading while too many requests or bytes are in flight, so the client's own socket slows it down.</remarks>
 internal sealed class ClientSessionActor : UntypedActor, IWithTimers
 {
@@ -275,6 +275,9 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
         _memory.Turn.Queue();
     }
 
+    /// <summary>Produce path 1/8: takes each complete frame that was read from the socket. <see cref="RequestDispatcher.Dispatch"/> decodes
+    /// it, and <c>RequestAccess.Handle</c> authorizes it. Next:
+    /// <c>ProduceHandler.Handle</c>.</summary>
     private void ServeReceived()
     {
         while (!_isClosed && !IsBusy && !(ClaimedKey is { } key && !RequestTable.IsForPeers(key) && Quotas.HoldBack(key)))
@@ -309,6 +312,8 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
         SendDone();
     }
 
+    /// <summary>Produce path 8/8 (b): passes the reply to its request's handler, which completes the response when every partition has
+    /// replied. Last: <see cref="AnswerSender.SendDone"/> writes the completed responses to the socket in request order.</summary>
     private void OnReply(IReply reply)
     {
         if (_requests.Find(Standing.CallOf(reply.Id)) is not { Target: { } target } request)

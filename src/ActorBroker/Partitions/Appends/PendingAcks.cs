@@ -26,7 +26,9 @@ internal sealed class PendingAcks
         _waiting.Enqueue(new Waiting(producer, id, baseOffset, _newestEnd, logAppendTime, isDuplicate));
     }
 
-    /// <summary>Acknowledges every append whose batch lies wholly before <paramref name="upTo"/>.</summary>
+    /// <summary>Produce path 8/8 (a): acknowledges every append whose batch lies wholly before <paramref name="upTo"/>.
+    /// <see cref="States.LeaderRole.Advance"/> calls it after each write and each Raft input; <c>acks=all</c> waits for the high
+    /// watermark. Next: <see cref="Sessions.ClientSessionActor.OnReply"/>.</summary>
     public void Release(Offset upTo, Offset logStart, IActorRef self)
     {
         while (_waiting.TryPeek(out var first) && first.End <= upTo)

@@ -338,6 +338,8 @@ internal sealed class Replica : IReplicatedLogHost
         }
     }
 
+    /// <summary>Produce path 6/8 (c): checks the peer session, and passes the message to Raft through <see cref="ReplicatedLog.Step"/>.
+    /// Next: <see cref="ReplicatedLog.AppendReceived"/>.</summary>
     private void OnPeerMessage(ReplicaMail received)
     {
         State.BeforeRaftInput();

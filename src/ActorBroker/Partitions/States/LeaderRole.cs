@@ -74,7 +74,8 @@ internal sealed class LeaderRole(
 
     private int AcksCount => _written.Count + _committed.Count + (_starts?.Count ?? 0);
 
-    /// <summary>Collects the appends that already wait, so that one write and one flush serve them all.</summary>
+    /// <summary>Produce path 3/8 (b): stages the batch and queues its acknowledgement. All appends in the mailbox are collected, so that
+    /// one <see cref="WriteCollected"/> writes and replicates them. Next: <see cref="PartitionLog.Stage"/>.</summary>
     public void OnAppend(Append command, IActorRef producer)
     {
         if (Refusal(command) is { } error)

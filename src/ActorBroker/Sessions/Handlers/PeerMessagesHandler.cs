@@ -9,6 +9,8 @@ namespace ActorBroker.Sessions.Handlers;
 /// <summary>Passes on what another node tells this one. The answer says that it has arrived, and all before it.</summary>
 internal sealed class PeerMessagesHandler() : RequestHandler<PeerMessagesRequest>(ApiKey.PeerMessages, 0, PeerHandshake.MessagesVersion)
 {
+    /// <summary>Produce path 6/8 (a): the follower's <see cref="ClientSessionActor"/> has read the leader's request like a client's. This
+    /// decodes its Raft messages. Next: <see cref="Partitions.ReplicaDoor.Deliver(ReplicaMail)"/>.</summary>
     protected override void Handle(PendingRequest request, PeerMessagesRequest body)
     {
         if (request.Gate?.Peer is not { } peer)

@@ -9,7 +9,7 @@ using ActorBroker.Topics;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>Produce path 2/7. Checks each batch and sends one <see cref="Append"/> a partition.</summary>
+/// <summary>Handles Produce requests.</summary>
 /// <remarks>Versions 0 to 2 carry formats that are not kept and are answered with an error; they are announced all the same,
 /// because librdkafka up to 2.11 stops compressing, or falls back to such a format, when the announced minimum is above 0.</remarks>
 internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.Produce)
@@ -21,6 +21,8 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
     /// <summary>Partitions become part of a transaction when they are written to (KIP-890).</summary>
     private const short FirstVersionThatJoins = 12;
 
+    /// <summary>Produce path 2/8: validates each batch, and sends one <see cref="Append"/> per partition through its
+    /// <see cref="PartitionRef"/>. Next: <see cref="PartitionActor.OnCommand"/>.</summary>
     protected override void Handle(PendingRequest request, ProduceRequest body)
     {
         request.Quotas.Spend(QuotaKey.ProducerByteRate, request.FrameBytes);
