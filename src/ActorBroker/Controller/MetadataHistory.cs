@@ -54,7 +54,7 @@ internal sealed class MetadataHistory(ClusterImage image, NodeId leader)
     {
         if (status.IsGivenUp && !node.IsGivenUp)
         {
-            yield return OfNode(node, "is given up", "an operator removed it from the cluster");
+            yield return OfNode(node, "is decommissioned", "an operator removed it from the cluster");
         }
 
         if (status.IsDrained != node.IsDrained)
@@ -79,7 +79,7 @@ internal sealed class MetadataHistory(ClusterImage image, NodeId leader)
             .Select(partition => new TopicPartition(topic.Name, partition.Number)))];
         if (stopped.Length > 0)
         {
-            yield return new CausalEvent(EventKinds.Election, $"nobody leads {Partitions}", $"node {node.Id} is offline, and too few replicas are left to elect a leader")
+            yield return new CausalEvent(EventKinds.Election, $"no node leads {Partitions}", $"node {node.Id} is offline, and too few replicas are left to elect a leader")
             {
                 Partitions = stopped,
                 Nodes = [node.Id.Value],
@@ -101,7 +101,7 @@ internal sealed class MetadataHistory(ClusterImage image, NodeId leader)
                 return [];    // reported already, with the node that went offline
             }
 
-            return [Told(EventKinds.Election, $"nobody leads {Partitions}", $"node {partition.Leader}, the previous leader, cannot reach a majority of the replicas, or they have lost their data", partition.Leader.Value)];
+            return [Told(EventKinds.Election, $"no node leads {Partitions}", $"node {partition.Leader}, the previous leader, cannot reach a majority of the replicas, or they have lost their data", partition.Leader.Value)];
         }
 
         int[] before = [.. (partition.OutOfSync ?? []).Select(node => node.Value)];
@@ -136,7 +136,7 @@ internal sealed class MetadataHistory(ClusterImage image, NodeId leader)
         var cause = image.Nodes.GetValueOrDefault(from) switch
         {
             _ when from == to => $"node {from} has lost its data",
-            { IsGivenUp: true } => $"node {from} is given up",
+            { IsGivenUp: true } => $"node {from} is decommissioned",
             { IsDrained: true } => $"node {from} is drained",
             _ when Reassignment.Of(image, partition) is not null => partition.Placed is [var first, ..] placed && first != NodeId.None
                 ? $"an operator assigned the replicas to {Words.Nodes(placed)}"

@@ -231,7 +231,7 @@ internal sealed class MoveKeeper(IMetadataLeader leadership)
         var number = leadership.Tip.MoveNumbersEnd;
         var moves = planned.Select(move => new StartedMove(
             image.Topics[move.Partition.Topic].Id, move.Partition.Partition, number++, move.From.Value, move.To.Value)).ToArray();
-        leadership.Log.Info("Moving {0} partitions: {1}", moves.Length, Summary(planned));
+        leadership.Log.Info("Reassigning {0} partitions: {1}", moves.Length, Summary(planned));
         leadership.Propose([new MovesStarted(moves), .. Awaited(image, planned)]);
     }
 
@@ -349,7 +349,7 @@ internal sealed class MoveKeeper(IMetadataLeader leadership)
 
         var topic = leadership.Tip.Image.Topic(topicId)!;
         var name = new TopicPartition(topic.Name, partition);
-        leadership.Log.Warning("{0} stays where it is: its reassignment ({1}) is aborted: {2}", name, Text(move.From, move.To), reason);
+        leadership.Log.Warning("{0}: its reassignment ({1}) is aborted: {2}", name, Text(move.From, move.To), reason);
         leadership.Settings.Events?.Add(MetadataHistory.Cancelled(name, topic.Partitions[partition], move, reason));
         _failedUntil[name] = leadership.Now + leadership.Settings.Cluster.MoveRetryDelay;
         leadership.Propose([new MoveCancelled(topicId, partition, move.Number, MustWithdraw: true)], _ => _ending.Remove(move.Number));

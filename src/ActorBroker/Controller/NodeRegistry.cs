@@ -178,7 +178,7 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
             {
                 if (isCommitted)
                 {
-                    leadership.Log.Info("Node {0} leaves", id);
+                    leadership.Log.Info("Node {0} is shutting down", id);
                 }
             });
         }
@@ -206,7 +206,7 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
             {
                 var (stopped, held) = StoppedWithout(node.Id);
                 leadership.Log.Warning(
-                    "Node {0} at {1} cannot be reached: {2} partitions are offline until most of their nodes are back, {3} are under-replicated", node.Id, node.AkkaAddress, stopped, held - stopped);
+                    "Node {0} at {1} cannot be reached: {2} partitions are offline until a majority of their replicas is back, {3} are under-replicated", node.Id, node.AkkaAddress, stopped, held - stopped);
                 events.Add(new NodeStatusChanged(node.Id.Value, IsAlive: false, node.IsDrained, node.IsLeaving));
             }
             else if (isAlive && !node.IsOnline && !node.IsLeaving)

@@ -85,7 +85,7 @@ internal sealed class PeerTransportActor : ReceiveActor
             }
             catch (SerializationException cause)
             {
-                _log.Warning("Node {0} sent what this one cannot read: {1}", delivery.From, cause.Message);
+                _log.Warning("Node {0} sent a message that this node cannot deserialize: {1}", delivery.From, cause.Message);
             }
         }
     }

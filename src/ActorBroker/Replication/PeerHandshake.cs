@@ -60,6 +60,6 @@ internal static class PeerHandshake
         var reader = new WireReader(frame);
         return ResponseDecoder.Decode(key, version, ref reader, out _) is T answer && reader.Error == WireError.None
             ? answer
-            : throw new IOException($"an answer to {key} that cannot be read");
+            : throw new IOException($"an invalid response to {key}");
     }
 }

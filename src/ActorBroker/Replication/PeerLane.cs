@@ -335,7 +335,7 @@ internal sealed class PeerLane
         {
             using var cut = end.Token.Register(connection.Dispose);
             var version = await PeerHandshake.RunAsync(connection, _self.Node, _node, ticket, _self.Key.NewNonce()).ConfigureAwait(false)
-                ?? throw new IOException("another process answers there than the one that was a member of the cluster");
+                ?? throw new IOException("the process at this address is not the cluster member that issued the ticket");
             return new Opened(this, connection, version);
         }
         catch

@@ -194,6 +194,6 @@ internal static class RaftCoding
         ReplicaId[] learners = [.. at.Learners.Select(replica => new ReplicaId(replica.Node, replica.Incarnation))];
         return voters.Length > 0 && voters.Concat(learners).Distinct().Count() == voters.Length + learners.Length
             ? new MembershipAt(at.Offset, at.Epoch, new Raft.Membership(voters, learners))
-            : throw new SerializationException("A membership has voters, and each replica once.");
+            : throw new SerializationException("A membership must have voters, and must not list a replica twice.");
     }
 }

@@ -57,7 +57,7 @@ public sealed class StateJournal : AsyncWriteJournal
     }
 
     protected override Task DeleteMessagesToAsync(string persistenceId, long toSequenceNr, CancellationToken cancellationToken) =>
-        throw new NotSupportedException($"{persistenceId}: events of hard state are not deleted, a newer {nameof(IWholeState)} makes them void");
+        throw new NotSupportedException($"{persistenceId}: hard state events cannot be deleted; a newer {nameof(IWholeState)} supersedes them");
 
     protected override bool ReceivePluginInternal(object message)
     {

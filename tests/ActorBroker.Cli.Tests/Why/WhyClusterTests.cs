@@ -65,7 +65,7 @@ public sealed class WhyClusterTests : IAsyncLifetime, IDisposable
         await First.ExpectAsync("partition orders-0", "node 3 fenced orders-0 against …", "node 3 fell out of sync in orders-0: it was unresponsive, or lagged behind the leader, node #");
 
         await _nodes[3].StopAsync();
-        await First.ExpectAsync("node 3", "node 3 is offline: it was stopped", "nobody leads single-0: node 3 is offline, and too few replicas are left to elect a leader");
+        await First.ExpectAsync("node 3", "node 3 is offline: it was stopped", "no node leads single-0: node 3 is offline, and too few replicas are left to elect a leader");
         await StartAsync(3);
         await First.ExpectAsync("node 3", "node 3 is back: it was started again", "node 3 is in sync again in orders-0: it has caught up with node #");
         await PreferAsync("orders", 2);
@@ -87,13 +87,13 @@ public sealed class WhyClusterTests : IAsyncLifetime, IDisposable
         await _nodes[3].System.Terminate();
 
         await First.ExpectAsync("partition orders-0", "node # took the lead of orders-0: …node 3, the previous leader, was …");
-        await First.ExpectAsync("", "node 2 is drained: …", "node 3 is offline: node #, the metadata leader, cannot reach it", "nobody leads single-0: …");
+        await First.ExpectAsync("", "node 2 is drained: …", "node 3 is offline: node #, the metadata leader, cannot reach it", "no node leads single-0: …");
         await _admin.RemoveNodeAsync(new NodeId(3), mayLoseData: true);
         await First.ExpectAsync(
             "",
-            "node 3 is given up: an operator removed it from the cluster",
+            "node 3 is decommissioned: an operator removed it from the cluster",
             "node # restarts single-0 empty: an operator dropped the unreachable replicas, accepting data loss");
-        await First.ExpectAsync("topic orders", "the cluster began removing orders-0 from node 3: node 3 is given up");
+        await First.ExpectAsync("topic orders", "the cluster began removing orders-0 from node 3: node 3 is decommissioned");
     }
 
     [Fact]
